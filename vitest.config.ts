@@ -1,21 +1,24 @@
-import { availableParallelism } from 'node:os';
+import { realpathSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { SlowFirst } from './test/slow-first.ts';
+import { SlowFirstSequencer } from './test/sequencer.ts';
 
-// Suites with different needs: `unit` is what `npm test` runs anywhere; `cluster` starts a real control plane, `stack` an
-// AWS of our own, which needs Python; `deployed` the real deployment there, once, in front of such a control plane;
-// `browser` a Chromium.
+// `unit` is what `npm test` runs. `cluster` starts a real Kubernetes control plane, `stack` an AWS emulator, `deployed`
+// both of them with the CDK app deployed, and `browser` Chromium.
 //
-// Those four talk to programs of others, on machines that may stand still for a while. In the gate a test that fails there is tried
-// once more, and `tools/sum-tests.ts` names each that needed it: nothing is hidden, and one stall does not cost a change.
+// In CI, the suites that depend on external processes retry a failed test once. `tools/summarize-tests.ts` lists every
+// test that needed the retry.
 const retry = process.env.CI === undefined ? 0 : 1;
 
-/** Node reads TypeScript by itself, as it does for our tools: a sixth less work than through Vite's own loader. */
+/** Node's native TypeScript loader is faster than Vite's. */
 const experimental = { viteModuleRunner: false };
+
+// On macOS the temporary directory is behind a symbolic link, and Node reports resolved paths.
+process.env.TMPDIR = realpathSync(tmpdir());
 
 export default defineConfig({
   test: {
-    sequence: { sequencer: SlowFirst },
+    sequence: { sequencer: SlowFirstSequencer },
     projects: [
       {
         test: {
@@ -25,15 +28,15 @@ export default defineConfig({
           exclude: ['test/cluster/**', 'test/stack/**', 'test/browser/**', 'test/simulation/mutants.test.ts'],
           testTimeout: 120_000,
           hookTimeout: 120_000,
-          // A process of its own for each file spent more on loading the code than on testing it. Files share processes, and
-          // one that leaves something behind fails; so do spies and stubs end with their test.
+          // Files share worker processes because loading the code takes longer than most tests. test/setup.ts fails a
+          // file that leaks global state.
           isolate: false,
           setupFiles: ['test/setup.ts'],
           restoreMocks: true,
           unstubEnvs: true,
-          // Tests make much that lives for a moment: with more room for it, it need not be carried along.
+          // Tests allocate many short-lived objects; a larger young generation reduces garbage collection.
           execArgv: ['--max-semi-space-size=64'],
-          // One more than there are processors: the longest of them wait most of the time.
+          // The longest tests mostly wait for I/O.
           maxWorkers: availableParallelism() + 1,
         },
       },
@@ -45,7 +48,7 @@ export default defineConfig({
           include: ['test/cluster/**/*.test.ts'],
           testTimeout: 180_000,
           hookTimeout: 300_000,
-          // A control plane works half of the time and waits the other half.
+          // A control plane is idle about half of the time.
           maxWorkers: 2,
           maxConcurrency: 2,
         },
@@ -84,7 +87,7 @@ export default defineConfig({
           maxWorkers: 3,
         },
       },
-      // Breaks promises in the code itself: what it tests is the simulation, which is among the unit tests.
+      // Mutation tests: each disables a safety check and expects the simulation to detect it.
       { test: { name: 'mutants', experimental, include: ['test/simulation/mutants.test.ts'], testTimeout: 300_000 } },
       {
         test: {

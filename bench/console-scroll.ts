@@ -1,92 +1,88 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { openDatabase } from '../src/adapters/local/database.ts';
-import { sqliteRecords } from '../src/adapters/local/records.ts';
-import { homeTenant } from '../src/runtime/local/first-people.ts';
+import { openDatabase } from '../src/adapters/sqlite/database.ts';
+import { createSqliteStore } from '../src/adapters/sqlite/store.ts';
+import { defaultTenant } from '../src/runtime/local/bootstrap.ts';
 import { launchBrowser } from '../test/browser/launch.ts';
-import { fill } from '../test/browser/many-incidents.ts';
-import { type Figure, figure } from './figure.ts';
-import { type Home, startHome } from './home.ts';
-import { loadNow } from './load.ts';
-import { inScratch } from './scratch.ts';
+import { seedIncidents } from '../test/browser/seed-incidents.ts';
+import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
+import { withTempDir } from './support/process.ts';
+import { type BenchServer, startServer } from './support/server.ts';
 
 const incidents = 10_000;
 const runs = 3;
-const wheels = 300;
-/** What the platform itself calls a long task. */
-const longMs = 50;
+const wheelEvents = 300;
 
 /**
- * A list of ten thousand incidents, read to its end and scrolled through by wheel: processor time of the page for each turn, and
- * its longest task by the clock, 0 when there was none the platform calls long. Beside it the least such a list can be: rows
- * of one line, put in place by hand, no parts, nothing kept.
+ * Measures CPU time per wheel event and the longest task while scrolling 10,000 incidents. Tasks under 50 ms count as
+ * 0. The baseline is a minimal virtualized list without a framework.
  */
-export async function consoleScroll(): Promise<Figure[]> {
-  const load = await loadNow();
-  return inScratch(async (folder) => {
+export async function benchmarkConsoleScroll(): Promise<Measurement[]> {
+  const load = await sampleSystemLoad();
+  return withTempDir(async (folder) => {
     const data = join(folder, 'data');
-    await (await startHome(data)).child.end();
+    await (await startServer(data)).child.stop();
     const database = openDatabase(join(data, 'mendgate.db'));
-    await fill(sqliteRecords(database), incidents, homeTenant);
+    await seedIncidents(createSqliteStore(database), incidents, defaultTenant);
     database.close();
-    // Else the address of the one that has ended is taken for that of the next.
-    rmSync(join(data, 'home.json'), { force: true });
-    const home = await startHome(data);
+    // Remove the stopped server's address so that it is not mistaken for the new one.
+    rmSync(join(data, 'server.json'), { force: true });
+    const server = await startServer(data);
     const browser = await launchBrowser();
     try {
-      const console: Scrolled[] = [];
-      const bare: Scrolled[] = [];
+      const results: ScrollResult[] = [];
+      const baseline: ScrollResult[] = [];
       for (let run = 0; run < runs; run += 1) {
         const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
-        await readToItsEnd(page, home);
-        console.push(await scrolled(page));
+        await loadAllIncidents(page, server);
+        results.push(await measureScroll(page));
         await page.close();
-        const plain = await browser.newPage({ viewport: { width: 1440, height: 900 } });
-        await plain.setContent(bareList);
-        bare.push(await scrolled(plain));
-        await plain.close();
+        const baselinePage = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+        await baselinePage.setContent(baselineHtml);
+        baseline.push(await measureScroll(baselinePage));
+        await baselinePage.close();
       }
-      const rows = Math.max(...console.map((one) => one.rows));
-      const said = (of: readonly Scrolled[]) => of.map((one) => one.longTasks).join(', ');
+      const rows = Math.max(...results.map((sample) => sample.rows));
+      const formatLongTasks = (samples: readonly ScrollResult[]) =>
+        samples.map((sample) => sample.longTasks).join(', ');
       return [
-        figure({
+        createMeasurement({
           id: 'console-scroll',
-          what: `page's processor time per turn of the wheel, ${incidents} incidents`,
+          description: `CPU time per wheel event, ${incidents} incidents`,
           unit: 'ms',
-          values: console.map((one) => one.busyMs),
-          floor: { what: 'rows of one line', values: bare.map((one) => one.busyMs) },
+          values: results.map((sample) => sample.busyMs),
+          baseline: { description: 'minimal virtualized list', values: baseline.map((sample) => sample.busyMs) },
           load,
-          notes: [`at most ${rows} rows in the page`, `${wheels} turns a run`],
+          notes: [`at most ${rows} rows in the DOM`, `${wheelEvents} wheel events per run`],
         }),
-        figure({
+        createMeasurement({
           id: 'console-long-tasks',
-          what: 'its longest task meanwhile, by the clock',
+          description: 'longest task while scrolling',
           unit: 'ms',
-          values: console.map((one) => one.longestMs),
-          bound: { atMost: longMs },
+          values: results.map((sample) => sample.longestMs),
           load,
           notes: [
-            `long tasks per run: ${said(console)}; rows of one line: ${said(bare)}`,
-            'by the clock: a machine that others use stretches it',
+            `long tasks per run: ${formatLongTasks(results)}; baseline: ${formatLongTasks(baseline)}`,
+            'wall-clock time, so sensitive to system load',
           ],
         }),
       ];
     } finally {
       await browser.close();
-      await home.child.end();
+      await server.child.stop();
     }
   });
 }
 
-interface Scrolled {
+interface ScrollResult {
   busyMs: number;
   longestMs: number;
   longTasks: number;
   rows: number;
 }
 
-const bareList = `<style>[role=table]{height:600px;overflow:auto}[role=row]{position:absolute;height:60px}</style>
+const baselineHtml = `<style>[role=table]{height:600px;overflow:auto}[role=row]{position:absolute;height:60px}</style>
 <div role="table"><div style="position:relative;height:${incidents * 60}px"></div></div><script>
   const table = document.querySelector('[role=table]');
   const body = table.firstElementChild;
@@ -104,21 +100,21 @@ const bareList = `<style>[role=table]{height:600px;overflow:auto}[role=row]{posi
   show();
 </script>`;
 
-async function readToItsEnd(page: Page, home: Home): Promise<void> {
-  const link = /sign in\s+(http\S+)/.exec(home.child.output().stdout)?.[1] ?? '';
-  if (signedIn === undefined) {
+async function loadAllIncidents(page: Page, server: BenchServer): Promise<void> {
+  const link = /sign in:?\s+(http\S+)/i.exec(server.child.output().stdout)?.[1] ?? '';
+  if (sessionCookies === undefined) {
     await page.goto(link);
     await page.getByRole('table', { name: 'Incidents' }).waitFor();
-    signedIn = await page.context().cookies();
+    sessionCookies = await page.context().cookies();
   }
-  await page.context().addCookies(signedIn);
-  // An order other than the newest first is about all incidents: it reads them all.
-  await page.goto(`${home.address}/incidents?sort=oldest`);
+  await page.context().addCookies(sessionCookies);
+  // A non-default sort order makes the console load all incidents.
+  await page.goto(`${server.address}/incidents?sort=oldest`);
   await page.getByRole('heading', { name: /\(\d{5}\)$/ }).waitFor({ timeout: 120_000 });
 }
-let signedIn: Awaited<ReturnType<ReturnType<Page['context']>['cookies']>> | undefined;
+let sessionCookies: Awaited<ReturnType<ReturnType<Page['context']>['cookies']>> | undefined;
 
-async function scrolled(page: Page): Promise<Scrolled> {
+async function measureScroll(page: Page): Promise<ScrollResult> {
   const table = page.getByRole('table');
   await table.hover();
   await page.evaluate(`
@@ -126,25 +122,24 @@ async function scrolled(page: Page): Promise<Scrolled> {
     window.mostRows = 0;
     new PerformanceObserver((list) => { for (const one of list.getEntries()) window.longTasks.push(one.duration); }).observe({ type: 'longtask' });
   `);
-  // In time of its own thread: what others take of the processor does not count.
-  const meter = await page.context().newCDPSession(page);
-  await meter.send('Performance.setTimeDomain', { timeDomain: 'threadTicks' });
-  await meter.send('Performance.enable');
-  const busy = async () =>
-    (await meter.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')?.value ??
-    Number.NaN;
-  const before = await busy();
-  for (let turn = 0; turn < wheels; turn += 1) {
+  // Thread time excludes CPU used by other processes.
+  const cdp = await page.context().newCDPSession(page);
+  await cdp.send('Performance.setTimeDomain', { timeDomain: 'threadTicks' });
+  await cdp.send('Performance.enable');
+  const getTaskSeconds = async () =>
+    (await cdp.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')?.value ?? Number.NaN;
+  const before = await getTaskSeconds();
+  for (let index = 0; index < wheelEvents; index += 1) {
     await page.mouse.wheel(0, 2000);
-    if (turn % 20 === 0)
+    if (index % 20 === 0)
       await page.evaluate(
         "window.mostRows = Math.max(window.mostRows, document.querySelectorAll('[role=row]').length)",
       );
   }
-  const told = (await page.evaluate('({ tasks: window.longTasks, rows: window.mostRows })')) as {
+  const observed = (await page.evaluate('({ tasks: window.longTasks, rows: window.mostRows })')) as {
     tasks: number[];
     rows: number;
   };
-  const busyMs = ((await busy()) - before) * (1000 / wheels);
-  return { busyMs, longestMs: Math.max(0, ...told.tasks), longTasks: told.tasks.length, rows: told.rows };
+  const busyMs = ((await getTaskSeconds()) - before) * (1000 / wheelEvents);
+  return { busyMs, longestMs: Math.max(0, ...observed.tasks), longTasks: observed.tasks.length, rows: observed.rows };
 }

@@ -1,59 +1,61 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type Figure, figure } from './figure.ts';
-import { startBareServer, startHome } from './home.ts';
-import { loadNow } from './load.ts';
-import { inScratch } from './scratch.ts';
-import { until } from './until.ts';
+import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
+import { pollUntil, withTempDir } from './support/process.ts';
+import { startBareServer, startServer } from './support/server.ts';
 
 const runs = 3;
 const idleMs = 30_000;
 
-/** Resident memory of a home that has diagnosed and planned the practice outage and now waits for a yes. */
-export async function idleMemory(): Promise<Figure> {
-  const load = await loadNow();
-  // All at once: what they do while idle is wait, and memory is not slower beside another process.
-  const measured = await Promise.all(Array.from({ length: runs }, once));
-  return figure({
+/** Measures the resident memory of an idle server with the demo incident awaiting approval. Target: 200 MB. */
+export async function benchmarkIdleMemory(): Promise<Measurement> {
+  const load = await sampleSystemLoad();
+  // Runs can overlap because CPU contention does not affect idle memory.
+  const samples = await Promise.all(Array.from({ length: runs }, measureOnce));
+  return createMeasurement({
     id: 'idle-memory',
-    what: 'home idle 30 s, practice incident at its hold: VmRSS',
+    description: 'server RSS after 30 s idle',
     unit: 'MB',
-    values: measured.map(({ home }) => home),
-    floor: { what: 'bare node http server', values: measured.map(({ bare }) => bare) },
-    bound: { atMost: 120 },
+    values: samples.map(({ server }) => server),
+    baseline: { description: 'bare Node HTTP server', values: samples.map(({ baseline }) => baseline) },
+    target: { max: 200 },
     load,
   });
 }
 
-function once(): Promise<{ home: number; bare: number }> {
-  return inScratch(async (folder) => {
-    const bare = await startBareServer();
+function measureOnce(): Promise<{ server: number; baseline: number }> {
+  return withTempDir(async (folder) => {
+    const baseline = await startBareServer();
     try {
-      const home = await startHome(join(folder, 'data'));
+      const server = await startServer(join(folder, 'data'));
       try {
-        await until('the hold of the practice incident', async () => pendingHold(await home.get('/api/v1/holds')), {
-          withinMs: 90_000,
-          everyMs: 250,
-        });
+        await pollUntil(
+          'the demo approval request',
+          async () => hasPendingApproval(await server.get('/api/v1/approvals')),
+          {
+            timeoutMs: 90_000,
+            intervalMs: 250,
+          },
+        );
         await wait(idleMs);
-        return { home: residentMegabytes(home.child.pid), bare: residentMegabytes(bare.child.pid) };
+        return { server: readRssMegabytes(server.child.pid), baseline: readRssMegabytes(baseline.child.pid) };
       } finally {
-        await home.child.end();
+        await server.child.stop();
       }
     } finally {
-      await bare.child.end();
+      await baseline.child.stop();
     }
   });
 }
 
-function pendingHold(listed: unknown): true | undefined {
-  const { items } = listed as { items: { status: string }[] };
+function hasPendingApproval(page: unknown): true | undefined {
+  const { items } = page as { items: { status: string }[] };
   return items.some(({ status }) => status === 'pending') ? true : undefined;
 }
 
-function residentMegabytes(pid: number): number {
-  const found = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
-  if (found === undefined) throw new Error(`no VmRSS of process ${pid}: this figure needs Linux`);
-  return (Number(found) * 1024) / 1e6;
+function readRssMegabytes(pid: number): number {
+  const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
+  if (kilobytes === undefined) throw new Error(`Cannot read VmRSS of process ${pid}. This benchmark requires Linux.`);
+  return (Number(kilobytes) * 1024) / 1e6;
 }

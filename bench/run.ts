@@ -1,68 +1,62 @@
-// npm run bench -- [NAME …] [--format json] [--no-cluster] [--tests]
-// Figures beside their floors from the same run. Exits 1 when one misses its bound, 3 when one could not be taken.
+// Usage: npm run bench -- [NAME …] [--format json] [--no-cluster]
+// Exits with 1 if a target is missed, or 3 if a benchmark fails to run.
 import { parseArgs } from 'node:util';
-import { acceptedAlarms } from './accepted-alarms.ts';
-import { consoleFirstScreen } from './console-first-screen.ts';
-import { consoleScroll } from './console-scroll.ts';
-import { diagnoseFiveThousandPods } from './diagnose-five-thousand-pods.ts';
-import { diagnoseTwoHundredPods } from './diagnose-two-hundred-pods.ts';
-import type { Figure } from './figure.ts';
-import { functionImports } from './function-imports.ts';
-import { idleMemory } from './idle-memory.ts';
-import { postToHold } from './post-to-hold.ts';
-import { ready } from './ready.ts';
-import { asText, reportOf } from './report.ts';
-import { sizes } from './sizes.ts';
-import { testsWall } from './tests-wall.ts';
+import { benchmarkAlertIngestion } from './alert-ingestion.ts';
+import { benchmarkAlertToApproval } from './alert-to-approval.ts';
+import { benchmarkConsoleScroll } from './console-scroll.ts';
+import { benchmarkConsoleSize } from './console-size.ts';
+import { benchmarkLargeCluster } from './diagnose-large-cluster.ts';
+import { benchmarkSmallCluster } from './diagnose-small-cluster.ts';
+import { benchmarkIdleMemory } from './idle-memory.ts';
+import { benchmarkPackageSize } from './package-size.ts';
+import { benchmarkStartup } from './startup.ts';
+import type { Measurement } from './support/measurement.ts';
+import { createReport, formatReport } from './support/report.ts';
 
-/** In this order: what is disturbed most by a warm machine comes first. */
-const benches: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
-  ready: async () => [await ready()],
-  memory: async () => [await idleMemory()],
-  alarms: acceptedAlarms,
-  diagnose: diagnoseTwoHundredPods,
-  diagnosis: diagnoseFiveThousandPods,
-  imports: functionImports,
-  size: sizes,
-  console: async () => [...(await consoleFirstScreen()), ...(await consoleScroll())],
-  stack: postToHold,
+/** The benchmarks most sensitive to earlier load run first. */
+const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>> = {
+  ready: async () => [await benchmarkStartup()],
+  memory: async () => [await benchmarkIdleMemory()],
+  alerts: benchmarkAlertIngestion,
+  'small-cluster': benchmarkSmallCluster,
+  'large-cluster': benchmarkLargeCluster,
+  size: benchmarkPackageSize,
+  console: async () => [...(await benchmarkConsoleSize()), ...(await benchmarkConsoleScroll())],
+  stack: benchmarkAlertToApproval,
 };
 
-const needCluster = ['diagnose', 'diagnosis', 'stack'];
+const needCluster = ['small-cluster', 'large-cluster', 'stack'];
 
-const { values, positionals: only } = parseArgs({
+const { values, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
     format: { type: 'string', default: 'table' },
     'no-cluster': { type: 'boolean', default: false },
-    tests: { type: 'boolean', default: false },
   },
 });
-const unknown = only.find((name) => !(name in benches));
+const unknown = names.find((name) => !(name in benchmarks));
 if (unknown !== undefined || !['table', 'json'].includes(values.format)) {
-  console.error(`bench: there are ${Object.keys(benches).join(', ')}; --format takes table or json`);
+  console.error(`Valid benchmarks: ${Object.keys(benchmarks).join(', ')}. Valid formats: table, json.`);
   process.exit(2);
 }
 
-const figures: Figure[] = [];
-const skipped: { bench: string; why: string }[] = [];
-const broken: { bench: string; why: string }[] = [];
-const chosen = values.tests
-  ? ([['tests', async () => [await testsWall()]]] as const)
-  : Object.entries(benches).filter(([name]) => only.length === 0 || only.includes(name));
-for (const [name, bench] of chosen) {
+const measurements: Measurement[] = [];
+const skipped: { bench: string; reason: string }[] = [];
+const failed: { bench: string; reason: string }[] = [];
+const selected = Object.entries(benchmarks).filter(([name]) => names.length === 0 || names.includes(name));
+for (const [name, bench] of selected) {
   if (needCluster.includes(name) && values['no-cluster']) {
-    skipped.push({ bench: name, why: '--no-cluster was given: this one needs a real control plane' });
+    skipped.push({ bench: name, reason: 'requires a control plane, but --no-cluster is set' });
     continue;
   }
   console.error(`bench: ${name}`);
   try {
-    figures.push(...(await bench()));
-  } catch (thrown) {
-    broken.push({ bench: name, why: thrown instanceof Error ? thrown.message : String(thrown) });
+    measurements.push(...(await bench()));
+  } catch (error) {
+    failed.push({ bench: name, reason: error instanceof Error ? error.message : String(error) });
   }
 }
-const report = reportOf({ figures, skipped, broken }, new Date().toISOString());
-console.log(values.format === 'json' ? JSON.stringify(report, null, 2) : asText(report));
-if (broken.length > 0) process.exitCode = 3;
+const report = createReport({ measurements, skipped, failed }, new Date().toISOString());
+console.log(values.format === 'json' ? JSON.stringify(report, null, 2) : formatReport(report));
+if (failed.length > 0) process.exitCode = 3;
 else if (report.missed.length > 0) process.exitCode = 1;

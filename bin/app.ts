@@ -1,17 +1,17 @@
-// The CDK app: `cdk synth` bundles functions and console and then runs this (cdk.json).
+// CDK entry point. `cdk synth` bundles the functions and the console first (see cdk.json).
 import { readdirSync } from 'node:fs';
-import { makeApp } from '../lib/app.ts';
-import { WrongContext } from '../lib/context.ts';
-import { places } from '../lib/places.ts';
+import { InvalidContextError } from '../lib/context.ts';
+import { assetPaths } from '../lib/paths.ts';
+import { createApp } from '../lib/stack.ts';
 
-const built = readdirSync(places.functions)
+const built = readdirSync(assetPaths.functions)
   .filter((name) => name.endsWith('.mjs'))
   .map((name) => name.slice(0, -'.mjs'.length));
 try {
-  makeApp({ folder: places.functions, built, console: places.console }).app.synth();
-} catch (thrown) {
-  // What was typed wrong needs a sentence, not a stack.
-  if (!(thrown instanceof WrongContext)) throw thrown;
-  console.error(thrown.message);
+  createApp({ folder: assetPaths.functions, built, console: assetPaths.console }).app.synth();
+} catch (error) {
+  // Print configuration errors without a stack trace.
+  if (!(error instanceof InvalidContextError)) throw error;
+  console.error(error.message);
   process.exitCode = 1;
 }

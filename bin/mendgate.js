@@ -1,30 +1,30 @@
 #!/usr/bin/env node
-// Finds a Node that can run Mendgate, then runs the bundle: in this process when this Node will do, else in another one.
+// Runs the CLI bundle, in a child process with a newer Node.js if the current version is too old.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { become, endWithParent, findNode, isNewEnough, nodeIsTooOld } from './node24.js';
+import { exitWithParent, findNode, formatUnsupportedNodeError, isSupportedNode, runInForeground } from './node24.js';
 
-const here = fileURLToPath(import.meta.url);
-const root = dirname(dirname(here));
+const launcherPath = fileURLToPath(import.meta.url);
+const root = dirname(dirname(launcherPath));
 
 async function launch() {
-  // Only a checkout has sources: what was packed is complete as it is.
+  // Only a source checkout needs a build. The published package includes the bundle.
   if (existsSync(join(root, 'src'))) {
     const { prepare } = await import('../tools/prepare.js');
     prepare(root);
   }
   const node = findNode(root);
   if (node === undefined) {
-    process.stderr.write(nodeIsTooOld());
+    process.stderr.write(formatUnsupportedNodeError());
     process.exitCode = 3;
     return;
   }
-  if (!isNewEnough(process.version)) {
-    become(node, [here, ...process.argv.slice(2)], { tied: true });
+  if (!isSupportedNode(process.version)) {
+    runInForeground(node, [launcherPath, ...process.argv.slice(2)], { ipc: true });
     return;
   }
-  endWithParent();
+  exitWithParent();
   process.env.MENDGATE_ROOT = root;
   await import(pathToFileURL(join(root, 'dist', 'mendgate.js')).href);
 }

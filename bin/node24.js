@@ -1,53 +1,53 @@
-// Plain JavaScript on purpose: read by whatever Node people have, before a new enough one is found.
+// Plain JavaScript, because this file must load on older Node.js versions.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 
-export const neededMajor = 24;
+export const minimumNodeMajor = 24;
 
 /**
- * Whether a version like 'v24.1.0' is new enough.
+ * Whether a version such as 'v24.1.0' meets the minimum.
  * @param {string} version
  */
-export const isNewEnough = (version) => Number(/^v?(\d+)/.exec(version)?.[1]) >= neededMajor;
+export const isSupportedNode = (version) => Number(/^v?(\d+)/.exec(version)?.[1]) >= minimumNodeMajor;
 
 /**
- * The running Node when it is new enough, else the `node` package installed beside or below `root`, else undefined.
+ * Returns the current Node.js executable if supported, otherwise the one in the `node` package, if installed.
  * @param {string} root
  * @returns {string | undefined}
  */
 export function findNode(root, version = process.version) {
-  if (isNewEnough(version)) return process.execPath;
+  if (isSupportedNode(version)) return process.execPath;
   try {
     const manifest = createRequire(join(root, 'package.json')).resolve('node/package.json');
-    const found = join(dirname(manifest), 'bin', process.platform === 'win32' ? 'node.exe' : 'node');
-    return existsSync(found) ? found : undefined;
+    const executable = join(dirname(manifest), 'bin', process.platform === 'win32' ? 'node.exe' : 'node');
+    return existsSync(executable) ? executable : undefined;
   } catch {
     return undefined;
   }
 }
 
-/** What to print when `findNode` found nothing. */
-export const nodeIsTooOld = (version = process.version) =>
-  `mendgate: this is Node ${version}; Mendgate needs Node ${neededMajor} or newer.\n` +
-  `  Install it from https://nodejs.org/, or beside this package with: npm install node@${neededMajor}\n`;
+/** Returns the error message for when no supported Node.js is found. */
+export const formatUnsupportedNodeError = (version = process.version) =>
+  `mendgate: this is Node ${version}; Mendgate needs Node ${minimumNodeMajor} or newer.\n` +
+  `  Install it from https://nodejs.org/, or beside this package with: npm install node@${minimumNodeMajor}\n`;
 
 /**
- * Runs a program in this one's place: same terminal, same exit code, signals passed on. With `tied` it learns when this
- * process is gone without a word (SIGKILL), through a channel that closes.
+ * Runs a child process on the same terminal, forwards signals and exits with its exit code. With `ipc`, the child gets
+ * a channel that closes if this process is killed.
  * @param {string} command
  * @param {readonly string[]} args
- * @param {{ env?: NodeJS.ProcessEnv, tied?: boolean }} [options]
+ * @param {{ env?: NodeJS.ProcessEnv, ipc?: boolean }} [options]
  */
-export function become(command, args, { env = process.env, tied = false } = {}) {
-  const child = spawn(command, [...args], { env, stdio: ['inherit', 'inherit', 'inherit', tied ? 'ipc' : 'ignore'] });
+export function runInForeground(command, args, { env = process.env, ipc = false } = {}) {
+  const child = spawn(command, [...args], { env, stdio: ['inherit', 'inherit', 'inherit', ipc ? 'ipc' : 'ignore'] });
   /** @type {NodeJS.Signals[]} */
-  const passedOn = ['SIGINT', 'SIGTERM', 'SIGHUP'];
-  for (const signal of passedOn)
+  const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+  for (const signal of forwardedSignals)
     process.on(signal, () => {
-      // A terminal sends Ctrl+C to the child as well: once is what was meant.
+      // A terminal already sends Ctrl+C to the child, so do not send it twice.
       if (signal !== 'SIGINT' || !process.stdin.isTTY) child.kill(signal);
     });
   child.on('error', (error) => {
@@ -56,15 +56,15 @@ export function become(command, args, { env = process.env, tied = false } = {}) 
   });
   child.on('exit', (code, signal) => {
     if (signal === null) process.exit(code ?? 3);
-    // It died of a signal: so do we, that a shell sees what happened; where that does not end us, with the usual number.
-    for (const caught of passedOn) process.removeAllListeners(caught);
+    // Re-raise the child's signal for the shell. If it does not terminate this process, exit with 128 + signal.
+    for (const forwarded of forwardedSignals) process.removeAllListeners(forwarded);
     process.exitCode = 128 + constants.signals[signal];
     process.kill(process.pid, signal);
   });
 }
 
-/** The other end of `tied`: when whoever started us is gone, end as if asked to, and for certain. */
-export function endWithParent() {
+/** Sends SIGTERM to this process when the parent's IPC channel closes, then SIGKILL after 10 seconds. */
+export function exitWithParent() {
   if (!process.channel) return;
   process.on('disconnect', () => {
     setTimeout(() => process.kill(process.pid, 'SIGKILL'), 10_000).unref();

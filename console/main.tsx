@@ -2,14 +2,14 @@ import '@cloudscape-design/global-styles/index.css';
 import './app/console.css';
 import { createRoot } from 'react-dom/client';
 import { App } from './app/app.tsx';
-import { startTheme } from './app/theme.ts';
+import { initTheme } from './app/theme.ts';
 
-startTheme();
-// Parts of an older console are gone after an update: the page as it is now has them.
+initTheme();
+// A deployment removes old chunks. Reload to get the current ones.
 addEventListener('vite:preloadError', (event) => {
   event.preventDefault();
   location.reload();
 });
-const place = document.getElementById('console');
-if (place === null) throw new Error('the page has no place for the console');
-createRoot(place).render(<App />);
+const container = document.getElementById('console');
+if (container === null) throw new Error('Root element #console not found');
+createRoot(container).render(<App />);

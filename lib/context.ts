@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { clusterTextAtMost, DeployedCluster } from '../src/contracts/deployed-clusters.ts';
-import { houseRulesPlace } from './places.ts';
+import { DeployedCluster, maxClusterConfigLength } from '../src/contracts/deployment/clusters.ts';
+import { defaultConfigMountPath } from './paths.ts';
 
-/** Every name the app reads from CDK's context begins with this, so that a misspelt one can be told from another tool's. */
+/** Prefix of Mendgate's context keys. It distinguishes a misspelled key from another tool's key. */
 const prefix = 'mendgate:';
 
 const json = <T extends z.ZodType>(schema: T) =>
@@ -11,58 +11,65 @@ const json = <T extends z.ZodType>(schema: T) =>
     try {
       return JSON.parse(value);
     } catch {
-      context.issues.push({ code: 'custom', message: "not JSON: quote it for your shell, as in '[…]'", input: value });
+      context.issues.push({
+        code: 'custom',
+        message: "invalid JSON; check the shell quoting, for example '[…]'",
+        input: value,
+      });
       return z.NEVER;
     }
   }, schema);
 
-/** What a deployment may be told, and what it is when nothing is said. */
+/** Deployment options and their defaults. */
 export const DeployContext = z
   .strictObject({
-    /** The name of the stack, and of what is named after it: two of them live beside each other in one account. */
+    /** Stack name, also used as the resource name prefix. Must be unique per account and region. */
     stack: z
       .string()
-      .regex(/^[A-Za-z][A-Za-z0-9-]{0,31}$/, 'a letter, then at most 31 letters, digits and hyphens')
+      .regex(/^[A-Za-z][A-Za-z0-9-]{0,31}$/, 'must be a letter followed by at most 31 letters, digits or hyphens')
       .default('mendgate'),
     tenant: z
       .string()
-      .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'lower-case letters, digits and hyphens, at most 63')
-      .default('home'),
+      .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be 1 to 63 lowercase letters, digits or hyphens')
+      .default('default'),
     clusters: json(z.array(DeployedCluster).max(50)).default([]),
-    /** Where people's tokens come from; without it the stack makes a Cognito user pool. */
+    /** OIDC issuer URL. If omitted, the stack creates a Cognito user pool. */
     issuer: z
       .url({ protocol: /^https?$/ })
-      .regex(/^(https:|http:\/\/(127\.0\.0\.1|localhost)[:/])/, 'an https address: tokens are only as safe as its keys')
+      .regex(/^(https:|http:\/\/(127\.0\.0\.1|localhost)[:/])/, 'must be an HTTPS URL')
       .optional(),
     audience: z.string().min(1).max(256).optional(),
-    /** Where the issuer hands out tokens, when that is another host than its own: the console may then speak to it. */
+    /** Origin of the token endpoint, if it differs from the issuer's. Added to the console's `connect-src`. */
     tokenOrigin: z
       .string()
-      .regex(/^https:\/\/[a-z0-9.-]+(:\d{1,5})?$/, 'an origin: https and a host, nothing behind it')
+      .regex(/^https:\/\/[a-z0-9.-]+(:\d{1,5})?$/, 'must be an HTTPS origin without a path')
       .optional(),
-    /** The first owner's mail address: the user pool made here invites it. */
+    /** Email address of the first owner, who is invited to the Cognito user pool. */
     owner: z.email().optional(),
-    /** Who hears the operator's alarms: they get a mail that asks them to confirm. */
+    /** Email address for Mendgate's own CloudWatch alarms. The SNS subscription must be confirmed. */
     operator: z.email().optional(),
-    /** Whom letters about waiting plans are from; without it none is sent. */
-    mailFrom: z.email().optional(),
-    /** An identity that SES has verified already, the address or its domain; without it the stack makes the address one. */
-    mailIdentity: z
+    /** Sender address for approval emails. If omitted, email is disabled. */
+    emailFrom: z.email().optional(),
+    /** An existing verified SES identity (address or domain). If omitted, one is created for `emailFrom`. */
+    emailIdentity: z
       .string()
-      .regex(/^([^\s@]+@)?([a-z0-9-]+\.)+[a-z]{2,}$/i, 'an address or a domain')
+      .regex(/^([^\s@]+@)?([a-z0-9-]+\.)+[a-z]{2,}$/i, 'must be an email address or a domain')
       .optional(),
-    /** `destroy` only for tests: deleting the stack then deletes every incident and its audit. */
+    /** Removal policy. With `destroy` (for tests), deleting the stack deletes all incidents and the audit log. */
     removal: z.enum(['retain', 'destroy']).default('retain'),
-    /** `latest` only for emulators that know no aliases of machines: executions then start on the newest definition. */
+    /** State machine revision to start. Use `latest` only on emulators that do not support aliases. */
     start: z.enum(['alias', 'latest']).default('alias'),
-    /** Where functions find the house rules; another folder only for emulators that mount no layers. */
-    houseRules: z.string().startsWith('/', 'an absolute path').default(houseRulesPlace),
-    /** `on` where API Gateway may log in this account: it logs WebSocket APIs through a role that is set for all of it. */
-    liveLog: z.enum(['on', 'off']).default('off'),
-    /** Where an emulator takes what is posted to connections, with `{api}` in place of the API's id. */
-    liveEndpoint: z
+    /** Path of the default configuration. Override it only on emulators that do not mount Lambda layers. */
+    defaultConfig: z.string().startsWith('/', 'must be an absolute path').default(defaultConfigMountPath),
+    /** WebSocket access logging. Requires the account-level CloudWatch Logs role for API Gateway. */
+    webSocketLogs: z.enum(['on', 'off']).default('off'),
+    /** An emulator's API Gateway Management API endpoint. `{api}` is replaced with the API ID. */
+    webSocketEndpoint: z
       .string()
-      .regex(/^https?:\/\/[^\s{}]+\{api\}[^\s{}]*[^\s{}/]$/, 'an address with {api} in it and no slash at its end')
+      .regex(
+        /^https?:\/\/[^\s{}]+\{api\}[^\s{}]*[^\s{}/]$/,
+        'must be a URL that contains {api} and has no trailing slash',
+      )
       .optional(),
   })
   .superRefine((value, context) => {
@@ -70,67 +77,70 @@ export const DeployContext = z
       context.addIssue({
         code: 'custom',
         path: [value.issuer === undefined ? 'issuer' : 'audience'],
-        message: 'issuer and audience come together: a token of another application must not be taken',
+        message: 'issuer and audience must be set together',
       });
     if (value.tokenOrigin !== undefined && value.issuer === undefined)
-      context.addIssue({ code: 'custom', path: ['tokenOrigin'], message: 'it belongs to an issuer: name that too' });
-    const { mailFrom, mailIdentity } = value;
-    if (mailIdentity !== undefined && mailFrom !== mailIdentity && !isBelow(mailFrom, mailIdentity))
+      context.addIssue({ code: 'custom', path: ['tokenOrigin'], message: 'requires mendgate:issuer' });
+    const { emailFrom, emailIdentity } = value;
+    if (emailIdentity !== undefined && emailFrom !== emailIdentity && !isInDomain(emailFrom, emailIdentity))
       context.addIssue({
         code: 'custom',
-        path: [mailFrom === undefined ? 'mailFrom' : 'mailIdentity'],
-        message: 'letters are from an address that is the identity, or lies in its domain',
+        path: [emailFrom === undefined ? 'emailFrom' : 'emailIdentity'],
+        message: 'the sender address must match the SES identity or belong to its domain',
       });
     const { length } = JSON.stringify(value.clusters);
-    if (length > clusterTextAtMost)
+    if (length > maxClusterConfigLength)
       context.addIssue({
         code: 'custom',
         path: ['clusters'],
-        message: `${length} characters, and functions can be told ${clusterTextAtMost}: give some to a second stack`,
+        message: `${length} characters, but the Lambda environment has room for ${maxClusterConfigLength}; move some clusters to a second stack`,
       });
     if (value.owner !== undefined && value.issuer !== undefined)
       context.addIssue({
         code: 'custom',
         path: ['owner'],
-        message: 'the issuer invites its own people: leave it out, and let the owner in with the function add-person',
+        message: 'cannot be used with an external issuer; remove it and invoke the create-user function instead',
       });
     const ids = value.clusters.map((cluster) => cluster.id);
-    for (const [at, id] of ids.entries())
-      if (ids.indexOf(id) < at)
-        context.addIssue({ code: 'custom', path: ['clusters', at, 'id'], message: `${id} is named twice` });
+    for (const [index, id] of ids.entries())
+      if (ids.indexOf(id) < index)
+        context.addIssue({ code: 'custom', path: ['clusters', index, 'id'], message: `duplicate cluster ID ${id}` });
   });
 export type DeployContext = z.infer<typeof DeployContext>;
 
-/** `a@mail.example.com` may be sent by whoever verified mail.example.com or example.com. */
-const isBelow = (address: string | undefined, domain: string): boolean =>
+/** Whether an email address belongs to the domain or one of its subdomains. */
+const isInDomain = (address: string | undefined, domain: string): boolean =>
   `.${address?.split('@')[1]?.toLowerCase()}`.endsWith(`.${domain.toLowerCase()}`);
 
-export class WrongContext extends Error {
-  override name = 'WrongContext';
+/** Invalid CDK context. The message lists every problem and is printed without a stack trace. */
+export class InvalidContextError extends Error {
+  override name = 'InvalidContextError';
 }
 
 /**
- * The deployment's own values among all of CDK's context. Throws WrongContext naming every key that does not fit and what
- * would; names it does not know are refused too, since a misspelt one would silently mean the default.
+ * Parses the `mendgate:` keys of the CDK context. Unknown keys are rejected so that a typo does not silently select a
+ * default.
+ *
+ * @throws InvalidContextError listing every invalid key.
  */
-export function readContext(all: Readonly<Record<string, unknown>>): DeployContext {
-  const own = Object.entries(all)
+export function readContext(cdkContext: Readonly<Record<string, unknown>>): DeployContext {
+  const entries = Object.entries(cdkContext)
     .filter(([key, value]) => key.startsWith(prefix) && value !== undefined)
     .map(([key, value]) => [key.slice(prefix.length), value]);
-  const parsed = DeployContext.safeParse(Object.fromEntries(own));
+  const parsed = DeployContext.safeParse(Object.fromEntries(entries));
   if (parsed.success) return parsed.data;
-  const known = Object.keys(DeployContext.shape).map((name) => `${prefix}${name}`);
+  const validKeys = Object.keys(DeployContext.shape).map((name) => `${prefix}${name}`);
   const lines = parsed.error.issues.flatMap((issue) =>
     issue.code === 'unrecognized_keys' && issue.path.length === 0
-      ? issue.keys.map((key) => `${prefix}${key} is not known: the names are ${known.join(', ')}`)
-      : [`${prefix}${pathOf(issue.path)}: ${issue.message}`],
+      ? issue.keys.map((key) => `${prefix}${key} is unknown; valid keys: ${validKeys.join(', ')}`)
+      : [`${prefix}${formatPath(issue.path)}: ${issue.message}`],
   );
-  throw new WrongContext(
-    `The context does not fit, so nothing was made:\n${lines.map((line) => `  ${line}`).join('\n')}\nGive values as -c ${prefix}NAME=VALUE or in cdk.json; docs/operate.md lists them.`,
+  throw new InvalidContextError(
+    `Invalid CDK context:\n${lines.map((line) => `  ${line}`).join('\n')}\nSet values with -c ${prefix}NAME=VALUE or in cdk.json. See docs/guides/deploy-aws.md.`,
   );
 }
 
-const pathOf = (path: readonly PropertyKey[]): string =>
+const formatPath = (path: readonly PropertyKey[]): string =>
   path
-    .map((part, at) => (typeof part === 'number' ? `[${part}]` : at === 0 ? String(part) : `.${String(part)}`))
+    .map((part, index) => (typeof part === 'number' ? `[${part}]` : index === 0 ? String(part) : `.${String(part)}`))
     .join('');

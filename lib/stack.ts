@@ -1,56 +1,55 @@
-import { type App, ArnFormat, Aws, CfnOutput, RemovalPolicy, Stack } from 'aws-cdk-lib';
-import { AlarmEvents } from './alarm-events.ts';
-import { AlertsQueue } from './alerts-queue.ts';
-import { AlertsReader } from './alerts-reader.ts';
-import { AuditTable } from './audit-table.ts';
-import { ClusterRoles, clusterRolesArn, eksAmong } from './cluster-roles.ts';
-import { ConsoleSite } from './console-site.ts';
-import type { DeployContext } from './context.ts';
-import { DeadLetterQueue } from './dead-letter-queue.ts';
-import { FailedExecutions } from './failed-executions.ts';
-import { FrontDoor } from './front-door.ts';
-import { type FunctionCode, Functions } from './functions.ts';
-import { HouseRulesLayer } from './house-rules-layer.ts';
-import { Api } from './http-api.ts';
-import { IncidentsTable } from './incidents-table.ts';
-import { DeploymentKey } from './key.ts';
-import { LinksKey } from './links-key.ts';
-import { LiveApi, liveStage } from './live-api.ts';
-import { configurationName, Mail, mailArns } from './mail.ts';
-import { ObjectsBucket } from './objects-bucket.ts';
-import { OperatorAlarms } from './operator-alarms.ts';
-import { OperatorTopic } from './operator-topic.ts';
-import { OutboxStream } from './outbox-stream.ts';
-import { People } from './people.ts';
-import { aliasName, executionsArn, Machine, machineArn } from './state-machine.ts';
-import { SweepSchedule } from './sweep-schedule.ts';
-import { waysInto } from './ways-into-clusters.ts';
+import { App, type AppProps, ArnFormat, Aws, CfnOutput, RemovalPolicy, Stack, Validations } from 'aws-cdk-lib';
+import { AwsSolutionsChecks } from 'cdk-nag';
+import { type DeployContext, readContext } from './context.ts';
+import { configurationSetName, EmailSender, getEmailArns } from './email.ts';
+import { CloudWatchAlarmRule } from './events/cloudwatch-alarm-rule.ts';
+import { OutboxStream } from './events/outbox-stream.ts';
+import { AlertsEventSource, AlertsQueue, DeadLetterQueue } from './events/queues.ts';
+import { SweepSchedule } from './events/sweep-schedule.ts';
+import {
+  ClusterRoles,
+  clusterRoleArnPrefix,
+  filterEksClusters,
+  getClusterCredentialArns,
+} from './iam/cluster-access.ts';
+import { DefaultConfigLayer, type FunctionCode, Functions } from './lambda/functions.ts';
+import { OperatorAlarms, OperatorTopic } from './monitoring.ts';
+import { DeploymentKey, LinkSigningKey } from './storage/keys.ts';
+import { ObjectsBucket } from './storage/objects-bucket.ts';
+import { AuditTable, IncidentsTable } from './storage/tables.ts';
+import { Authentication } from './web/authentication.ts';
+import { ConsoleSite } from './web/console-site.ts';
+import { SiteDistribution } from './web/distribution.ts';
+import { EventStreamApi, webSocketStageName } from './web/event-stream-api.ts';
+import { Api } from './web/http-api.ts';
+import { FailedExecutionRule } from './workflows/failed-execution-rule.ts';
+import { aliasName, executionsArn, stateMachineArn, Workflow } from './workflows/state-machine.ts';
 
-/** One Mendgate: everything of it, under one name. */
+/** A complete Mendgate deployment. */
 export class MendgateStack extends Stack {
   constructor(app: App, context: DeployContext, code: FunctionCode) {
     super(app, context.stack, {
-      description: 'Mendgate: turns alarms into fixes that wait for your yes',
+      description: 'Mendgate: investigates alerts and runs approved fixes',
       terminationProtection: context.removal === 'retain',
     });
     const removalPolicy = context.removal === 'destroy' ? RemovalPolicy.DESTROY : RemovalPolicy.RETAIN;
     const { key } = new DeploymentKey(this, 'DeploymentKey', { removalPolicy });
-    const kept = { key, removalPolicy };
-    const incidents = new IncidentsTable(this, 'IncidentsTable', kept);
-    const audit = new AuditTable(this, 'AuditTable', kept);
-    const { bucket } = new ObjectsBucket(this, 'ObjectsBucket', kept);
+    const storageProps = { key, removalPolicy };
+    const incidents = new IncidentsTable(this, 'IncidentsTable', storageProps);
+    const audit = new AuditTable(this, 'AuditTable', storageProps);
+    const { bucket } = new ObjectsBucket(this, 'ObjectsBucket', storageProps);
     const alerts = new AlertsQueue(this, 'AlertsQueue', { key });
     const undeliveredOutbox = new DeadLetterQueue(this, 'UndeliveredOutbox', { key }).queue;
     const undeliveredEvents = new DeadLetterQueue(this, 'UndeliveredEvents', { key }).queue;
-    const { layer } = new HouseRulesLayer(this, 'HouseRules');
-    const investigation = machineArn(this, 'investigation');
-    const remediation = machineArn(this, 'remediation');
-    const secrets = this.stackName;
-    const clusters = eksAmong(context.clusters);
-    const startThrough = context.start === 'alias' ? `:${aliasName}` : '';
+    const { layer } = new DefaultConfigLayer(this, 'DefaultConfig');
+    const investigation = stateMachineArn(this, 'investigation');
+    const remediation = stateMachineArn(this, 'remediation');
+    const secretsPrefix = this.stackName;
+    const clusters = filterEksClusters(context.clusters);
+    const aliasSuffix = context.start === 'alias' ? `:${aliasName}` : '';
 
-    const live = new LiveApi(this, 'Live');
-    const people = new People(this, 'People', { context, removalPolicy });
+    const eventStream = new EventStreamApi(this, 'EventStream');
+    const authentication = new Authentication(this, 'Authentication', { context, removalPolicy });
     const functions = new Functions(this, 'Functions', {
       code,
       layer,
@@ -59,20 +58,20 @@ export class MendgateStack extends Stack {
         INCIDENTS_TABLE: incidents.table.tableName,
         OBJECTS_BUCKET: bucket.bucketName,
         ALERTS_QUEUE_URL: alerts.queue.queueUrl,
-        INVESTIGATION_ARN: `${investigation}${startThrough}`,
-        REMEDIATION_ARN: `${remediation}${startThrough}`,
-        SEAL_KEY_ID: key.keyArn,
-        SECRETS_PREFIX: secrets,
+        INVESTIGATION_ARN: `${investigation}${aliasSuffix}`,
+        REMEDIATION_ARN: `${remediation}${aliasSuffix}`,
+        ENCRYPTION_KEY_ID: key.keyArn,
+        SECRETS_PREFIX: secretsPrefix,
         CLUSTERS: JSON.stringify(context.clusters),
-        CLUSTER_ROLES: clusterRolesArn(this),
-        HOUSE_RULES: context.houseRules,
-        ISSUER: people.issuer,
-        CLIENT_ID: people.audience,
-        LIVE_ENDPOINT: live.endpoint(context.liveEndpoint),
+        CLUSTER_ROLES: clusterRoleArnPrefix(this),
+        DEFAULT_CONFIG: context.defaultConfig,
+        ISSUER: authentication.issuer,
+        CLIENT_ID: authentication.audience,
+        WEBSOCKET_ENDPOINT: eventStream.endpoint(context.webSocketEndpoint),
         AUDIT_TABLE: audit.table.tableName,
-        ...(context.mailFrom !== undefined && {
-          MAIL_FROM: context.mailFrom,
-          MAIL_CONFIGURATION: configurationName(this),
+        ...(context.emailFrom !== undefined && {
+          EMAIL_FROM: context.emailFrom,
+          SES_CONFIGURATION_SET: configurationSetName(this),
         }),
       },
       arns: {
@@ -88,98 +87,114 @@ export class MendgateStack extends Stack {
           InvestigationMachine: executionsArn(this, 'investigation'),
           RemediationMachine: executionsArn(this, 'remediation'),
         },
-        // Secrets Manager ends each name with six characters of its own.
         Secrets: this.formatArn({
           service: 'secretsmanager',
           resource: 'secret',
-          resourceName: `${secrets}/*`,
+          resourceName: secretsPrefix,
           arnFormat: ArnFormat.COLON_RESOURCE_NAME,
         }),
-        SealKey: key.keyArn,
-        ...mailArns(this, context),
+        EncryptionKey: key.keyArn,
+        ...getEmailArns(this, context),
         DeploymentKey: key.keyArn,
-        LiveStage: live.stageArn,
+        WebSocketStage: eventStream.stageArn,
         AuditTable: audit.table.tableArn,
-        ...waysInto(this, secrets, context.clusters),
+        ...getClusterCredentialArns(this, secretsPrefix, context.clusters),
         region: this.region,
+        tenant: context.tenant,
       },
     });
-    const started = { functions, alias: context.start === 'alias', key };
-    const machines = {
-      investigation: new Machine(this, 'Investigation', { name: 'investigation', ...started }).machine,
-      remediation: new Machine(this, 'Remediation', { name: 'remediation', ...started }).machine,
+    const workflowProps = { functions, alias: context.start === 'alias', key };
+    const stateMachines = {
+      investigation: new Workflow(this, 'Investigation', { name: 'investigation', ...workflowProps }).stateMachine,
+      remediation: new Workflow(this, 'Remediation', { name: 'remediation', ...workflowProps }).stateMachine,
     };
-    const { api } = new Api(this, 'Api', { functions, people: people.authorizer });
-    live.serve(functions, context.liveLog === 'on');
-    const site = new ConsoleSite(this, 'ConsoleSite', { code: code.console, speaksTo: people.origins });
-    const frontDoor = new FrontDoor(this, 'FrontDoor', { api, live: live.api, site });
-    functions.tellSiteUrl(frontDoor.url);
-    people.comeBackTo(frontDoor.url);
+    const { api } = new Api(this, 'Api', { functions, authorizer: authentication.authorizer });
+    eventStream.addRoutes(functions, context.webSocketLogs === 'on');
+    const site = new ConsoleSite(this, 'ConsoleSite', { code: code.console, connectOrigins: authentication.origins });
+    const distribution = new SiteDistribution(this, 'Cdn', { api, webSocketApi: eventStream.api, site });
+    functions.setSiteUrl(distribution.url);
+    authentication.setRedirectUrls(distribution.url);
 
-    new AlertsReader(this, 'AlertsReader', { alerts: alerts.queue, handler: functions.get('open-incident') });
-    new AlarmEvents(this, 'AlarmEvents', {
+    new AlertsEventSource(this, 'AlertsEventSource', {
       alerts: alerts.queue,
-      undelivered: undeliveredEvents,
+      handler: functions.get('alert-consumer'),
+    });
+    new CloudWatchAlarmRule(this, 'CloudWatchAlarms', {
+      alerts: alerts.queue,
+      deadLetterQueue: undeliveredEvents,
       tenant: context.tenant,
     });
     new OutboxStream(this, 'OutboxStream', {
       streamArn: incidents.streamArn,
-      handler: functions.get('deliver-outbox'),
-      undelivered: undeliveredOutbox,
+      handler: functions.get('stream-consumer'),
+      deadLetterQueue: undeliveredOutbox,
     });
-    new FailedExecutions(this, 'FailedExecutions', {
-      machines: [investigation, remediation],
-      handler: functions.get('take-failed-execution'),
-      undelivered: undeliveredEvents,
+    new FailedExecutionRule(this, 'FailedExecutions', {
+      stateMachineArns: [investigation, remediation],
+      handler: functions.get('workflow-failure'),
+      deadLetterQueue: undeliveredEvents,
     });
     new SweepSchedule(this, 'Sweep', {
-      handler: functions.get('sweep'),
+      handler: functions.get('sweeper'),
       tenant: context.tenant,
-      undelivered: undeliveredEvents,
+      deadLetterQueue: undeliveredEvents,
     });
     if (clusters.length > 0) new ClusterRoles(this, 'Clusters', { clusters, functions });
-    const operator = new OperatorTopic(this, 'Operator', { key, mail: context.operator });
+    const operator = new OperatorTopic(this, 'Operator', { key, email: context.operator });
     const { topic } = operator;
-    new LinksKey(this, 'LinksKey', { prefix: secrets });
-    if (context.mailFrom !== undefined)
-      new Mail(this, 'Mail', { from: context.mailFrom, identity: context.mailIdentity, operator });
+    new LinkSigningKey(this, 'LinkSigningKey', { prefix: secretsPrefix });
+    if (context.emailFrom !== undefined)
+      new EmailSender(this, 'Email', { from: context.emailFrom, identity: context.emailIdentity, operator });
     new OperatorAlarms(this, 'Alarms', {
       functions,
-      machines,
+      stateMachines,
       alerts: alerts.queue,
-      deadLetters: alerts.deadLetters,
+      deadLetters: alerts.deadLetterQueue,
       undeliveredOutbox,
       undeliveredEvents,
       api,
       topic,
     });
 
-    this.tell({
-      Url: frontDoor.url,
+    this.addOutputs({
+      Url: distribution.url,
       ApiUrl: api.apiEndpoint,
       ApiId: api.apiId,
-      LiveUrl: `${live.api.apiEndpoint}/${liveStage}`,
-      LiveApiId: live.api.apiId,
-      Issuer: people.issuer,
-      Audience: people.audience,
+      WebSocketUrl: `${eventStream.api.apiEndpoint}/${webSocketStageName}`,
+      WebSocketApiId: eventStream.api.apiId,
+      Issuer: authentication.issuer,
+      Audience: authentication.audience,
       IncidentsTableName: incidents.table.tableName,
       AuditTableName: audit.table.tableName,
       ObjectsBucketName: bucket.bucketName,
       ConsoleBucketName: site.bucketName,
       AlertsQueueUrl: alerts.queue.queueUrl,
-      DeadLettersUrl: alerts.deadLetters.queueUrl,
+      DeadLetterQueueUrl: alerts.deadLetterQueue.queueUrl,
       UndeliveredOutboxUrl: undeliveredOutbox.queueUrl,
       UndeliveredEventsUrl: undeliveredEvents.queueUrl,
-      InvestigationArn: `${investigation}${startThrough}`,
-      RemediationArn: `${remediation}${startThrough}`,
+      InvestigationArn: `${investigation}${aliasSuffix}`,
+      RemediationArn: `${remediation}${aliasSuffix}`,
       KeyArn: key.keyArn,
-      SecretsPrefix: secrets,
+      SecretsPrefix: secretsPrefix,
       OperatorTopicArn: topic.topicArn,
       Region: Aws.REGION,
     });
   }
 
-  private tell(outputs: Readonly<Record<string, string>>): void {
+  private addOutputs(outputs: Readonly<Record<string, string>>): void {
     for (const [name, value] of Object.entries(outputs)) new CfnOutput(this, name, { value });
   }
+}
+
+/**
+ * Creates the CDK app and its stack, with the cdk-nag AWS Solutions checks enabled.
+ *
+ * @throws InvalidContextError if the CDK context is invalid.
+ */
+export function createApp(code: FunctionCode, props: AppProps = {}): { app: App; stack: MendgateStack } {
+  const app = new App(props);
+  const context = readContext(app.node.getAllContext() as Readonly<Record<string, unknown>>);
+  const stack = new MendgateStack(app, context, code);
+  Validations.of(app).addPlugins(new AwsSolutionsChecks(app));
+  return { app, stack };
 }

@@ -1,3 +1,3 @@
-import { refuseLeftovers } from './left-behind.ts';
+import { failOnLeaks } from './leak-detection.ts';
 
-refuseLeftovers();
+failOnLeaks();

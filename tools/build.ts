@@ -1,21 +1,21 @@
-// node tools/build.ts [--clean] [--only bundle|console] [--meta FILE]: bundles the command line, the home included, into
-// dist/, and builds the console into dist/console/.
+// Usage: node tools/build.ts [--clean] [--only bundle|console] [--meta FILE]
+// Bundles the CLI and server into dist/ and builds the web console into dist/console/.
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type BuildOptions, build, type OutputFile } from 'esbuild';
-import { noticesOf } from './notices.ts';
-import { bundleStamp, sourcesHash } from './prepare.js';
+import { buildLicenseNotices } from './license-notices.ts';
+import { bundleStamp, hashBundleSources } from './prepare.js';
 
 const root = dirname(import.meta.dirname);
 const dist = join(root, 'dist');
 const consoleDist = join(dist, 'console');
-const notices = 'THIRD-PARTY-LICENSES.txt';
+const noticesFile = 'THIRD-PARTY-LICENSES.txt';
 
-/** Longer than any home is likely to run on an old bundle: a chunk it has yet to load must still be there. */
+/** Old chunks are kept because a server that is still running the previous bundle may load them lazily. */
 const keepOldChunksMs = 7 * 24 * 3600_000;
 
-/** What both the shipped bundle and measurements of it are built with. */
+/** esbuild options shared by the release bundle and the bundle size tests. */
 export const bundleOptions = {
   absWorkingDir: root,
   entryPoints: { mendgate: 'src/cli/main.ts' },
@@ -24,15 +24,14 @@ export const bundleOptions = {
   platform: 'node',
   target: 'node24',
   format: 'esm',
-  // Each command loads what it needs: the Kubernetes client alone takes longer than all the rest.
   splitting: true,
   chunkNames: 'chunks/[name]-[hash]',
   minify: true,
-  // Names in stack traces are worth their bytes.
+  // Keeps stack traces readable.
   keepNames: true,
   legalComments: 'linked',
   logLevel: 'warning',
-  // CommonJS packages inside an ES module still ask for these.
+  // Bundled CommonJS packages need `require`.
   banner: {
     js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",
   },
@@ -44,49 +43,54 @@ if (import.meta.main) {
   });
   if (values.only !== 'console') await buildBundle(values);
   if (values.only !== 'bundle') {
-    // Vite takes longer to load than the bundle to build.
+    // Imported lazily because loading Vite takes longer than building the bundle.
     const { buildConsole } = await import('./console/build.ts');
     await buildConsole(values);
   }
 }
 
 async function buildBundle(values: { clean: boolean; meta?: string | undefined }): Promise<void> {
-  // Before the sources are read: a change while we build makes the bundle stale, never wrongly fresh.
-  const stamp = bundleStamp(sourcesHash(root));
-  const begin = performance.now();
+  // Hash the sources first, so that an edit during the build marks the bundle as stale.
+  const stamp = bundleStamp(hashBundleSources(root));
+  const startedAt = performance.now();
   const { outputFiles, metafile } = await build({ ...bundleOptions, write: false, metafile: true }).catch(() => {
-    // esbuild has said what is wrong.
+    // esbuild has already printed the error.
     process.exit(1);
   });
   mkdirSync(dist, { recursive: true });
-  writeFileSync(join(dist, notices), noticesOf(root, Object.keys(metafile.inputs)));
-  put(outputFiles, stamp, values.clean ? 0 : keepOldChunksMs);
+  writeFileSync(join(dist, noticesFile), buildLicenseNotices(root, Object.keys(metafile.inputs)));
+  writeBundle(outputFiles, stamp, values.clean ? 0 : keepOldChunksMs);
   if (values.meta !== undefined) writeFileSync(values.meta, JSON.stringify(metafile));
   const kilobytes = outputFiles.reduce((sum, file) => sum + file.contents.length, 0) / 1000;
-  const tookMs = performance.now() - begin;
+  const durationMs = performance.now() - startedAt;
   process.stderr.write(
-    `built dist/: ${outputFiles.length} files, ${kilobytes.toFixed(0)} KB, ${tookMs.toFixed(0)} ms\n`,
+    `built dist/: ${outputFiles.length} files, ${kilobytes.toFixed(0)} KB, ${durationMs.toFixed(0)} ms\n`,
   );
 }
 
 /**
- * Chunks first, the entry last, each in one rename: whoever starts meanwhile gets the old bundle or the new one, and two
- * builds at once do not mix, because a chunk's name is the hash of what is in it.
+ * Writes each file atomically, entry point last, so that a starting process always sees a complete bundle. Concurrent
+ * builds are safe because chunk names are content hashes.
  */
-function put(files: readonly OutputFile[], stamp: string, keepMs: number): void {
+function writeBundle(files: readonly OutputFile[], stamp: string, keepMs: number): void {
   const entry = join(dist, 'mendgate.js');
   mkdirSync(join(dist, 'chunks'), { recursive: true });
   for (const file of [...files].sort((a, b) => Number(a.path === entry) - Number(b.path === entry))) {
-    const fresh = `${file.path}.${process.pid}`;
-    writeFileSync(fresh, file.path === entry ? `${stamp}\n${file.text}` : file.contents);
-    renameSync(fresh, file.path);
+    const tempPath = `${file.path}.${process.pid}`;
+    writeFileSync(tempPath, file.path === entry ? `${stamp}\n${file.text}` : file.contents);
+    renameSync(tempPath, file.path);
   }
-  const current = new Set([...files.map((file) => file.path), join(dist, notices), join(dist, 'chunks'), consoleDist]);
+  const current = new Set([
+    ...files.map((file) => file.path),
+    join(dist, noticesFile),
+    join(dist, 'chunks'),
+    consoleDist,
+  ]);
   for (const path of ['', 'chunks'].flatMap((folder) =>
     readdirSync(join(dist, folder)).map((name) => join(dist, folder, name)),
   )) {
-    const old = Date.now() - (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Number.POSITIVE_INFINITY);
-    // What another build is writing at this moment has a number for an ending, and is not ours to remove.
-    if (!current.has(path) && old >= (/\.\d+$/.test(path) ? keepOldChunksMs : keepMs)) rmSync(path, { force: true });
+    const ageMs = Date.now() - (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Number.POSITIVE_INFINITY);
+    // A numeric suffix marks a temporary file that a concurrent build may still be writing.
+    if (!current.has(path) && ageMs >= (/\.\d+$/.test(path) ? keepOldChunksMs : keepMs)) rmSync(path, { force: true });
   }
 }

@@ -1,81 +1,84 @@
-// node tools/bundle-functions.ts [--meta FILE]: bundles every file of functions/ into one folder, the code of all Lambdas.
+// Usage: node tools/bundle-functions.ts [--meta FILE]
+// Bundles functions/ into one asset directory that all Lambda functions share.
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type BuildOptions, build } from 'esbuild';
-import { places } from '../lib/places.ts';
-import { evaluated } from './evaluated.ts';
-import { noticesOf } from './notices.ts';
+import { assetPaths } from '../lib/paths.ts';
+import { buildLicenseNotices } from './license-notices.ts';
 
+/** esbuild options for Lambda function code. */
 export const functionBundleOptions = {
-  absWorkingDir: places.root,
+  absWorkingDir: assetPaths.root,
   bundle: true,
   platform: 'node',
   target: 'node24',
   format: 'esm',
   outExtension: { '.js': '.mjs' },
-  // What several functions share lies in the folder once; each loads only the chunks it names.
+  // Shared code is emitted once, and each function loads only the chunks it imports.
   splitting: true,
   chunkNames: 'chunks/[name]-[hash]',
-  // The SDK as ES modules: of its CommonJS form all is kept, used or not. Its import takes twice as long.
+  // Prefer the ESM build of the AWS SDK. The CommonJS build cannot be tree-shaken and takes twice as long to load.
   mainFields: ['module', 'main'],
-  // Names stay: in stack traces they are worth their bytes, and giving each function its own back would cost every start.
+  // Identifiers are not minified, to keep stack traces readable. `keepNames` would slow down every cold start.
   minifyWhitespace: true,
   minifySyntax: true,
-  plugins: [evaluated(/\/contracts\/route-facts\.ts$/)],
   legalComments: 'none',
   logLevel: 'warning',
-  // The SDK comes along: what was tested is what runs. CommonJS packages inside an ES module still ask for `require`.
+  // The AWS SDK is bundled so that production runs the tested version. Bundled CommonJS packages need `require`.
   banner: {
     js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",
   },
 } as const satisfies BuildOptions;
 
-/** The functions there are, by name. */
-export function functionFiles(root = places.root): Record<string, string> {
+/** Returns the source path of each Lambda function, keyed by function name. */
+export function listFunctionEntryPoints(root = assetPaths.root): Record<string, string> {
   const folder = join(root, 'functions');
-  const names = readdirSyncOr(folder).filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'));
+  const names = listDirectoryIfExists(folder).filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'));
   return Object.fromEntries(names.toSorted().map((name) => [basename(name, '.ts'), join(folder, name)]));
 }
 
-function readdirSyncOr(folder: string): string[] {
+function listDirectoryIfExists(folder: string): string[] {
   try {
     return readdirSync(folder);
   } catch {
-    // Not written yet: synth names every function that is missing.
+    // Missing functions are reported during synthesis.
     return [];
   }
 }
 
 if (import.meta.main) {
   const { values } = parseArgs({ options: { meta: { type: 'string' } } });
-  const begin = performance.now();
-  const entryPoints = functionFiles();
-  const fresh = `${places.functions}.${process.pid}`;
+  const startedAt = performance.now();
+  const entryPoints = listFunctionEntryPoints();
+  const tempDir = `${assetPaths.functions}.${process.pid}`;
   const { outputFiles, metafile } = await build({
     ...functionBundleOptions,
     entryPoints,
-    outdir: fresh,
+    outdir: tempDir,
     write: false,
     metafile: true,
   }).catch(() => {
-    // esbuild has said what is wrong.
+    // esbuild has already printed the error.
     process.exit(1);
   });
   for (const file of outputFiles) {
     mkdirSync(dirname(file.path), { recursive: true });
     writeFileSync(file.path, file.contents);
   }
-  mkdirSync(fresh, { recursive: true });
-  // Wherever the folder is unpacked, a package.json further up must not make a difference.
-  writeFileSync(join(fresh, 'package.json'), '{}\n');
-  writeFileSync(join(fresh, 'THIRD-PARTY-LICENSES.txt'), noticesOf(places.root, Object.keys(metafile.inputs)));
-  // In one rename: a synth that runs meanwhile gets the old folder or the new one.
-  rmSync(places.functions, { recursive: true, force: true });
-  renameSync(fresh, places.functions);
+  mkdirSync(tempDir, { recursive: true });
+  // Prevents a package.json in a parent directory from affecting module resolution.
+  writeFileSync(join(tempDir, 'package.json'), '{}\n');
+  writeFileSync(
+    join(tempDir, 'THIRD-PARTY-LICENSES.txt'),
+    buildLicenseNotices(assetPaths.root, Object.keys(metafile.inputs)),
+  );
+  // Move the finished directory into place so that a concurrent synthesis never reads partial output.
+  rmSync(assetPaths.functions, { recursive: true, force: true });
+  renameSync(tempDir, assetPaths.functions);
   if (values.meta !== undefined) writeFileSync(values.meta, JSON.stringify(metafile));
   const kilobytes = outputFiles.reduce((sum, file) => sum + file.contents.length, 0) / 1000;
   process.stderr.write(
-    `bundled ${Object.keys(entryPoints).length} functions: ${kilobytes.toFixed(0)} KB, ${(performance.now() - begin).toFixed(0)} ms\n`,
+    `bundled ${Object.keys(entryPoints).length} functions: ${kilobytes.toFixed(0)} KB, ${(performance.now() - startedAt).toFixed(0)} ms\n`,
   );
 }

@@ -1,5 +1,5 @@
-// node tools/check.ts: everything that can be said about the code without running it. Goes on after a failure: whoever
-// has to mend something wants to know all of it at once.
+// Usage: node tools/check.ts
+// Runs all static checks. Continues after a failure so that one run reports every problem.
 import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 
@@ -8,28 +8,29 @@ const modules = join(root, 'node_modules');
 
 const checks: readonly [name: string, command: string, args: readonly string[]][] = [
   ['types', join(modules, '.bin', 'tsc'), ['--noEmit', '-p', '.']],
-  // Of its own: what runs in a browser knows other names than what runs in Node.
+  // The console is a separate TypeScript project because it uses browser globals.
   ['console', join(modules, '.bin', 'tsc'), ['--noEmit', '-p', 'console']],
   ['lint', join(modules, '.bin', 'biome'), ['ci', '--error-on-warnings', '--max-diagnostics=20', '--colors=off']],
   [
-    'arrows',
+    'boundaries',
     process.execPath,
     [join(modules, 'vitest', 'vitest.mjs'), 'run', '--project=unit', '--reporter=dot', 'test/architecture'],
   ],
-  ['documents', process.execPath, [join(root, 'tools', 'documents.ts'), '--check']],
+  ['dead code', join(modules, '.bin', 'knip'), ['--no-progress']],
+  ['docs', process.execPath, [join(root, 'tools/generate-docs.ts'), '--check']],
 ];
 
 const failed: string[] = [];
 for (const [name, command, args] of checks) {
-  const begin = performance.now();
+  const startedAt = performance.now();
   const { status, stdout, stderr } = spawnSync(command, args, {
     cwd: root,
     encoding: 'utf8',
     env: { ...process.env, NO_COLOR: '1' },
   });
   const passed = status === 0;
-  const took = `${((performance.now() - begin) / 1000).toFixed(1)} s`;
-  console.log(`${passed ? 'passed' : 'FAILED'}  ${name.padEnd(10)} ${took}`);
+  const duration = `${((performance.now() - startedAt) / 1000).toFixed(1)} s`;
+  console.log(`${passed ? 'passed' : 'FAILED'}  ${name.padEnd(10)} ${duration}`);
   if (passed) continue;
   failed.push(name);
   console.log(`${stdout}${stderr}`.trimEnd());

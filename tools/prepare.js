@@ -1,20 +1,19 @@
-// Plain JavaScript on purpose: it runs under the machine's own Node, before anything is installed.
+// Plain JavaScript because it runs on the system's Node.js, before dependencies are installed.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findNode, nodeIsTooOld } from '../bin/node24.js';
-import { onlyOne } from './only-one.js';
+import { findNode, formatUnsupportedNodeError } from '../bin/node24.js';
+import { withFileLock } from './file-lock.js';
 
 /**
- * Makes a checkout ready: the locked dependencies installed, bundle and console built from the sources as they are now.
- * Quiet and quick when there is nothing to do. Two at once wait for each other.
+ * Installs dependencies and rebuilds the bundle and console if they are outdated. Safe to run concurrently.
  * @param {string} root
  * @param {{ bundle?: boolean }} [options]
  */
 export function prepare(root, { bundle = true } = {}) {
   if (!isInstalled(root))
-    onlyOne(join(root, '.installing'), 'installs the dependencies', () => {
+    withFileLock(join(root, '.installing'), 'installing dependencies', () => {
       if (!isInstalled(root)) install(root);
     });
   if (!bundle) return;
@@ -35,28 +34,28 @@ function isInstalled(root) {
   if (!existsSync(join(modules, 'node', 'bin')) || !existsSync(join(modules, '.package-lock.json'))) return false;
   const hash = lockHash(root);
   if (existsSync(stampPath(root)) && readFileSync(stampPath(root), 'utf8') === hash) return true;
-  // Somebody ran npm by hand: what it says it installed counts, nothing is installed twice.
-  if (!saysInstalled(root)) return false;
+  // Accept a manual npm install if it matches the lockfile.
+  if (!matchesLockfile(root)) return false;
   writeFileSync(stampPath(root), hash);
   return true;
 }
 
 /**
- * Whether npm's own record of node_modules holds every package of the lock file, apart from those of other platforms.
+ * Whether the installed packages match the lockfile. Optional packages may be absent.
  * @param {string} root
  */
-function saysInstalled(root) {
+function matchesLockfile(root) {
   /** @typedef {{ packages: Record<string, { version?: string, integrity?: string, optional?: boolean }> }} Lock */
-  const wanted = /** @type {Lock} */ (JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')));
-  const there = /** @type {Lock} */ (
+  const locked = /** @type {Lock} */ (JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')));
+  const installed = /** @type {Lock} */ (
     JSON.parse(readFileSync(join(root, 'node_modules', '.package-lock.json'), 'utf8'))
   );
-  const known = Object.keys(wanted.packages);
+  const known = Object.keys(locked.packages);
   return (
-    Object.keys(there.packages).every((place) => known.includes(place)) &&
-    Object.entries(wanted.packages).every(([place, entry]) => {
-      const found = there.packages[place];
-      if (place === '' || (found === undefined && entry.optional === true)) return true;
+    Object.keys(installed.packages).every((packagePath) => known.includes(packagePath)) &&
+    Object.entries(locked.packages).every(([packagePath, entry]) => {
+      const found = installed.packages[packagePath];
+      if (packagePath === '' || (found === undefined && entry.optional === true)) return true;
       return found?.version === entry.version && found?.integrity === entry.integrity;
     })
   );
@@ -66,42 +65,46 @@ function saysInstalled(root) {
 function install(root) {
   process.stderr.write('mendgate: installing the locked dependencies (npm ci)\n');
   const npm = process.env.npm_execpath;
-  // Everything is a development dependency, whatever NODE_ENV says: the package itself installs nothing.
-  // Warnings would only be about this Node being old, which is why another one comes along.
+  // The build needs development dependencies even when NODE_ENV is production. Engine warnings are suppressed because
+  // the dependencies include a supported Node.js.
   const args = ['ci', '--include=dev', '--no-fund', '--no-audit', '--loglevel=error'];
-  const [command, all] = npm?.endsWith('.js') ? [process.execPath, [npm, ...args]] : ['npm', args];
-  const { status, error } = spawnSync(command, all, {
+  const [command, commandArgs] = npm?.endsWith('.js') ? [process.execPath, [npm, ...args]] : ['npm', args];
+  const { status, error } = spawnSync(command, commandArgs, {
     cwd: root,
     stdio: ['ignore', process.stderr.fd, 'inherit'],
     shell: command === 'npm' && process.platform === 'win32',
   });
   if (status !== 0)
-    throw new Error(
-      `npm ci failed${error ? `: ${error.message}` : ''}. Its own words are above; run it again by hand.`,
-    );
-  if (findNode(root) === undefined) throw new Error(nodeIsTooOld());
+    throw new Error(`npm ci failed${error ? `: ${error.message}` : ''}. Check the output above and run it again.`);
+  if (findNode(root) === undefined) throw new Error(formatUnsupportedNodeError());
   writeFileSync(stampPath(root), lockHash(root));
 }
 
-/** What the bundle is made from: its first line names the hash of all this. */
+/** Inputs of the bundle. Their hash is stored in its first line. */
 const sources = ['src', 'statemachines', 'package.json', 'package-lock.json', 'tools/build.ts'];
 
-/** What the console is made from; its types and schemas are the contracts'. */
+/** Inputs of the console, which imports its schemas from src/contracts. */
 const consoleSources = ['console', 'src/contracts', 'package-lock.json', 'tools/console'];
 
-/** @param {string} root */
-export const sourcesHash = (root) => hashOf(root, sources);
-/** @param {string} root */
-export const consoleHash = (root) => hashOf(root, consoleSources);
+/**
+ * Returns the SHA-256 hash of the bundle's inputs.
+ * @param {string} root
+ */
+export const hashBundleSources = (root) => hashFiles(root, sources);
+/**
+ * Returns the SHA-256 hash of the console's inputs.
+ * @param {string} root
+ */
+export const hashConsoleSources = (root) => hashFiles(root, consoleSources);
 
 /**
  * @param {string} root
  * @param {readonly string[]} sources
  */
-function hashOf(root, sources) {
+function hashFiles(root, sources) {
   const hash = createHash('sha256');
   for (const source of sources)
-    for (const path of filesBelow(root, source)) hash.update(`${path}\0`).update(readFileSync(join(root, path)));
+    for (const path of listFiles(root, source)) hash.update(`${path}\0`).update(readFileSync(join(root, path)));
   return hash.digest('hex');
 }
 
@@ -110,21 +113,24 @@ function hashOf(root, sources) {
  * @param {string} path
  * @returns {string[]}
  */
-function filesBelow(root, path) {
+function listFiles(root, path) {
   if (!statSync(join(root, path)).isDirectory()) return [path];
   return readdirSync(join(root, path))
     .sort()
-    .flatMap((name) => filesBelow(root, `${path}/${name}`));
+    .flatMap((name) => listFiles(root, `${path}/${name}`));
 }
 
-/** @param {string} hash */
+/**
+ * Returns the bundle's first line, which records the source hash.
+ * @param {string} hash
+ */
 export const bundleStamp = (hash) => `// mendgate, built from ${hash}`;
 
 /** @param {string} root */
 function isBundleFresh(root) {
   const path = join(root, 'dist', 'mendgate.js');
   if (!existsSync(path)) return false;
-  const stamp = bundleStamp(sourcesHash(root));
+  const stamp = bundleStamp(hashBundleSources(root));
   const start = Buffer.alloc(stamp.length);
   const file = openSync(path, 'r');
   readSync(file, start, 0, stamp.length, 0);
@@ -132,25 +138,28 @@ function isBundleFresh(root) {
   return start.toString() === stamp;
 }
 
-/** @param {string} root */
+/**
+ * Returns the path of the file that records the console's source hash.
+ * @param {string} root
+ */
 export const consoleStampPath = (root) => join(root, 'dist', 'console', '.built-from');
 
 /** @param {string} root */
 function isConsoleFresh(root) {
   const path = consoleStampPath(root);
-  return existsSync(path) && readFileSync(path, 'utf8') === consoleHash(root);
+  return existsSync(path) && readFileSync(path, 'utf8') === hashConsoleSources(root);
 }
 
 /**
  * @param {string} root
- * @param {'bundle' | 'console'} what
+ * @param {'bundle' | 'console'} target
  */
-function build(root, what) {
+function build(root, target) {
   const node = findNode(root);
-  if (node === undefined) throw new Error(nodeIsTooOld());
-  const { status } = spawnSync(node, [join(root, 'tools', 'build.ts'), '--only', what], {
+  if (node === undefined) throw new Error(formatUnsupportedNodeError());
+  const { status } = spawnSync(node, [join(root, 'tools', 'build.ts'), '--only', target], {
     cwd: root,
     stdio: ['ignore', process.stderr.fd, 'inherit'],
   });
-  if (status !== 0) throw new Error(`the ${what} could not be built: see above.`);
+  if (status !== 0) throw new Error(`Failed to build the ${target}. Check the output above.`);
 }

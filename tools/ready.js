@@ -1,10 +1,10 @@
-// node tools/ready.js [--no-bundle] [PROGRAM ARGS…]: makes this checkout ready, then runs a program under Node 24.
-// PROGRAM is `mendgate`, `node`, a file, or the name of a Node program among the dependencies. npm scripts start here, because
-// on a fresh clone nothing is installed yet and the Node at hand may be an old one.
+// Usage: node tools/ready.js [--no-bundle] [PROGRAM ARGS...]
+// Installs and builds the checkout if needed, then runs PROGRAM on Node.js 24. PROGRAM is `mendgate`, `node`, a file or
+// an executable in node_modules/.bin. All npm scripts use this wrapper so that they work in a fresh clone.
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { become, findNode, nodeIsTooOld } from '../bin/node24.js';
+import { findNode, formatUnsupportedNodeError, runInForeground } from '../bin/node24.js';
 import { prepare } from './prepare.js';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -13,7 +13,7 @@ const bundle = args[0] !== '--no-bundle';
 const [program, ...rest] = bundle ? args : args.slice(1);
 
 /** @param {string} name */
-function fileOf(name) {
+function resolveProgram(name) {
   if (existsSync(join(root, name))) return join(root, name);
   return realpathSync(join(root, 'node_modules', '.bin', name));
 }
@@ -21,7 +21,7 @@ function fileOf(name) {
 async function run() {
   prepare(root, { bundle });
   if (program === undefined) return;
-  // What people are told to type must work from here, where nothing is on their PATH.
+  // Suggested commands must use npx because mendgate is not on the PATH in a checkout.
   process.env.MENDGATE_COMMAND = process.env.MENDGATE_COMMAND || 'npx mendgate';
   if (program === 'mendgate') {
     process.argv.splice(1, Number.POSITIVE_INFINITY, join(root, 'bin', 'mendgate.js'), ...rest);
@@ -29,9 +29,11 @@ async function run() {
     return;
   }
   const node = findNode(root);
-  if (node === undefined) throw new Error(nodeIsTooOld());
+  if (node === undefined) throw new Error(formatUnsupportedNodeError());
   const PATH = [join(root, 'node_modules', '.bin'), process.env.PATH].join(delimiter);
-  become(node, [...(program === 'node' ? [] : [fileOf(program)]), ...rest], { env: { ...process.env, PATH } });
+  runInForeground(node, [...(program === 'node' ? [] : [resolveProgram(program)]), ...rest], {
+    env: { ...process.env, PATH },
+  });
 }
 
 run().catch((error) => {

@@ -1,94 +1,109 @@
-// Scores the diagnosis of this build on all recorded incidents: `npm run score:diagnosis -- [--open] [--write]`.
+// Usage: npm run score:diagnosis -- [--verbose] [--write]
+// Measures diagnosis accuracy on the recorded incidents.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import * as z from 'zod';
-import { WorldRecord } from '../src/contracts/world.ts';
-import { analyzers } from '../src/core/diagnosis/catalogue.ts';
-import { diagnose } from '../src/core/diagnosis/diagnose.ts';
-import { diagnosed, incidentsFolder, placeOf, recordedIncidents, sealedIncidents } from './incidents/diagnosed.ts';
-import { type Score, scoreOf, type Totals, totalsOf } from './incidents/score.ts';
+import { ClusterStateRecord } from '../src/contracts/diagnosis/cluster-state.ts';
+import { analyzers } from '../src/core/diagnosis/analyzers/registry.ts';
+import { diagnose } from '../src/core/diagnosis/engine/diagnose.ts';
+import {
+  diagnoseIncident,
+  formatTarget,
+  incidentsFolder,
+  listHeldOutIncidents,
+  listRecordedIncidents,
+} from './incidents/dataset.ts';
+import { aggregateScores, type Score, scoreIncident, type Totals } from './incidents/score.ts';
 
 const options = new Command('score-diagnosis.ts')
-  .option('--open', 'a line for each incident of the open half', false)
-  .option('--write', 'store how often each cause was right: src/core/diagnosis/measured.json', false)
+  .option('--verbose', 'list every incident in the development set', false)
+  .option('--write', 'write the precision of each cause to src/core/diagnosis/engine/precision.json', false)
   .parse()
-  .opts<{ open: boolean; write: boolean }>();
+  .opts<{ verbose: boolean; write: boolean }>();
 
-const sealed = sealedIncidents();
+const heldOut = listHeldOutIncidents();
 const scores: Score[] = [];
-for (const name of recordedIncidents()) {
-  const { incident, diagnosis } = await diagnosed(name);
-  scores.push(scoreOf(name, incident, diagnosis));
+for (const name of listRecordedIncidents()) {
+  const { incident, diagnosis } = await diagnoseIncident(name);
+  scores.push(scoreIncident(name, incident, diagnosis));
 }
-const open = scores.filter((each) => !sealed.has(each.name));
+const development = scores.filter((item) => !heldOut.has(item.name));
 
-print('Open half', totalsOf(open));
-if (sealed.size > 0) print('Sealed half', totalsOf(scores.filter((each) => sealed.has(each.name))));
-const missed = open.filter((each) => faultsOf(each).length > 0);
-const shown = options.open ? open : missed.sort((a, b) => faultsOf(b).length - faultsOf(a).length).slice(0, 10);
-console.log(options.open ? '\nEach of the open half' : `\nThe worst of the open half (${missed.length} are not clean)`);
-for (const each of shown)
-  console.log([`  ${each.name}`, ...faultsOf(each).map((fault) => `      ${fault}`)].join('\n'));
-if (options.write) store();
+printTotals('Development set', aggregateScores(development));
+if (heldOut.size > 0) printTotals('Held-out set', aggregateScores(scores.filter((item) => heldOut.has(item.name))));
+const missed = development.filter((item) => listMistakes(item).length > 0);
+const listed = options.verbose
+  ? development
+  : missed.sort((a, b) => listMistakes(b).length - listMistakes(a).length).slice(0, 10);
+console.log(
+  options.verbose
+    ? '\nAll incidents in the development set'
+    : `\nWorst results in the development set (${missed.length} with mistakes)`,
+);
+for (const item of listed)
+  console.log([`  ${item.name}`, ...listMistakes(item).map((mistake) => `      ${mistake}`)].join('\n'));
+if (options.write) writePrecision();
 
-function print(title: string, all: Totals): void {
-  const percent = (share: number): string => share.toFixed(3);
-  console.log(`\n${title}: ${all.incidents} incidents, ${all.causes} causes`);
+function printTotals(title: string, totals: Totals): void {
+  const formatRatio = (share: number): string => share.toFixed(3);
+  console.log(`\n${title}: ${totals.incidents} incidents, ${totals.causes} causes`);
   console.log(
-    `  exact object and cause   rank 1 ${percent(all.first)}   rank 3 ${percent(all.third)}   (mean over causes)`,
+    `  exact object and cause   top-1 ${formatRatio(totals.top1)}   top-3 ${formatRatio(totals.top3)}   (mean over causes)`,
   );
-  console.log(`  healthy clusters         ${all.healthyOnes}, findings on them ${all.falseAlarms}`);
-  console.log(`  could not look           said ${all.blind.told} of ${all.blind.of}`);
-  console.log(`  sick called healthy      ${all.sickCalledHealthy}`);
-  console.log(`  victims named as causes  ${all.victimsBlamed}`);
-  console.log(`  forbidden answers        ${all.forbidden}`);
-  for (const { from, said, right } of all.calibration)
-    console.log(`  said with ${from.toFixed(1)} or more    right ${right} of ${said} (${percent(right / said)})`);
+  console.log(`  healthy clusters         ${totals.healthyClusters}, false positives ${totals.falsePositives}`);
+  console.log(`  evidence gaps reported   ${totals.evidenceGaps.reported} of ${totals.evidenceGaps.total}`);
+  console.log(`  wrongly reported healthy ${totals.falseHealthy}`);
+  console.log(`  affected named as cause  ${totals.affectedAsCause}`);
+  console.log(`  forbidden findings       ${totals.forbidden}`);
+  for (const { from, reported, correct } of totals.calibration)
+    console.log(
+      `  confidence from ${from.toFixed(1)}      ${correct} of ${reported} correct (${formatRatio(correct / reported)})`,
+    );
 }
 
-function faultsOf(score: Score): string[] {
-  const instead =
-    score.said
-      .map((each) => `${each.cause} of ${each.object}`)
+function listMistakes(score: Score): string[] {
+  const reported =
+    score.reported
+      .map((item) => `${item.cause} of ${item.object}`)
       .slice(0, 4)
       .join(', ') || 'nothing';
   return [
     ...score.causes
-      .filter((each) => !each.first)
+      .filter((item) => !item.top1)
       .map(
-        (each) =>
-          `${each.third ? 'rank 3' : 'missed'}: ${each.object}, row ${each.modes.join(' or ')}; said: ${instead}`,
+        (item) =>
+          `${item.top3 ? 'top-3 only' : 'missed'}: ${item.object}, failure mode ${item.modes.join(' or ')}; reported: ${reported}`,
       ),
-    ...(score.falseAlarms > 0 ? [`nothing is wrong; said: ${instead}`] : []),
-    ...(score.blindTold === false ? ['did not say that it could not look'] : []),
-    ...score.victimsBlamed.map((each) => `a victim blamed: ${each}`),
-    ...score.forbidden.map((each) => `forbidden: ${each}`),
+    ...(score.falsePositives > 0 ? [`false positive: ${reported}`] : []),
+    ...(score.gapReported === false ? ['evidence gap not reported'] : []),
+    ...score.affectedAsCause.map((item) => `affected object reported as the cause: ${item}`),
+    ...score.forbidden.map((item) => `forbidden: ${item}`),
   ];
 }
 
-/** All folders count, the first 37 as well: their answers name causes by id. */
-function store(): void {
+/** Writes the precision of each cause across all incidents, including 001-037. */
+function writePrecision(): void {
   const measured = new Map<string, { right: number; of: number }>();
-  const count = (cause: string, right: boolean): void => {
+  const count = (cause: string, correct: boolean): void => {
     const found = measured.get(cause) ?? { right: 0, of: 0 };
-    measured.set(cause, { right: found.right + Number(right), of: found.of + 1 });
+    measured.set(cause, { right: found.right + Number(correct), of: found.of + 1 });
   };
-  for (const said of scores.flatMap((each) => each.said)) count(said.cause, said.right);
-  for (const { cause, right } of whole()) count(cause, right);
-  const known = new Set(analyzers.map((each) => each.id));
+  for (const finding of scores.flatMap((item) => item.reported)) count(finding.cause, finding.correct);
+  for (const { cause, right: correct } of scoreFullStateIncidents()) count(cause, correct);
+  const known = new Set(analyzers.map((item) => item.id));
   const lines = [...measured]
     .filter(([cause]) => known.has(cause))
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([cause, { right, of }]) => `  "${cause}": { "right": ${right}, "of": ${of} }`);
+    .map(([cause, { right: correct, of: total }]) => `  "${cause}": { "correct": ${correct}, "total": ${total} }`);
   writeFileSync(
-    join(import.meta.dirname, '..', 'src', 'core', 'diagnosis', 'measured.json'),
+    join(import.meta.dirname, '..', 'src/core/diagnosis/engine/precision.json'),
     `{\n${lines.join(',\n')}\n}\n`,
   );
 }
 
-function whole(): { cause: string; right: boolean }[] {
-  const Whole = z.object({
+function scoreFullStateIncidents(): { cause: string; right: boolean }[] {
+  const ExpectedDiagnosis = z.object({
     findings: z.array(
       z.object({ object: z.object({ kind: z.string(), namespace: z.string(), name: z.string() }), cause: z.string() }),
     ),
@@ -96,14 +111,16 @@ function whole(): { cause: string; right: boolean }[] {
   });
   const read = (...path: string[]): unknown => JSON.parse(readFileSync(join(incidentsFolder, ...path), 'utf8'));
   return readdirSync(incidentsFolder)
-    .filter((each) => /^\d{3}-/.test(each) && readdirSync(join(incidentsFolder, each)).includes('world.json'))
-    .flatMap((each) => {
-      const { findings, scope = {} } = Whole.parse(read(each, 'answer.json'));
-      const right = new Set(findings.map(({ object, cause }) => `${cause} ${placeOf(object)}`));
-      const { diagnosis } = diagnose(WorldRecord.parse(read(each, 'world.json')), scope, () => []);
+    .filter(
+      (folder) => /^\d{3}-/.test(folder) && readdirSync(join(incidentsFolder, folder)).includes('cluster-state.json'),
+    )
+    .flatMap((folder) => {
+      const { findings, scope = {} } = ExpectedDiagnosis.parse(read(folder, 'answer.json'));
+      const expected = new Set(findings.map(({ object, cause }) => `${cause} ${formatTarget(object)}`));
+      const { diagnosis } = diagnose(ClusterStateRecord.parse(read(folder, 'cluster-state.json')), scope, () => []);
       return diagnosis.findings.map(({ cause, object }) => ({
         cause: cause.id,
-        right: right.has(`${cause.id} ${placeOf(object)}`),
+        right: expected.has(`${cause.id} ${formatTarget(object)}`),
       }));
     });
 }

@@ -3,47 +3,52 @@ import english from '@cloudscape-design/components/i18n/messages/all.en';
 import { MutationCache, QueryCache, QueryClient, QueryClientProvider } from '@tanstack/react-query';
 import { lazy, type ReactNode, Suspense } from 'react';
 import { Route, Switch } from 'wouter';
-import { PartBoundary } from '../parts/part-boundary.tsx';
-import { Refusal } from '../server/ask.ts';
-import { keys } from '../server/keys.ts';
-import { NoticesProvider } from './notices.tsx';
-import { forgetPerson } from './session.ts';
+import { ApiError } from '../api/client.ts';
+import { queryKeys } from '../api/queries.ts';
+import { ErrorBoundary } from '../components/error-boundary.tsx';
+import { NotificationsProvider } from './notifications.tsx';
+import { clearSession } from './session.ts';
 import { Shell } from './shell.tsx';
 
-const DecidePage = lazy(() => import('../decide/decide-page.tsx').then((it) => ({ default: it.DecidePage })));
-const SignInPage = lazy(() => import('../sign-in/sign-in-page.tsx').then((it) => ({ default: it.SignInPage })));
+const ApprovalLinkPage = lazy(() =>
+  import('../approvals/approval-link-page.tsx').then((module) => ({ default: module.ApprovalLinkPage })),
+);
+const SignInPage = lazy(() => import('../sign-in/sign-in-page.tsx').then((module) => ({ default: module.SignInPage })));
 
-/** The session ended, wherever it was noticed: the sign-in page takes over. */
-const noticed = (thrown: unknown) => {
-  if (thrown instanceof Refusal && thrown.status === 401) forgetPerson(client);
+/** Clears the session on any 401 response, which shows the sign-in prompt. */
+const handleAuthError = (error: unknown) => {
+  if (error instanceof ApiError && error.status === 401) clearSession(client);
 };
-/** A link that is none of ours says nothing about who is signed in. */
-const isLink = (key: readonly unknown[]): boolean => key[0] === keys.link('')[0];
+/** An invalid approval link also returns 401, but must not end the session. */
+const isApprovalLinkQuery = (key: readonly unknown[]): boolean => key[0] === queryKeys.link('')[0];
 const client: QueryClient = new QueryClient({
-  queryCache: new QueryCache({ onError: (thrown, { queryKey }) => void (isLink(queryKey) || noticed(thrown)) }),
-  mutationCache: new MutationCache({ onError: noticed }),
+  queryCache: new QueryCache({
+    onError: (error, { queryKey }) => void (isApprovalLinkQuery(queryKey) || handleAuthError(error)),
+  }),
+  mutationCache: new MutationCache({ onError: handleAuthError }),
   defaultOptions: {
-    // A home on this machine answers without any network. What the browser thinks of its own must hold nothing back, least of
-    // all a decision: whoever cannot reach Mendgate is told so.
+    // Send requests even if the browser reports being offline. A local server needs no network, and a decision must
+    // fail visibly instead of being queued.
     mutations: { networkMode: 'always' },
     queries: {
       networkMode: 'always',
       staleTime: 2000,
-      // What may work later is tried again by itself; what was refused is not asked over and over.
-      retry: (count, thrown) => count < 2 && thrown instanceof Refusal && (thrown.status === 0 || thrown.status >= 500),
+      // Retry only network and server errors.
+      retry: (count, error) => count < 2 && error instanceof ApiError && (error.status === 0 || error.status >= 500),
     },
   },
 });
 
+/** Root component with the providers and top-level routes. */
 export const App = (): ReactNode => (
   <I18nProvider locale="en" messages={[english]}>
     <QueryClientProvider client={client}>
-      <NoticesProvider>
-        <PartBoundary what="The console">
+      <NotificationsProvider>
+        <ErrorBoundary label="The console">
           <Suspense fallback={null}>
             <Switch>
               <Route path="/decide">
-                <DecidePage />
+                <ApprovalLinkPage />
               </Route>
               <Route path="/sign-in">
                 <SignInPage />
@@ -53,8 +58,8 @@ export const App = (): ReactNode => (
               </Route>
             </Switch>
           </Suspense>
-        </PartBoundary>
-      </NoticesProvider>
+        </ErrorBoundary>
+      </NotificationsProvider>
     </QueryClientProvider>
   </I18nProvider>
 );

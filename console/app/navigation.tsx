@@ -1,33 +1,35 @@
 import Badge from '@cloudscape-design/components/badge';
 import type { ReactNode } from 'react';
 import { Link, useLocation } from 'wouter';
-import { useHolds } from '../server/queries.ts';
-import { usePaceMs } from './live.tsx';
+import { useApprovalRequests } from '../api/queries.ts';
+import { usePollIntervalMs } from './event-stream-provider.tsx';
 
-const places = [
+const links = [
   ['/incidents', 'Incidents'],
-  ['/holds', 'Waiting'],
+  ['/approvals', 'Approvals'],
   ['/dead-letters', 'Dead letters'],
   ['/settings', 'Settings'],
-  ['/docs', 'API'],
 ] as const;
 
-/** The parts of the console: beside the page where there is room, above it on a phone. */
+/** Main navigation: a sidebar on wide screens and a top row on narrow ones. */
 export function Navigation(): ReactNode {
   const [path] = useLocation();
-  const here = `/${path.split('/')[1] || 'incidents'}`;
-  const waiting = useHolds(usePaceMs()).data?.length ?? 0;
+  const activeHref = `/${path.split('/')[1] || 'incidents'}`;
+  const pendingCount = useApprovalRequests(usePollIntervalMs()).data?.length ?? 0;
   return (
-    <nav className="mg-nav" aria-label="Parts of the console">
+    <nav className="mg-nav" aria-label="Main navigation">
       <ul>
-        {places.map(([href, name]) => (
+        {links.map(([href, name]) => (
           <li key={href}>
-            <Link href={href} aria-current={href === here ? 'page' : undefined}>
+            <Link href={href} aria-current={href === activeHref ? 'page' : undefined}>
               {name}
-              {href === '/holds' && waiting > 0 && <Badge color="red">{waiting}</Badge>}
+              {href === '/approvals' && pendingCount > 0 && <Badge color="red">{pendingCount}</Badge>}
             </Link>
           </li>
         ))}
+        <li>
+          <a href="/docs">API</a>
+        </li>
       </ul>
     </nav>
   );

@@ -1,17 +1,34 @@
 import { type QueryClient, useQuery, useQueryClient } from '@tanstack/react-query';
-import { useCallback } from 'react';
-import { SiteFacts } from '../../src/contracts/api/site.ts';
-import { Me } from '../../src/contracts/api/users.ts';
-import { ask, asRefusal, Nothing } from '../server/ask.ts';
-import { keys } from '../server/keys.ts';
+import { createContext, useCallback, useContext } from 'react';
+import { SiteConfig } from '../../src/contracts/api/system.ts';
+import { CurrentUser } from '../../src/contracts/api/users.ts';
+import { EmptyResponse, fetchJson, toApiError } from '../api/client.ts';
+import { queryKeys } from '../api/queries.ts';
 
-/** What this place is: which home, how people sign in, whether it only practises. */
-export const useSite = () =>
-  useQuery({ queryKey: keys.site, queryFn: readSite, staleTime: Number.POSITIVE_INFINITY, retry: 2 });
+export const UserContext = createContext<CurrentUser | undefined>(undefined);
+export const SiteContext = createContext<SiteConfig | undefined>(undefined);
 
-async function readSite({ signal }: { signal: AbortSignal }): Promise<SiteFacts> {
-  const { value } = await ask(SiteFacts, '/config.json', { signal });
-  // Loaded only where it is needed: most homes sign in by link.
+/** Returns the signed-in user. Available only on authenticated pages. */
+export function useCurrentUser(): CurrentUser {
+  const me = useContext(UserContext);
+  if (me === undefined) throw new Error('useCurrentUser must be used inside UserContext');
+  return me;
+}
+/** Returns the deployment's configuration. Available only on authenticated pages. */
+export function useSiteConfig(): SiteConfig {
+  const site = useContext(SiteContext);
+  if (site === undefined) throw new Error('useSiteConfig must be used inside SiteContext');
+  return site;
+}
+
+/** Queries the deployment type, sign-in method and demo flag. */
+export const useSiteConfigQuery = () =>
+  useQuery({ queryKey: queryKeys.site, queryFn: fetchSiteConfig, staleTime: Number.POSITIVE_INFINITY, retry: 2 });
+
+/** Loads the deployment's configuration and starts the OIDC client if it uses one. */
+export async function fetchSiteConfig({ signal }: { signal?: AbortSignal } = {}): Promise<SiteConfig> {
+  const { value } = await fetchJson(SiteConfig, '/config.json', signal && { signal });
+  // Load the OIDC library on demand, because local mode does not use it.
   if (value.signIn.kind === 'oidc') {
     const { startOidc } = await import('../sign-in/oidc.ts');
     startOidc(value.signIn);
@@ -19,37 +36,47 @@ async function readSite({ signal }: { signal: AbortSignal }): Promise<SiteFacts>
   return value;
 }
 
-/** Who is signed in; null when nobody is. */
-export function useMe(site: SiteFacts | undefined) {
-  return useQuery({ queryKey: keys.me, queryFn: readMe, enabled: site !== undefined, staleTime: 300_000, retry: 1 });
+/** Queries the signed-in user. The data is null when signed out. */
+export function useCurrentUserQuery(site: SiteConfig | undefined) {
+  return useQuery({
+    queryKey: queryKeys.me,
+    queryFn: fetchCurrentUser,
+    enabled: site !== undefined,
+    staleTime: 300_000,
+    retry: 1,
+  });
 }
 
-async function readMe({ signal }: { signal: AbortSignal }): Promise<Me | null> {
+async function fetchCurrentUser({ signal }: { signal: AbortSignal }): Promise<CurrentUser | null> {
   try {
-    return (await ask(Me, '/api/v1/me', { signal })).value;
-  } catch (thrown) {
-    if (asRefusal(thrown).status === 401) return null;
-    throw thrown;
+    return (await fetchJson(CurrentUser, '/api/v1/me', { signal })).value;
+  } catch (error) {
+    if (toApiError(error).status === 401) return null;
+    throw error;
   }
 }
 
-/** Nobody is signed in any more: what was read for somebody is forgotten. */
-export function forgetPerson(client: QueryClient): void {
-  client.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== keys.site[0] && queryKey[0] !== keys.me[0] });
-  client.setQueryData(keys.me, null);
+/** Marks the user as signed out and removes their cached data. */
+export function clearSession(client: QueryClient): void {
+  client.removeQueries({
+    predicate: ({ queryKey }) => queryKey[0] !== queryKeys.site[0] && queryKey[0] !== queryKeys.me[0],
+  });
+  client.setQueryData(queryKeys.me, null);
 }
 
-export function useSignOut(site: SiteFacts | undefined): () => Promise<void> {
+/** Returns a function that ends the OIDC or cookie session. */
+export function useSignOut(site: SiteConfig | undefined): () => Promise<void> {
   const client = useQueryClient();
   return useCallback(async () => {
     if (site?.signIn.kind === 'oidc') {
-      const { endOidc } = await import('../sign-in/oidc.ts');
-      await endOidc();
-    } else await ask(Nothing, '/api/v1/session', { method: 'DELETE' });
-    forgetPerson(client);
+      const { signOutOidc } = await import('../sign-in/oidc.ts');
+      await signOutOidc();
+    } else await fetchJson(EmptyResponse, '/api/v1/session', { method: 'DELETE' });
+    clearSession(client);
   }, [client, site]);
 }
 
-/** Whether somebody of these roles may decide about plans; the server judges it again. */
-export const mayDecide = (me: Me): boolean => me.roles.includes('approver') || me.roles.includes('owner');
-export const isOwner = (me: Me): boolean => me.roles.includes('owner');
+/** Whether the user can approve or reject plans. The server enforces this independently. */
+export const canApprove = (me: CurrentUser): boolean => me.roles.includes('approver') || me.roles.includes('owner');
+/** Whether the user has the owner role. */
+export const isOwner = (me: CurrentUser): boolean => me.roles.includes('owner');

@@ -2,63 +2,63 @@ import Alert from '@cloudscape-design/components/alert';
 import Button from '@cloudscape-design/components/button';
 import Spinner from '@cloudscape-design/components/spinner';
 import type { ReactNode } from 'react';
-import type { SiteFacts } from '../../src/contracts/api/site.ts';
-import { Refused } from '../parts/part.tsx';
-import { PracticeStrip } from '../parts/practice-strip.tsx';
-import { asRefusal } from '../server/ask.ts';
-import { SignInOffer } from '../sign-in/sign-in-offer.tsx';
-import { shownLine } from '../view/shown-text.ts';
+import type { SiteConfig } from '../../src/contracts/api/system.ts';
+import { toApiError } from '../api/client.ts';
+import { DemoBanner } from '../components/labels.tsx';
+import { LoadError } from '../components/section.tsx';
+import { SignInPrompt } from '../sign-in/sign-in-prompt.tsx';
+import { toDisplayLine } from '../view-models/text.ts';
 import { useSignOut } from './session.ts';
 
-/** What stands in place of the console while it is not known who looks, or nobody is signed in. */
+/** Shows a spinner, error or sign-in prompt until a user is authenticated. */
 export function SignedOut({
   site,
   error,
-  waiting,
+  loading,
   retry,
 }: {
-  site: SiteFacts | undefined;
+  site: SiteConfig | undefined;
   error: Error | null;
-  waiting: boolean;
+  loading: boolean;
   retry: () => void;
 }): ReactNode {
   if (error !== null)
     return (
-      <main className="mg-phone">
-        {asRefusal(error).status === 403 && site !== undefined ? (
-          <Stranger site={site} error={error} />
+      <main className="mg-narrow-page">
+        {toApiError(error).status === 403 && site !== undefined ? (
+          <AccessDenied site={site} error={error} />
         ) : (
-          <Refused what="Mendgate" error={error} retry={retry} />
+          <LoadError label="Mendgate" error={error} retry={retry} />
         )}
       </main>
     );
-  if (waiting || site === undefined)
+  if (loading || site === undefined)
     return (
-      <main className="mg-middle" role="status" aria-label="Loading Mendgate">
+      <main className="mg-centered" role="status" aria-label="Loading Mendgate">
         <Spinner size="large" />
       </main>
     );
   return (
     <>
-      <PracticeStrip site={site} />
-      <main className="mg-phone">
-        <SignInOffer site={site} />
+      <DemoBanner site={site} />
+      <main className="mg-narrow-page">
+        <SignInPrompt site={site} />
       </main>
     </>
   );
 }
 
-/** The issuer knows them, Mendgate does not: another account may be the right one. */
-function Stranger({ site, error }: { site: SiteFacts; error: Error }): ReactNode {
+/** Shown when the OIDC account is valid but is not a Mendgate user. */
+function AccessDenied({ site, error }: { site: SiteConfig; error: Error }): ReactNode {
   const signOut = useSignOut(site);
-  const { message, hint } = asRefusal(error);
+  const { message, hint } = toApiError(error);
   return (
     <Alert
       type="warning"
-      header="You may not come in"
-      action={<Button onClick={() => void signOut().catch(() => location.reload())}>Sign in as somebody else</Button>}
+      header="Access denied"
+      action={<Button onClick={() => void signOut().catch(() => location.reload())}>Use another account</Button>}
     >
-      {shownLine(message)}. {shownLine(hint)}
+      {toDisplayLine(message)}. {toDisplayLine(hint)}
     </Alert>
   );
 }

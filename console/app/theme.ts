@@ -1,36 +1,39 @@
 import { applyMode, Mode } from '@cloudscape-design/global-styles';
 
+/** The user's color scheme preference. */
 export type Theme = 'system' | 'light' | 'dark';
-const place = 'mendgate.theme';
-const darkWish = matchMedia('(prefers-color-scheme: dark)');
+const storageKey = 'mendgate.theme';
+const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 
-/** The kept choice; whoever made none follows the system. Also read by public/first-paint.js. */
-export function keptTheme(): Theme {
+/** Returns the saved theme, or `system`. public/first-paint.js reads the same storage key. */
+export function loadTheme(): Theme {
   try {
-    const kept = localStorage.getItem(place);
-    return kept === 'light' || kept === 'dark' ? kept : 'system';
+    const stored = localStorage.getItem(storageKey);
+    return stored === 'light' || stored === 'dark' ? stored : 'system';
   } catch {
     return 'system';
   }
 }
 
-export function chooseTheme(theme: Theme): void {
+/** Saves and applies a theme. */
+export function selectTheme(theme: Theme): void {
   try {
-    if (theme === 'system') localStorage.removeItem(place);
-    else localStorage.setItem(place, theme);
+    if (theme === 'system') localStorage.removeItem(storageKey);
+    else localStorage.setItem(storageKey, theme);
   } catch {
-    // It holds for this page then.
+    // Without storage, the theme applies until the page is reloaded.
   }
-  show(theme);
+  applyTheme(theme);
 }
 
-function show(theme: Theme): void {
-  const dark = theme === 'dark' || (theme === 'system' && darkWish.matches);
+function applyTheme(theme: Theme): void {
+  const dark = theme === 'dark' || (theme === 'system' && prefersDark.matches);
   applyMode(dark ? Mode.Dark : Mode.Light);
   document.documentElement.style.colorScheme = dark ? 'dark' : 'light';
 }
 
-export function startTheme(): void {
-  show(keptTheme());
-  darkWish.addEventListener('change', () => show(keptTheme()));
+/** Applies the saved theme and follows changes to the system color scheme. */
+export function initTheme(): void {
+  applyTheme(loadTheme());
+  prefersDark.addEventListener('change', () => applyTheme(loadTheme()));
 }

@@ -1,37 +1,36 @@
 import TopNavigation from '@cloudscape-design/components/top-navigation';
 import { type ReactNode, useState } from 'react';
-import { follow } from '../parts/go.tsx';
-import { PracticeStrip } from '../parts/practice-strip.tsx';
-import { useStop } from '../server/queries.ts';
-import { shownLine } from '../view/shown-text.ts';
-import { KillSwitchDialog } from './kill-switch-dialog.tsx';
-import { useLineState, usePaceMs } from './live.tsx';
-import { useNotices } from './notices.tsx';
-import { usePerson, useSiteFacts } from './person.tsx';
-import { mayDecide, useSignOut } from './session.ts';
-import { chooseTheme, keptTheme, type Theme } from './theme.ts';
+import { useKillSwitch } from '../api/queries.ts';
+import { DemoBanner } from '../components/labels.tsx';
+import { followLink } from '../components/router-link.tsx';
+import { toDisplayLine } from '../view-models/text.ts';
+import { useConnectionState, usePollIntervalMs } from './event-stream-provider.tsx';
+import { KillSwitchDialog } from './kill-switch.tsx';
+import { useNotifications } from './notifications.tsx';
+import { canApprove, useCurrentUser, useSignOut, useSiteConfig } from './session.ts';
+import { loadTheme, selectTheme, type Theme } from './theme.ts';
 
 const themes: readonly { id: Theme; text: string }[] = [
-  { id: 'system', text: 'As the system has it' },
+  { id: 'system', text: 'System default' },
   { id: 'light', text: 'Light' },
   { id: 'dark', text: 'Dark' },
 ];
-const lines = {
-  live: { text: 'Live', icon: 'status-positive', title: 'Changes are shown as they happen' },
-  connecting: { text: 'Connecting', icon: 'status-in-progress', title: 'The live line is being opened' },
-  closed: { text: 'Polling', icon: 'status-warning', title: 'No live line: asked every few seconds instead' },
+const connectionIndicators = {
+  live: { text: 'Live', icon: 'status-positive', title: 'Receiving real-time updates' },
+  connecting: { text: 'Connecting', icon: 'status-in-progress', title: 'Connecting to the event stream' },
+  closed: { text: 'Polling', icon: 'status-warning', title: 'Event stream unavailable, refreshing every few seconds' },
 } as const;
 
-/** On every page: where you are, whether it is live, whether all running is stopped, who you are. */
+/** Top bar with the connection status, kill switch, theme selector and user menu. */
 export function TopBar(): ReactNode {
-  const site = useSiteFacts();
-  const me = usePerson();
-  const line = lines[useLineState()];
-  const stop = useStop(usePaceMs()).data;
+  const site = useSiteConfig();
+  const me = useCurrentUser();
+  const connection = connectionIndicators[useConnectionState()];
+  const killSwitch = useKillSwitch(usePollIntervalMs()).data;
   const signOut = useSignOut(site);
-  const { tellRefusal } = useNotices();
-  const [theme, setTheme] = useState(keptTheme);
-  const [asking, setAsking] = useState(false);
+  const { notifyError } = useNotifications();
+  const [theme, setTheme] = useState(loadTheme);
+  const [isConfirming, setIsConfirming] = useState(false);
   return (
     <>
       <TopNavigation
@@ -39,25 +38,25 @@ export function TopBar(): ReactNode {
           href: '/',
           title: 'Mendgate',
           logo: { src: '/icon.svg', alt: '' },
-          onFollow: (event) => follow({ preventDefault: () => event.preventDefault(), detail: { href: '/' } }),
+          onFollow: (event) => followLink({ preventDefault: () => event.preventDefault(), detail: { href: '/' } }),
         }}
         utilities={[
           {
             type: 'button',
-            iconName: line.icon,
-            text: line.text,
-            title: line.title,
-            ariaLabel: `${line.text}: ${line.title}`,
+            iconName: connection.icon,
+            text: connection.text,
+            title: connection.title,
+            ariaLabel: `${connection.text}: ${connection.title}`,
             disableUtilityCollapse: true,
           },
-          ...(mayDecide(me) && stop !== undefined
+          ...(canApprove(me) && killSwitch !== undefined
             ? [
                 {
                   type: 'button' as const,
-                  iconName: stop.stopped ? ('play' as const) : ('status-stopped' as const),
-                  text: stop.stopped ? 'Resume' : 'Stop all',
-                  ariaLabel: stop.stopped ? 'Let plans run again' : 'Stop all running',
-                  onClick: () => setAsking(true),
+                  iconName: killSwitch.stopped ? ('play' as const) : ('status-stopped' as const),
+                  text: killSwitch.stopped ? 'Resume' : 'Stop all',
+                  ariaLabel: killSwitch.stopped ? 'Resume execution' : 'Stop all execution',
+                  onClick: () => setIsConfirming(true),
                 },
               ]
             : []),
@@ -69,22 +68,24 @@ export function TopBar(): ReactNode {
             items: themes.map(({ id, text }) => ({ id, text: id === theme ? `${text} ✓` : text })),
             onItemClick: ({ detail }) => {
               const next = themes.find(({ id }) => id === detail.id)?.id ?? 'system';
-              chooseTheme(next);
+              selectTheme(next);
               setTheme(next);
             },
           },
           {
             type: 'menu-dropdown',
             iconName: 'user-profile',
-            text: shownLine(me.name, 40),
-            description: `${shownLine(me.id, 60)} · ${me.roles.join(', ')}`,
+            text: toDisplayLine(me.name, 40),
+            description: `${toDisplayLine(me.id, 60)} · ${me.roles.join(', ')}`,
             items: [{ id: 'out', text: 'Sign out' }],
-            onItemClick: () => void signOut().catch((thrown) => tellRefusal('You are still signed in', thrown)),
+            onItemClick: () => void signOut().catch((error) => notifyError('Failed to sign out', error)),
           },
         ]}
       />
-      <PracticeStrip site={site} />
-      {asking && stop !== undefined && <KillSwitchDialog stopped={stop.stopped} onClose={() => setAsking(false)} />}
+      <DemoBanner site={site} />
+      {isConfirming && killSwitch !== undefined && (
+        <KillSwitchDialog stopped={killSwitch.stopped} onClose={() => setIsConfirming(false)} />
+      )}
     </>
   );
 }

@@ -3,74 +3,74 @@ import ExpandableSection from '@cloudscape-design/components/expandable-section'
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import type { IncidentPage as Everything } from '../../src/contracts/api/incidents.ts';
-import { Empty } from '../parts/empty.tsx';
-import { Part } from '../parts/part.tsx';
-import { Block, Line } from '../parts/stranger.tsx';
-import { Time } from '../parts/time.tsx';
-import { EvidenceLines } from '../plan/evidence-lines.tsx';
-import { shownLine } from '../view/shown-text.ts';
-import { percent, targetName } from '../view/target-name.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { EmptyState, Section } from '../components/section.tsx';
+import { Time } from '../components/time.tsx';
+import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
+import { EvidenceLines } from '../plan/plan-view.tsx';
+import { formatPercent, formatTarget } from '../view-models/format.ts';
+import { toDisplayLine } from '../view-models/text.ts';
 
-/** Each finding with what it rests on, what could not be looked at, and what is kept of it all. */
-export function EvidenceTab({ everything: { incident, findings, evidence } }: { everything: Everything }): ReactNode {
+/** Shows findings with their evidence, evidence gaps and stored artifacts. */
+export function EvidenceTab({ details: { incident, findings, evidence } }: { details: IncidentDetails }): ReactNode {
   const { diagnosis } = incident;
   return (
     <SpaceBetween size="l">
       {diagnosis === undefined || diagnosis.findings.length === 0 ? (
-        <Part title="Findings">
-          <Empty title={diagnosis === undefined ? 'Not diagnosed yet' : 'Nothing was found'} />
-        </Part>
+        <Section title="Findings">
+          <EmptyState title={diagnosis === undefined ? 'Not diagnosed yet' : 'No findings'} />
+        </Section>
       ) : (
         diagnosis.findings.map((finding) => (
-          <Part
+          <Section
             key={finding.rank}
-            title={`${finding.rank}. ${shownLine(finding.cause.title, 160)}`}
-            description={`${targetName(finding.object)} · ${percent(finding.confidence)} confident · ${finding.cause.id}`}
+            title={`${finding.rank}. ${toDisplayLine(finding.cause.title, 160)}`}
+            description={`${formatTarget(finding.object)} · ${formatPercent(finding.confidence)} confidence · ${finding.cause.id}`}
           >
             <SpaceBetween size="m">
               <EvidenceLines evidence={finding.evidence} />
-              {finding.victims.length > 0 && (
-                <Box color="text-body-secondary">Suffers from it: {finding.victims.map(targetName).join('; ')}</Box>
+              {finding.affected.length > 0 && (
+                <Box color="text-body-secondary">Affected: {finding.affected.map(formatTarget).join('; ')}</Box>
               )}
-              <Facts facts={findings.find(({ rank }) => rank === finding.rank)?.judgement.facts} />
+              <Facts facts={findings.find(({ rank }) => rank === finding.rank)?.analysis.facts} />
             </SpaceBetween>
-          </Part>
+          </Section>
         ))
       )}
-      {diagnosis !== undefined && diagnosis.blind.length > 0 && (
-        <Part title="Could not look" description="Not healthy and not broken: unknown.">
+      {diagnosis !== undefined && diagnosis.evidenceGaps.length > 0 && (
+        <Section title="Evidence gaps" description="Data that could not be read and symptoms with no known cause.">
           <ul className="mg-evidence">
-            {diagnosis.blind.map(({ asked, why, odd = [] }) => (
-              <li key={`${asked} ${why}`}>
+            {diagnosis.evidenceGaps.map(({ source, reason, observations = [] }) => (
+              <li key={`${source} ${reason}`}>
                 <StatusIndicator type="warning">
-                  <Line text={asked} />
+                  <InlineText text={source} />
                 </StatusIndicator>
-                <Line text={why} />
-                {odd.map(({ from, says }) => (
-                  <Line key={`${from} ${says}`} text={`${from}: ${says}`} />
+                <InlineText text={reason} />
+                {observations.map(({ from, message }) => (
+                  <InlineText key={`${from} ${message}`} text={`${from}: ${message}`} />
                 ))}
               </li>
             ))}
           </ul>
-        </Part>
+        </Section>
       )}
-      <Part title="Kept" description="What was read, secrets removed, each piece under the hash of its bytes.">
+      <Section title="Stored evidence" description="Collected data with secrets redacted, identified by SHA-256 hash.">
         {evidence.length === 0 ? (
-          <Empty title="Nothing was collected yet" />
+          <EmptyState title="No evidence collected yet" />
         ) : (
           <ul className="mg-evidence">
-            {evidence.map((piece) => (
-              <li key={piece.id}>
+            {evidence.map((artifact) => (
+              <li key={artifact.id}>
                 <span>
-                  <Line text={piece.from} /> · {(piece.bytes / 1000).toFixed(0)} KB · <Time at={piece.at} />
+                  <InlineText text={artifact.from} /> · {(artifact.bytes / 1000).toFixed(0)} KB ·{' '}
+                  <Time at={artifact.at} />
                 </span>
-                <code>sha256 {piece.sha256}</code>
+                <code>sha256 {artifact.sha256}</code>
               </li>
             ))}
           </ul>
         )}
-      </Part>
+      </Section>
     </SpaceBetween>
   );
 }
@@ -78,8 +78,8 @@ export function EvidenceTab({ everything: { incident, findings, evidence } }: { 
 function Facts({ facts }: { facts: object | undefined }): ReactNode {
   if (facts === undefined) return null;
   return (
-    <ExpandableSection headerText="Facts that are proven again before anything runs">
-      <Block text={JSON.stringify(facts, null, 2)} label="Facts" />
+    <ExpandableSection headerText="Preconditions revalidated before execution">
+      <TextBlock text={JSON.stringify(facts, null, 2)} label="Preconditions" />
     </ExpandableSection>
   );
 }

@@ -5,38 +5,38 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import Tabs from '@cloudscape-design/components/tabs';
 import type { ReactNode } from 'react';
 import { useLocation, useParams } from 'wouter';
-import type { IncidentPage as Everything } from '../../src/contracts/api/incidents.ts';
-import { usePaceMs } from '../app/live.tsx';
-import { follow, Go } from '../parts/go.tsx';
-import { Refused } from '../parts/part.tsx';
-import { PartBoundary } from '../parts/part-boundary.tsx';
-import { asRefusal } from '../server/ask.ts';
-import { useIncident } from '../server/queries.ts';
-import { shownLine } from '../view/shown-text.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { toApiError } from '../api/client.ts';
+import { useIncident } from '../api/queries.ts';
+import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
+import { ErrorBoundary } from '../components/error-boundary.tsx';
+import { followLink, RouterLink } from '../components/router-link.tsx';
+import { LoadError } from '../components/section.tsx';
+import { toDisplayLine } from '../view-models/text.ts';
 import { EvidenceTab } from './evidence-tab.tsx';
-import { IncidentHead } from './incident-head.tsx';
+import { IncidentHeader } from './incident-header.tsx';
 import { OverviewTab } from './overview-tab.tsx';
 import { ResolutionTab } from './resolution-tab.tsx';
 import { TimelineTab } from './timeline-tab.tsx';
 import { TriageTab } from './triage-tab.tsx';
 
 interface TabProps {
-  everything: Everything;
+  details: IncidentDetails;
 }
-const tabs: readonly { id: string; label: string; of(props: TabProps): ReactNode }[] = [
-  { id: 'overview', label: 'Overview', of: (props) => <OverviewTab {...props} /> },
-  { id: 'triage', label: 'Triage', of: (props) => <TriageTab {...props} /> },
-  { id: 'resolution', label: 'Resolution', of: (props) => <ResolutionTab {...props} /> },
-  { id: 'evidence', label: 'Evidence', of: (props) => <EvidenceTab {...props} /> },
-  { id: 'timeline', label: 'Timeline', of: (props) => <TimelineTab {...props} /> },
+const tabs: readonly { id: string; label: string; render(props: TabProps): ReactNode }[] = [
+  { id: 'overview', label: 'Overview', render: (props) => <OverviewTab {...props} /> },
+  { id: 'triage', label: 'Triage', render: (props) => <TriageTab {...props} /> },
+  { id: 'resolution', label: 'Resolution', render: (props) => <ResolutionTab {...props} /> },
+  { id: 'evidence', label: 'Evidence', render: (props) => <EvidenceTab {...props} /> },
+  { id: 'timeline', label: 'Timeline', render: (props) => <TimelineTab {...props} /> },
 ];
 
-/** Everything about one incident. The tab stands in the address; opening a page asks and changes nothing. */
+/** Incident detail page. The active tab is part of the URL. */
 export function IncidentPage(): ReactNode {
   const { incident: id = '', tab = 'overview' } = useParams();
-  const query = useIncident(id, usePaceMs());
+  const query = useIncident(id, usePollIntervalMs());
   const [, navigate] = useLocation();
-  const title = query.data === undefined ? shownLine(id, 40) : shownLine(query.data.incident.title, 80);
+  const title = query.data === undefined ? toDisplayLine(id, 40) : toDisplayLine(query.data.incident.title, 80);
   return (
     <SpaceBetween size="m">
       <BreadcrumbGroup
@@ -44,15 +44,15 @@ export function IncidentPage(): ReactNode {
           { text: 'Incidents', href: '/incidents' },
           { text: title, href: `/incidents/${id}` },
         ]}
-        onFollow={follow}
-        ariaLabel="Where you are"
+        onFollow={followLink}
+        ariaLabel="Breadcrumbs"
       />
       {query.error !== null &&
-        (asRefusal(query.error).status === 404 ? (
-          <Unknown id={id} />
+        (toApiError(query.error).status === 404 ? (
+          <IncidentNotFound id={id} />
         ) : (
-          <Refused
-            what="This incident"
+          <LoadError
+            label="This incident"
             error={query.error}
             stale={query.data !== undefined}
             retry={() => void query.refetch()}
@@ -61,26 +61,30 @@ export function IncidentPage(): ReactNode {
       {query.data === undefined ? (
         query.error === null && <Loading />
       ) : (
-        <Known everything={query.data} tab={tab} show={(next) => navigate(`/incidents/${id}/${next}`)} />
+        <IncidentContent details={query.data} tab={tab} onTabChange={(next) => navigate(`/incidents/${id}/${next}`)} />
       )}
     </SpaceBetween>
   );
 }
 
-function Known({ everything, tab, show }: TabProps & { tab: string; show(tab: string): void }): ReactNode {
+function IncidentContent({
+  details,
+  tab,
+  onTabChange,
+}: TabProps & { tab: string; onTabChange(tab: string): void }): ReactNode {
   return (
     <>
-      <PartBoundary what="The head of this incident">
-        <IncidentHead everything={everything} />
-      </PartBoundary>
+      <ErrorBoundary label="The incident summary">
+        <IncidentHeader details={details} />
+      </ErrorBoundary>
       <Tabs
-        ariaLabel="Parts of this incident"
+        ariaLabel="Incident details"
         activeTabId={tabs.some(({ id }) => id === tab) ? tab : 'overview'}
-        onChange={({ detail }) => show(detail.activeTabId)}
-        tabs={tabs.map(({ id, label, of }) => ({
+        onChange={({ detail }) => onTabChange(detail.activeTabId)}
+        tabs={tabs.map(({ id, label, render }) => ({
           id,
           label,
-          content: <PartBoundary what={label}>{of({ everything })}</PartBoundary>,
+          content: <ErrorBoundary label={label}>{render({ details })}</ErrorBoundary>,
         }))}
       />
     </>
@@ -97,9 +101,9 @@ const Loading = (): ReactNode => (
   </div>
 );
 
-const Unknown = ({ id }: { id: string }): ReactNode => (
+const IncidentNotFound = ({ id }: { id: string }): ReactNode => (
   <Box textAlign="center" padding="xxl">
-    <Box variant="h1">There is no incident {shownLine(id, 60)}</Box>
-    <Go href="/incidents">See those there are</Go>
+    <Box variant="h1">Incident not found: {toDisplayLine(id, 60)}</Box>
+    <RouterLink href="/incidents">View all incidents</RouterLink>
   </Box>
 );

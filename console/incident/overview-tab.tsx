@@ -2,80 +2,80 @@ import Box from '@cloudscape-design/components/box';
 import ColumnLayout from '@cloudscape-design/components/column-layout';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
-import type { IncidentPage as Everything } from '../../src/contracts/api/incidents.ts';
-import { usePaceMs } from '../app/live.tsx';
-import { Empty } from '../parts/empty.tsx';
-import { Go } from '../parts/go.tsx';
-import { Answered, Part } from '../parts/part.tsx';
-import { Line } from '../parts/stranger.tsx';
-import { useIncidentLog } from '../server/queries.ts';
-import { percent, targetName } from '../view/target-name.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { useIncidentLog } from '../api/queries.ts';
+import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
+import { RouterLink } from '../components/router-link.tsx';
+import { EmptyState, QueryContent, Section } from '../components/section.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
+import { formatPercent, formatTarget } from '../view-models/format.ts';
 import { ProgressSteps } from './progress-steps.tsx';
 
-export function OverviewTab({ everything }: { everything: Everything }): ReactNode {
-  const { incident } = everything;
-  const log = useIncidentLog(incident.id, usePaceMs());
+/** Shows an incident's workflow progress, findings and status. */
+export function OverviewTab({ details }: { details: IncidentDetails }): ReactNode {
+  const { incident } = details;
+  const log = useIncidentLog(incident.id, usePollIntervalMs());
   return (
     <div className="mg-columns">
-      <Part title="Progress">
-        <Answered query={log} what="The progress" lines={8}>
-          {(entries) => <ProgressSteps everything={everything} log={entries} />}
-        </Answered>
-      </Part>
+      <Section title="Progress">
+        <QueryContent query={log} label="Progress" lines={8}>
+          {(entries) => <ProgressSteps details={details} log={entries} />}
+        </QueryContent>
+      </Section>
       <SpaceBetween size="l">
-        <Part title="What is broken">
-          <Findings everything={everything} />
-        </Part>
-        <Part title="How it stands">
+        <Section title="Findings">
+          <Findings details={details} />
+        </Section>
+        <Section title="Status">
           <SpaceBetween size="s">
             <Box>
-              <Line text={incident.reason} most={1000} />
+              <InlineText text={incident.reason} maxLength={1000} />
             </Box>
             {incident.triage !== undefined && (
               <Box color="text-body-secondary">
-                <Line text={incident.triage.summary} most={600} />
+                <InlineText text={incident.triage.summary} maxLength={600} />
               </Box>
             )}
           </SpaceBetween>
-        </Part>
+        </Section>
       </SpaceBetween>
     </div>
   );
 }
 
-function Findings({ everything: { incident } }: { everything: Everything }): ReactNode {
+function Findings({ details: { incident } }: { details: IncidentDetails }): ReactNode {
   const { diagnosis } = incident;
   if (diagnosis === undefined)
     return (
-      <Empty title="Not diagnosed yet">A storm is given a moment to show its size, then its cause is looked for.</Empty>
+      <EmptyState title="Not diagnosed yet">Diagnosis starts after a short wait to group related alerts.</EmptyState>
     );
   if (diagnosis.findings.length === 0)
     return (
-      <Empty title={diagnosis.healthy ? 'Everything that was looked at is healthy' : 'No cause was found'}>
-        {diagnosis.blind.length > 0 && (
-          <Go href={`/incidents/${incident.id}/evidence`}>
-            {diagnosis.blind.length} question{diagnosis.blind.length === 1 ? '' : 's'} could not be answered
-          </Go>
+      <EmptyState title={diagnosis.healthy ? 'All checked resources are healthy' : 'No cause was found'}>
+        {diagnosis.evidenceGaps.length > 0 && (
+          <RouterLink href={`/incidents/${incident.id}/evidence`}>
+            {diagnosis.evidenceGaps.length} evidence gap{diagnosis.evidenceGaps.length === 1 ? '' : 's'} to review
+          </RouterLink>
         )}
-      </Empty>
+      </EmptyState>
     );
   return (
     <ColumnLayout borders="horizontal">
       {diagnosis.findings.map((finding) => (
         <SpaceBetween key={finding.rank} size="xxs">
-          <Go href={`/incidents/${incident.id}/evidence`} fontSize="heading-s">
-            <Line text={finding.cause.title} />
-          </Go>
+          <RouterLink href={`/incidents/${incident.id}/evidence`} fontSize="heading-s">
+            <InlineText text={finding.cause.title} />
+          </RouterLink>
           <Box>
-            {targetName(finding.object)} · {percent(finding.confidence)} confident
+            {formatTarget(finding.object)} · {formatPercent(finding.confidence)} confidence
           </Box>
-          {finding.evidence.slice(0, 2).map(({ id, says }) => (
+          {finding.evidence.slice(0, 2).map(({ id, message }) => (
             <Box key={id} color="text-body-secondary">
-              <Line text={says} />
+              <InlineText text={message} />
             </Box>
           ))}
-          {finding.victims.length > 0 && (
-            <Box color="text-body-secondary">Suffers from it: {finding.victims.map(targetName).join('; ')}</Box>
+          {finding.affected.length > 0 && (
+            <Box color="text-body-secondary">Affected: {finding.affected.map(formatTarget).join('; ')}</Box>
           )}
         </SpaceBetween>
       ))}

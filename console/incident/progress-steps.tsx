@@ -4,47 +4,52 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import Steps from '@cloudscape-design/components/steps';
 import { type ReactNode, useState } from 'react';
-import type { IncidentPage as Everything } from '../../src/contracts/api/incidents.ts';
-import type { LogEntry } from '../../src/contracts/log.ts';
-import { Time } from '../parts/time.tsx';
-import { investigationProgress, type ProgressStep, remediationProgress, remediationSteps } from '../view/progress.ts';
-import { shownLine } from '../view/shown-text.ts';
-import { foremost } from '../view/waiting-for.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
+import { Time } from '../components/time.tsx';
+import { selectPrimaryRemediation } from '../view-models/approvals.ts';
+import {
+  getInvestigationProgress,
+  getRemediationProgress,
+  type ProgressStep,
+  remediationSteps,
+} from '../view-models/progress.ts';
+import { toDisplayLine } from '../view-models/text.ts';
 
 const icons = {
   done: ['success', 'done'],
-  running: ['loading', 'under way'],
-  waiting: ['pending', 'waits for a person'],
+  running: ['loading', 'in progress'],
+  waiting: ['pending', 'pending approval'],
   failed: ['error', 'failed'],
-  todo: ['not-started', 'to come'],
-  skipped: ['stopped', 'not needed'],
+  todo: ['not-started', 'not started'],
+  skipped: ['stopped', 'skipped'],
 } as const satisfies Record<ProgressStep['state'], readonly [StatusIndicatorProps.Type, string]>;
 
-/** The states of the machines as people read them: the investigation, then one remediation, the one that waits first. */
-export function ProgressSteps({ everything, log }: { everything: Everything; log: readonly LogEntry[] }): ReactNode {
-  const { remediations } = everything;
-  const [chosen, setChosen] = useState<string>();
-  const remediation = remediations.find(({ id }) => id === chosen) ?? foremost(remediations);
+/** Shows the workflow steps of the investigation and the selected remediation. */
+export function ProgressSteps({ details, log }: { details: IncidentDetails; log: readonly AuditEntry[] }): ReactNode {
+  const { remediations } = details;
+  const [selectedId, setSelectedId] = useState<string>();
+  const remediation = remediations.find(({ id }) => id === selectedId) ?? selectPrimaryRemediation(remediations);
   const steps = [
-    ...investigationProgress(everything, log),
+    ...getInvestigationProgress(details, log),
     ...(remediation === undefined
       ? remediationSteps.map(
-          ([id, title]): ProgressStep => ({ id, title, state: unneeded(everything) ? 'skipped' : 'todo' }),
+          ([id, title]): ProgressStep => ({ id, title, state: isFinished(details) ? 'skipped' : 'todo' }),
         )
-      : remediationProgress(everything, remediation, log)),
+      : getRemediationProgress(details, remediation, log)),
   ];
-  const nameOf = (id: string) => {
-    const proposal = everything.proposals.findLast((it) => it.remediation === id);
-    return proposal === undefined ? id : shownLine(proposal.plan.title, 80);
+  const getLabel = (id: string) => {
+    const proposal = details.proposals.findLast((item) => item.remediation === id);
+    return proposal === undefined ? id : toDisplayLine(proposal.plan.title, 80);
   };
   return (
     <SpaceBetween size="s">
       {remediations.length > 1 && (
         <Select
-          ariaLabel="Which remediation"
-          options={remediations.map(({ id }) => ({ value: id, label: nameOf(id) }))}
-          selectedOption={remediation === undefined ? null : { value: remediation.id, label: nameOf(remediation.id) }}
-          onChange={({ detail }) => setChosen(detail.selectedOption.value)}
+          ariaLabel="Remediation"
+          options={remediations.map(({ id }) => ({ value: id, label: getLabel(id) }))}
+          selectedOption={remediation === undefined ? null : { value: remediation.id, label: getLabel(remediation.id) }}
+          onChange={({ detail }) => setSelectedId(detail.selectedOption.value)}
         />
       )}
       <Steps
@@ -64,5 +69,5 @@ export function ProgressSteps({ everything, log }: { everything: Everything; log
   );
 }
 
-const unneeded = ({ incident }: Everything): boolean =>
+const isFinished = ({ incident }: IncidentDetails): boolean =>
   incident.status === 'closed' || incident.status === 'escalated' || incident.status === 'recovered';

@@ -3,122 +3,133 @@ import ExpandableSection from '@cloudscape-design/components/expandable-section'
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import type { IncidentPage as Everything } from '../../src/contracts/api/incidents.ts';
-import type { EffectRecord, Proposal, Remediation } from '../../src/contracts/remediation.ts';
-import { Empty } from '../parts/empty.tsx';
-import { Part } from '../parts/part.tsx';
-import { Line } from '../parts/stranger.tsx';
-import { Time } from '../parts/time.tsx';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import type { OperationRecord, Proposal, Remediation } from '../../src/contracts/remediation/remediation.ts';
+import { EmptyState, Section } from '../components/section.tsx';
+import { Time } from '../components/time.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
 import { PlanView } from '../plan/plan-view.tsx';
-import { shownLine } from '../view/shown-text.ts';
+import { toDisplayLine } from '../view-models/text.ts';
 
 const outcomes = {
-  pending: ['in-progress', 'under way'],
+  pending: ['in-progress', 'in progress'],
   recovered: ['success', 'recovered'],
-  rolled_back: ['warning', 'rolled back: it did not help'],
+  rolled_back: ['warning', 'rolled back: did not recover'],
   rejected: ['stopped', 'rejected'],
-  expired: ['stopped', 'expired: nobody answered in time'],
-  withdrawn: ['stopped', 'withdrawn: it was no longer needed'],
+  expired: ['stopped', 'expired: no decision in time'],
+  withdrawn: ['stopped', 'withdrawn: no longer needed'],
   refused: ['error', 'refused'],
   failed: ['error', 'failed'],
   stopped: ['stopped', 'stopped by the kill switch'],
 } as const satisfies Record<Remediation['outcome'], readonly [StatusIndicatorProps.Type, string]>;
 
-/** Each finding that is to be mended: its plans, what was decided about them, what was written. */
-export function ResolutionTab({ everything }: { everything: Everything }): ReactNode {
-  if (everything.remediations.length === 0)
+/** Shows each remediation with its plans, decisions and executed operations. */
+export function ResolutionTab({ details }: { details: IncidentDetails }): ReactNode {
+  if (details.remediations.length === 0)
     return (
-      <Part title="Resolution">
-        <Empty title="There is no plan">
-          {everything.incident.status === 'open'
-            ? 'One is written once the cause is known.'
-            : 'Nothing was found that a known action answers: see the timeline for why.'}
-        </Empty>
-      </Part>
+      <Section title="Resolution">
+        <EmptyState title="No plan">
+          {details.incident.status === 'open'
+            ? 'A plan is created after the cause is identified.'
+            : 'No supported action applies to this incident. See the timeline for details.'}
+        </EmptyState>
+      </Section>
     );
   return (
     <SpaceBetween size="l">
-      {everything.remediations.map((remediation) => (
-        <OneRemediation key={remediation.id} everything={everything} remediation={remediation} />
+      {details.remediations.map((remediation) => (
+        <RemediationSection key={remediation.id} details={details} remediation={remediation} />
       ))}
     </SpaceBetween>
   );
 }
 
-function OneRemediation({ everything, remediation }: { everything: Everything; remediation: Remediation }): ReactNode {
-  const proposals = everything.proposals.filter((it) => it.remediation === remediation.id);
+function RemediationSection({
+  details,
+  remediation,
+}: {
+  details: IncidentDetails;
+  remediation: Remediation;
+}): ReactNode {
+  const proposals = details.proposals.filter((item) => item.remediation === remediation.id);
   const current = proposals.find(({ id }) => id === remediation.proposal) ?? proposals.at(-1);
-  const earlier = proposals.filter((it) => it !== current);
-  const [icon, words] = outcomes[remediation.outcome];
+  const earlier = proposals.filter((item) => item !== current);
+  const [icon, label] = outcomes[remediation.outcome];
   return (
-    <Part
-      title={current === undefined ? 'Remediation' : shownLine(current.plan.title, 160)}
+    <Section
+      title={current === undefined ? 'Remediation' : toDisplayLine(current.plan.title, 160)}
       description={
         <SpaceBetween direction="horizontal" size="xs">
-          <StatusIndicator type={icon}>{words}</StatusIndicator>
-          <Line text={remediation.reason} />
+          <StatusIndicator type={icon}>{label}</StatusIndicator>
+          <InlineText text={remediation.reason} />
         </SpaceBetween>
       }
     >
       <SpaceBetween size="l">
         {current === undefined ? (
-          <Empty title="No plan was made">
-            <Line text={remediation.reason} most={1000} />
-          </Empty>
+          <EmptyState title="No plan was created">
+            <InlineText text={remediation.reason} maxLength={1000} />
+          </EmptyState>
         ) : (
           <>
             <PlanView
               plan={current.plan}
               planHash={current.planHash}
-              rehearsal={current.rehearsal ?? null}
+              dryRun={current.dryRun ?? null}
               policy={current.policy ?? null}
-              madeAt={current.madeAt}
+              createdAt={current.createdAt}
             />
-            <Decisions everything={everything} proposal={current} />
-            <Effects effects={everything.effects.filter((it) => proposals.some(({ id }) => id === it.proposal))} />
+            <Decisions details={details} proposal={current} />
+            <Operations
+              operations={details.operations.filter((item) => proposals.some(({ id }) => id === item.proposal))}
+            />
           </>
         )}
         {earlier.map((proposal) => (
           <ExpandableSection
             key={proposal.id}
-            headerText={`Earlier plan, ${proposal.status}: ${shownLine(proposal.plan.title, 120)}`}
+            headerText={`Previous plan, ${proposal.status}: ${toDisplayLine(proposal.plan.title, 120)}`}
           >
             <PlanView
               plan={proposal.plan}
               planHash={proposal.planHash}
-              rehearsal={proposal.rehearsal ?? null}
+              dryRun={proposal.dryRun ?? null}
               policy={proposal.policy ?? null}
-              madeAt={proposal.madeAt}
+              createdAt={proposal.createdAt}
             />
           </ExpandableSection>
         ))}
       </SpaceBetween>
-    </Part>
+    </Section>
   );
 }
 
-const said = { approved: 'said yes', rejected: 'said no', need_more_info: 'asked' } as const;
+const verdictLabels = {
+  approved: 'approved',
+  rejected: 'rejected',
+  need_more_info: 'requested more information',
+} as const;
 
-function Decisions({ everything, proposal }: { everything: Everything; proposal: Proposal }): ReactNode {
-  const holds = everything.holds.filter((it) => it.proposal === proposal.id);
-  const decisions = everything.decisions.filter((it) => holds.some(({ id }) => id === it.hold));
-  if (holds.length === 0) return null;
+function Decisions({ details, proposal }: { details: IncidentDetails; proposal: Proposal }): ReactNode {
+  const approvalRequests = details.approvalRequests.filter((item) => item.proposal === proposal.id);
+  const decisions = details.decisions.filter((item) => approvalRequests.some(({ id }) => id === item.approvalRequest));
+  if (approvalRequests.length === 0) return null;
   return (
     <div>
       <Box variant="h4">Decisions</Box>
-      {decisions.length === 0 && <Box color="text-body-secondary">Nobody has decided yet.</Box>}
+      {decisions.length === 0 && <Box color="text-body-secondary">No decisions yet.</Box>}
       <ul className="mg-evidence">
         {decisions.map((decision) => (
           <li key={decision.id}>
             <span>
               <Box variant="strong" display="inline">
-                <Line text={decision.by} most={120} />
+                <InlineText text={decision.by} maxLength={120} />
               </Box>{' '}
-              {said[decision.verdict]} · <Time at={decision.at} />
+              {verdictLabels[decision.verdict]} · <Time at={decision.at} />
             </span>
             {decision.reason !== undefined && (
               <Box color="text-body-secondary">
-                <Line text={decision.reason} most={2000} />
+                <InlineText text={decision.reason} maxLength={2000} />
               </Box>
             )}
           </li>
@@ -129,34 +140,34 @@ function Decisions({ everything, proposal }: { everything: Everything; proposal:
 }
 
 const results = {
-  intended: ['in-progress', 'about to be written'],
-  done: ['success', 'written'],
-  already_done: ['success', 'stood there already'],
+  started: ['in-progress', 'in progress'],
+  done: ['success', 'applied'],
+  already_done: ['success', 'already applied'],
   refused: ['error', 'refused'],
-} as const satisfies Record<EffectRecord['outcome'], readonly [StatusIndicatorProps.Type, string]>;
+} as const satisfies Record<OperationRecord['outcome'], readonly [StatusIndicatorProps.Type, string]>;
 
-function Effects({ effects }: { effects: readonly EffectRecord[] }): ReactNode {
-  if (effects.length === 0) return null;
+function Operations({ operations }: { operations: readonly OperationRecord[] }): ReactNode {
+  if (operations.length === 0) return null;
   return (
     <div>
-      <Box variant="h4">What was written</Box>
+      <Box variant="h4">Operations</Box>
       <ul className="mg-evidence">
-        {effects.map((record) => (
+        {operations.map((record) => (
           <li key={record.id}>
             <span>
               <StatusIndicator type={results[record.outcome][0]}>
-                {record.direction === 'back' ? 'way back: ' : ''}
+                {record.direction === 'rollback' ? 'rollback: ' : ''}
                 {results[record.outcome][1]}
               </StatusIndicator>{' '}
-              {shownLine(
-                `${record.effect.ref.kind} ${record.effect.ref.namespace ?? ''}/${record.effect.ref.name}`,
+              {toDisplayLine(
+                `${record.operation.ref.kind} ${record.operation.ref.namespace ?? ''}/${record.operation.ref.name}`,
                 200,
               )}{' '}
-              · <Time at={record.doneAt ?? record.intentAt} />
+              · <Time at={record.completedAt ?? record.startedAt} />
             </span>
-            {record.says !== undefined && (
+            {record.message !== undefined && (
               <Box color="text-body-secondary">
-                <Line text={record.says} most={1000} />
+                <InlineText text={record.message} maxLength={1000} />
               </Box>
             )}
           </li>

@@ -3,26 +3,25 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import Steps from '@cloudscape-design/components/steps';
 import Toggle from '@cloudscape-design/components/toggle';
 import { type ReactNode, useState } from 'react';
-import type { IncidentPage as Everything } from '../../src/contracts/api/incidents.ts';
-import type { LogEntry } from '../../src/contracts/log.ts';
-import { usePaceMs } from '../app/live.tsx';
-import { Answered, Part } from '../parts/part.tsx';
-import { Block } from '../parts/stranger.tsx';
-import { Time } from '../parts/time.tsx';
-import { Unfold } from '../parts/unfold.tsx';
-import { useIncidentLog } from '../server/queries.ts';
-import { timelineOf } from '../view/timeline.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
+import { useIncidentLog } from '../api/queries.ts';
+import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
+import { LazyDetails, QueryContent, Section } from '../components/section.tsx';
+import { Time } from '../components/time.tsx';
+import { TextBlock } from '../components/untrusted-text.tsx';
+import { buildTimeline } from '../view-models/timeline.ts';
 
-/** The audit log as people read it: every entry, in its order; each opens to what is chained. */
-export function TimelineTab({ everything: { incident } }: { everything: Everything }): ReactNode {
-  const log = useIncidentLog(incident.id, usePaceMs());
+/** Shows the audit log as a timeline. Each entry expands to its raw JSON. */
+export function TimelineTab({ details: { incident } }: { details: IncidentDetails }): ReactNode {
+  const log = useIncidentLog(incident.id, usePollIntervalMs());
   const [newestFirst, setNewestFirst] = useState(false);
   return (
-    <Part
+    <Section
       title="Timeline"
       description={
         <>
-          The audit log itself: each entry carries the hash of the one before. Check it offline:{' '}
+          The hash-chained audit log of this incident. To verify it offline, run{' '}
           <span className="mg-code">mendgate audit verify</span>
         </>
       }
@@ -32,38 +31,38 @@ export function TimelineTab({ everything: { incident } }: { everything: Everythi
         </Toggle>
       }
     >
-      <Answered query={log} what="The timeline" lines={10}>
+      <QueryContent query={log} label="The timeline" lines={10}>
         {(entries) => <Entries entries={newestFirst ? entries.toReversed() : entries} />}
-      </Answered>
-    </Part>
+      </QueryContent>
+    </Section>
   );
 }
 
-const Entries = ({ entries }: { entries: readonly LogEntry[] }): ReactNode => (
+const Entries = ({ entries }: { entries: readonly AuditEntry[] }): ReactNode => (
   <Steps
     ariaLabel="Timeline"
-    steps={timelineOf(entries).map((entry, at) => ({
+    steps={buildTimeline(entries).map((entry, index) => ({
       status: entry.tone,
       statusIconAriaLabel: entry.tone,
       header: (
         <span>
           {entry.title}
-          {entry.by.kind === 'person' && ` by ${entry.by.name}`}
+          {entry.actor.kind === 'user' && ` by ${entry.actor.name}`}
         </span>
       ),
       details: (
         <SpaceBetween size="xxs">
           <Box variant="small">
-            <Time at={entry.at} /> · {entry.by.kind === 'person' ? 'a person' : entry.by.name} · entry {entry.seq}
+            <Time at={entry.at} /> · {entry.actor.kind === 'user' ? 'user' : entry.actor.name} · entry {entry.seq}
           </Box>
-          {entry.says.map((line) => (
+          {entry.details.map((line) => (
             <Box key={line} color="text-body-secondary">
               <bdi className="mg-line">{line}</bdi>
             </Box>
           ))}
-          <Unfold title="Entry as it is chained">
-            {() => <Block text={JSON.stringify(entries[at], null, 2)} label={`Entry ${entry.seq}`} />}
-          </Unfold>
+          <LazyDetails title="Raw entry">
+            {() => <TextBlock text={JSON.stringify(entries[index], null, 2)} label={`Entry ${entry.seq}`} />}
+          </LazyDetails>
         </SpaceBetween>
       ),
     }))}

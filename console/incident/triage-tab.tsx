@@ -6,36 +6,34 @@ import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import type { IncidentPage as Everything } from '../../src/contracts/api/incidents.ts';
-import { useNotices } from '../app/notices.tsx';
-import { Empty } from '../parts/empty.tsx';
-import { SeverityLabel } from '../parts/labels.tsx';
-import { Part } from '../parts/part.tsx';
-import { Block, Line } from '../parts/stranger.tsx';
-import { Time } from '../parts/time.tsx';
-import { askBytes } from '../server/ask.ts';
-import { saveAs } from '../server/save-as.ts';
-import { shownLine } from '../view/shown-text.ts';
-import { percent } from '../view/target-name.ts';
-import { absolute } from '../view/when.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { fetchBlob, saveAs } from '../api/client.ts';
+import { useNotifications } from '../app/notifications.tsx';
+import { SeverityLabel } from '../components/labels.tsx';
+import { EmptyState, Section } from '../components/section.tsx';
+import { Time } from '../components/time.tsx';
+import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
+import { formatPercent, formatTimestamp } from '../view-models/format.ts';
+import { toDisplayLine } from '../view-models/text.ts';
 
-export function TriageTab({ everything }: { everything: Everything }): ReactNode {
+/** Shows the triage result and the incident's alerts. */
+export function TriageTab({ details }: { details: IncidentDetails }): ReactNode {
   return (
     <SpaceBetween size="l">
-      <Part title="Triage">
-        <Verdict everything={everything} />
-      </Part>
-      <Part title="Alarms" info={<Box variant="small">{everything.alerts.length}</Box>}>
-        <Alarms everything={everything} />
-      </Part>
+      <Section title="Triage">
+        <TriageSummary details={details} />
+      </Section>
+      <Section title="Alerts" info={<Box variant="small">{details.alerts.length}</Box>}>
+        <AlertList details={details} />
+      </Section>
     </SpaceBetween>
   );
 }
 
-function Verdict({ everything: { incident } }: { everything: Everything }): ReactNode {
+function TriageSummary({ details: { incident } }: { details: IncidentDetails }): ReactNode {
   const { triage } = incident;
   if (triage === undefined)
-    return <Empty title="Not triaged yet">A storm is given a moment to show its size before it is judged.</Empty>;
+    return <EmptyState title="Not triaged yet">Triage starts after a short wait to group related alerts.</EmptyState>;
   return (
     <SpaceBetween size="m">
       <KeyValuePairs
@@ -43,36 +41,36 @@ function Verdict({ everything: { incident } }: { everything: Everything }): Reac
         items={[
           { label: 'Severity', value: <SeverityLabel severity={triage.severity} /> },
           { label: 'Category', value: triage.category },
-          { label: 'Confidence', value: percent(triage.confidence) },
+          { label: 'Confidence', value: formatPercent(triage.confidence) },
           {
-            label: 'Verdict',
+            label: 'Result',
             value: (
-              <StatusIndicator type={triage.real ? 'warning' : 'stopped'}>
-                {triage.real ? 'a real alarm' : 'a false alarm'}
+              <StatusIndicator type={triage.actionable ? 'warning' : 'stopped'}>
+                {triage.actionable ? 'actionable' : 'false positive'}
               </StatusIndicator>
             ),
           },
-          { label: 'Affected', value: shownLine(triage.affectedServices.join(', ') || 'none named', 300) },
-          { label: 'Because', value: shownLine(triage.reasons.join('; ') || 'no reason given', 600) },
+          { label: 'Affected', value: toDisplayLine(triage.affectedServices.join(', ') || 'none', 300) },
+          { label: 'Reasons', value: toDisplayLine(triage.reasons.join('; ') || 'none', 600) },
         ]}
       />
       <ColumnLayout columns={2}>
         <div>
           <Box variant="h4">Summary</Box>
-          <Line text={triage.summary} most={1000} />
+          <InlineText text={triage.summary} maxLength={1000} />
         </div>
         <div>
-          <Box variant="h4">Likely cause, from the alarm's own words</Box>
-          <Line text={triage.likelyCause} most={1000} />
+          <Box variant="h4">Likely cause (from the alert text)</Box>
+          <InlineText text={triage.likelyCause} maxLength={1000} />
         </div>
       </ColumnLayout>
       {triage.recommendedActions.length > 0 && (
         <div>
-          <Box variant="h4">What a person would look at</Box>
+          <Box variant="h4">Recommended checks</Box>
           <ul>
             {triage.recommendedActions.map((action) => (
               <li key={action}>
-                <Line text={action} />
+                <InlineText text={action} />
               </li>
             ))}
           </ul>
@@ -82,48 +80,48 @@ function Verdict({ everything: { incident } }: { everything: Everything }): Reac
   );
 }
 
-function Alarms({ everything: { incident, alerts } }: { everything: Everything }): ReactNode {
-  const { tellRefusal } = useNotices();
-  const save = async (alert: string) => {
+function AlertList({ details: { incident, alerts } }: { details: IncidentDetails }): ReactNode {
+  const { notifyError } = useNotifications();
+  const download = async (alert: string) => {
     try {
-      const bytes = await askBytes(
+      const bytes = await fetchBlob(
         `/api/v1/incidents/${encodeURIComponent(incident.id)}/alerts/${encodeURIComponent(alert)}/raw`,
       );
       saveAs(bytes, `${incident.id}-${alert}.bin`);
-    } catch (thrown) {
-      tellRefusal('The alarm could not be fetched', thrown);
+    } catch (error) {
+      notifyError('Failed to download the alert', error);
     }
   };
-  if (alerts.length === 0) return <Empty title="No alarm is kept with this incident" />;
+  if (alerts.length === 0) return <EmptyState title="No alerts" />;
   return (
     <SpaceBetween size="xs">
-      {alerts.map(({ id, alert, receivedAt, resolvedAt, seen }) => (
+      {alerts.map(({ id, alert, receivedAt, resolvedAt, count }) => (
         <ExpandableSection
           key={id}
-          headerText={shownLine(alert.title, 160)}
-          headerDescription={`${alert.source} · seen ${seen} time${seen === 1 ? '' : 's'} · first ${absolute(receivedAt)}`}
+          headerText={toDisplayLine(alert.title, 160)}
+          headerDescription={`${alert.source} · seen ${count} time${count === 1 ? '' : 's'} · first ${formatTimestamp(receivedAt)}`}
         >
           <SpaceBetween size="s">
             {resolvedAt !== undefined && (
               <StatusIndicator type="success">
-                resolved at its sender <Time at={resolvedAt} />
+                resolved at the source <Time at={resolvedAt} />
               </StatusIndicator>
             )}
-            {alert.description !== undefined && <Block text={alert.description} label="What the alarm says" />}
+            {alert.description !== undefined && <TextBlock text={alert.description} label="Alert description" />}
             <KeyValuePairs
               columns={3}
               items={Object.entries(alert.labels).map(([name, value]) => ({
-                label: shownLine(name, 80),
-                value: <Line text={value} />,
+                label: toDisplayLine(name, 80),
+                value: <InlineText text={value} />,
               }))}
             />
             {alert.link !== undefined && (
               <Box color="text-body-secondary">
-                The sender's own link, as text: <span className="mg-code">{shownLine(alert.link, 500)}</span>
+                Source URL: <span className="mg-code">{toDisplayLine(alert.link, 500)}</span>
               </Box>
             )}
-            <Button iconName="download" onClick={() => void save(id)}>
-              Save as it came
+            <Button iconName="download" onClick={() => void download(id)}>
+              Download raw payload
             </Button>
           </SpaceBetween>
         </ExpandableSection>

@@ -4,122 +4,131 @@ import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useDeferredValue, useEffect, useMemo, useState } from 'react';
 import { useSearchParams } from 'wouter';
-import type { ShownHold } from '../../src/contracts/api/holds.ts';
-import { usePaceMs } from '../app/live.tsx';
-import { useKeys } from '../app/use-keys.ts';
-import { Empty } from '../parts/empty.tsx';
-import { Refused, Waiting } from '../parts/part.tsx';
-import { PartBoundary } from '../parts/part-boundary.tsx';
-import { useIncidentList } from '../server/incident-list.ts';
-import { useHolds } from '../server/queries.ts';
-import { chosen, isFiltering } from '../view/incident-rows.ts';
-import { filterOf, paramsOf, sortingOf } from '../view/list-address.ts';
-import { shownLine } from '../view/shown-text.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { useIncidentList } from '../api/incident-list.ts';
+import { useApprovalRequests } from '../api/queries.ts';
+import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
+import { useShortcuts } from '../app/use-shortcuts.ts';
+import { ErrorBoundary } from '../components/error-boundary.tsx';
+import { EmptyState, LoadError, LoadingSkeleton } from '../components/section.tsx';
+import { isFiltering, parseFilter, parseSortOrder, selectRows, toSearchParams } from '../view-models/incident-rows.ts';
+import { toDisplayLine } from '../view-models/text.ts';
 import { IncidentFilter } from './incident-filter.tsx';
-import { IncidentTable, type Waits } from './incident-table.tsx';
+import { IncidentTable, type PendingPlan } from './incident-table.tsx';
 
-/** Every incident, newest first. What is chosen stands in the address, so that a list can be shared and comes back with the back button. */
+/** Lists incidents. The filter and sort order are stored in the URL, so views can be shared and restored. */
 export function IncidentListPage(): ReactNode {
-  const paceMs = usePaceMs();
-  const list = useIncidentList(paceMs);
-  const holds = useHolds(paceMs).data;
-  const waits = useMemo(() => waitsOf(holds ?? []), [holds]);
+  const pollIntervalMs = usePollIntervalMs();
+  const list = useIncidentList(pollIntervalMs);
+  const approvalRequests = useApprovalRequests(pollIntervalMs).data;
+  const pendingPlans = useMemo(() => indexPendingPlans(approvalRequests ?? []), [approvalRequests]);
   const [params, setParams] = useSearchParams();
-  const filter = useMemo(() => filterOf(params), [params]);
-  const sorting = sortingOf(params);
+  const filter = useMemo(() => parseFilter(params), [params]);
+  const sorting = parseSortOrder(params);
   const deferred = useDeferredValue(filter);
   const { rows, cursor } = list.loaded;
-  const shown = useMemo(() => chosen(rows.values(), deferred, sorting), [rows, deferred, sorting]);
-  const [failed, setFailed] = useState<Error>();
-  // A filter or another order is about all incidents, not about those that happen to be here.
-  const wantsAll = isFiltering(filter) || sorting !== 'newest';
-  const readMore = useMemo(
+  const visibleRows = useMemo(() => selectRows(rows.values(), deferred, sorting), [rows, deferred, sorting]);
+  const [loadError, setLoadError] = useState<Error>();
+  // Filtering and sorting run in the browser, so they need every page.
+  const needsAllPages = isFiltering(filter) || sorting !== 'newest';
+  const loadMore = useMemo(
     () => () =>
       void list
-        .more()
-        .then(() => setFailed(undefined))
-        .catch((thrown: unknown) => setFailed(thrown as Error)),
-    [list.more],
+        .loadMore()
+        .then(() => setLoadError(undefined))
+        .catch((error: unknown) => setLoadError(error as Error)),
+    [list.loadMore],
   );
   useEffect(() => {
-    if (wantsAll && typeof cursor === 'string' && failed === undefined) readMore();
-  }, [wantsAll, cursor, failed, readMore]);
-  useKeys({ r: list.retry, '/': focusSearch, 'mod+k': focusSearch });
-  const searching = wantsAll && typeof cursor === 'string' && failed === undefined;
-  const all = typeof cursor === 'string' ? `${rows.size}+` : `${rows.size}`;
-  const counted = `${isFiltering(filter) ? `${shown.length} of ${all}` : all}${searching ? ', looking further' : ''}`;
+    if (needsAllPages && typeof cursor === 'string' && loadError === undefined) loadMore();
+  }, [needsAllPages, cursor, loadError, loadMore]);
+  useShortcuts({ r: list.retry, '/': focusSearch, 'mod+k': focusSearch });
+  const searching = needsAllPages && typeof cursor === 'string' && loadError === undefined;
+  const total = typeof cursor === 'string' ? `${rows.size}+` : `${rows.size}`;
+  const counter = `${isFiltering(filter) ? `${visibleRows.length} of ${total}` : total}${searching ? ', searching' : ''}`;
   return (
     <Container
       disableContentPaddings
       header={
         <Header
           variant="h1"
-          counter={list.isLoading ? '' : `(${counted})`}
+          counter={list.isLoading ? '' : `(${counter})`}
           actions={<Button iconName="refresh" ariaLabel="Refresh the list" onClick={list.retry} />}
         >
           Incidents
         </Header>
       }
     >
-      <PartBoundary what="The list of incidents">
+      <ErrorBoundary label="The incident list">
         <SpaceBetween size="s">
           <IncidentFilter
             filter={filter}
             sorting={sorting}
-            onChange={(next, order) => setParams(paramsOf(next, order), { replace: true })}
+            onChange={(next, order) => setParams(toSearchParams(next, order), { replace: true })}
           />
-          {(list.error ?? failed) !== null && (list.error ?? failed) !== undefined && (
-            <Refused
-              what="Incidents"
-              error={(list.error ?? failed) as Error}
+          {(list.error ?? loadError) !== null && (list.error ?? loadError) !== undefined && (
+            <LoadError
+              label="Incidents"
+              error={(list.error ?? loadError) as Error}
               stale={rows.size > 0}
               retry={() => {
-                setFailed(undefined);
+                setLoadError(undefined);
                 list.retry();
               }}
             />
           )}
           {list.isLoading ? (
             <div className="mg-pad">
-              <Waiting what="incidents" lines={8} />
+              <LoadingSkeleton label="incidents" lines={8} />
             </div>
-          ) : shown.length === 0 ? (
-            <Nothing filtering={isFiltering(filter)} any={rows.size > 0} clear={() => setParams({})} />
+          ) : visibleRows.length === 0 ? (
+            <EmptyList filtering={isFiltering(filter)} hasIncidents={rows.size > 0} clear={() => setParams({})} />
           ) : (
-            <IncidentTable rows={shown} waits={waits} more={typeof cursor === 'string' ? readMore : undefined} />
+            <IncidentTable
+              rows={visibleRows}
+              pendingPlans={pendingPlans}
+              onLoadMore={typeof cursor === 'string' ? loadMore : undefined}
+            />
           )}
         </SpaceBetween>
-      </PartBoundary>
+      </ErrorBoundary>
     </Container>
   );
 }
 
-/** The search of the list; `/` and Ctrl or Cmd with K lead there. */
 const focusSearch = (): void => document.querySelector<HTMLInputElement>('search input')?.focus();
 
-/** Holds come highest risk first: of several of one incident, the gravest is shown. */
-function waitsOf(holds: readonly ShownHold[]): Map<string, Waits> {
+/** Maps each incident to its highest-risk pending plan. Expects requests sorted by descending risk. */
+function indexPendingPlans(approvalRequests: readonly ApprovalDetails[]): Map<string, PendingPlan> {
   return new Map(
-    holds
+    approvalRequests
       .toReversed()
       .map(({ incident, policy, plan }) => [
         incident,
-        { band: policy === null ? undefined : shownLine(policy.band, 24), plan: shownLine(plan.title, 120) },
+        { band: policy === null ? undefined : toDisplayLine(policy.band, 24), plan: toDisplayLine(plan.title, 120) },
       ]),
   );
 }
 
-function Nothing({ filtering, any, clear }: { filtering: boolean; any: boolean; clear: () => void }): ReactNode {
-  if (filtering && any)
+function EmptyList({
+  filtering,
+  hasIncidents,
+  clear,
+}: {
+  filtering: boolean;
+  hasIncidents: boolean;
+  clear: () => void;
+}): ReactNode {
+  if (filtering && hasIncidents)
     return (
-      <Empty title="No incident fits">
-        <Button onClick={clear}>Show all</Button>
-      </Empty>
+      <EmptyState title="No matching incidents">
+        <Button onClick={clear}>Clear filters</Button>
+      </EmptyState>
     );
   return (
-    <Empty title="No incident yet">
-      Send an alarm to a hook: <span className="mg-code">mendgate alarm send --source alertmanager FILE</span>, or let
-      your monitoring post to <span className="mg-code">/hooks/SOURCE/HOOK</span>.
-    </Empty>
+    <EmptyState title="No incidents">
+      Send a test alert with <span className="mg-code">mendgate alerts send --source alertmanager FILE</span>, or
+      configure your monitoring system to POST to <span className="mg-code">/webhooks/SOURCE/ID</span>.
+    </EmptyState>
   );
 }

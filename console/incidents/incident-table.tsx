@@ -1,60 +1,60 @@
-// biome-ignore-all lint/a11y/useSemanticElements: rows lie at computed places, which elements of tables cannot
-// biome-ignore-all lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keys
-// biome-ignore-all lint/a11y/useFocusableInteractive: the links in the rows are what keys reach
+// biome-ignore-all lint/a11y/useSemanticElements: virtualized rows need absolute positioning
+// biome-ignore-all lint/a11y/noNoninteractiveTabindex: scrollable regions must be keyboard accessible
+// biome-ignore-all lint/a11y/useFocusableInteractive: the link in each row receives focus
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { type KeyboardEvent, memo, type ReactNode, useEffect, useRef } from 'react';
 import { navigate } from 'wouter/use-browser-location';
-import { statusWords } from '../parts/labels.tsx';
-import { useNow } from '../parts/time.tsx';
-import type { IncidentRow } from '../view/incident-rows.ts';
-import { percent } from '../view/target-name.ts';
-import { absolute, age } from '../view/when.ts';
+import { formatStatus } from '../components/labels.tsx';
+import { useNow } from '../components/time.tsx';
+import { formatAge, formatPercent, formatTimestamp } from '../view-models/format.ts';
+import type { IncidentRow } from '../view-models/incident-rows.ts';
 
-const narrow = matchMedia('(max-width: 799px)');
-/** As high as console.css makes a row. */
-const rowHeight = (): number => (narrow.matches ? 84 : 60);
-const headHeight = (): number => (narrow.matches ? 0 : 40);
-/** The next page is asked for when this many rows are left below. */
-const ahead = 30;
+const narrowScreen = matchMedia('(max-width: 799px)');
+/** Must match the row height in console.css. */
+const rowHeight = (): number => (narrowScreen.matches ? 84 : 60);
+const headerHeight = (): number => (narrowScreen.matches ? 0 : 40);
+/** Load the next page when this many rows remain below the viewport. */
+const prefetchThreshold = 30;
 
-export interface Waits {
+/** The title and policy band of a plan that is pending approval. */
+export interface PendingPlan {
   band: string | undefined;
   plan: string;
 }
 
-/** Only the rows that can be seen are there, however many there are. */
+/** Virtualized incident table that renders only the visible rows. */
 export function IncidentTable({
   rows,
-  waits,
-  more,
+  pendingPlans,
+  onLoadMore,
 }: {
   rows: readonly IncidentRow[];
-  /** What waits for a person, by incident. */
-  waits: ReadonlyMap<string, Waits>;
-  more: (() => void) | undefined;
+  /** Plans pending approval, by incident ID. */
+  pendingPlans: ReadonlyMap<string, PendingPlan>;
+  onLoadMore: (() => void) | undefined;
 }): ReactNode {
   const scroller = useRef<HTMLDivElement>(null);
   const now = useNow();
-  const virtual = useVirtualizer({
+  const virtualizer = useVirtualizer({
     count: rows.length,
     getScrollElement: () => scroller.current,
     estimateSize: rowHeight,
-    getItemKey: (at) => rows[at]?.id ?? at,
-    scrollMargin: headHeight(),
+    getItemKey: (index) => rows[index]?.id ?? index,
+    scrollMargin: headerHeight(),
     overscan: 6,
-    // Drawn with whatever else is due: a frame in which it is late beats one that waits for it.
+    // Let React batch updates, because synchronous rendering drops frames while scrolling.
     useFlushSync: false,
   });
-  const items = virtual.getVirtualItems();
+  const items = virtualizer.getVirtualItems();
   const last = items.at(-1)?.index ?? 0;
   useEffect(() => {
-    if (more !== undefined && last >= rows.length - ahead) more();
-  }, [more, last, rows.length]);
+    if (onLoadMore !== undefined && last >= rows.length - prefetchThreshold) onLoadMore();
+  }, [onLoadMore, last, rows.length]);
   useEffect(() => {
-    const measure = () => virtual.measure();
-    narrow.addEventListener('change', measure);
-    return () => narrow.removeEventListener('change', measure);
-  }, [virtual]);
+    const measure = () => virtualizer.measure();
+    narrowScreen.addEventListener('change', measure);
+    return () => narrowScreen.removeEventListener('change', measure);
+  }, [virtualizer]);
   return (
     <div
       className="mg-list"
@@ -63,22 +63,29 @@ export function IncidentTable({
       role="table"
       aria-label="Incidents"
       aria-rowcount={rows.length + 1}
-      onKeyDown={stepThrough}
+      onKeyDown={handleArrowKeys}
     >
       <div role="rowgroup">
-        <div className="mg-list-head" role="row" aria-rowindex={1}>
-          {['Severity', 'Incident', 'Where', 'Status', 'Confidence', 'Age'].map((head) => (
-            <span key={head} role="columnheader">
-              {head}
+        <div className="mg-list-header" role="row" aria-rowindex={1}>
+          {['Severity', 'Incident', 'Location', 'Status', 'Confidence', 'Age'].map((heading) => (
+            <span key={heading} role="columnheader">
+              {heading}
             </span>
           ))}
         </div>
       </div>
-      <div className="mg-body" role="rowgroup" style={{ blockSize: virtual.getTotalSize() }}>
+      <div className="mg-body" role="rowgroup" style={{ blockSize: virtualizer.getTotalSize() }}>
         {items.map(({ index, start }) => {
           const row = rows[index];
           return row === undefined ? null : (
-            <Row key={row.id} row={row} index={index} top={start - headHeight()} now={now} waits={waits.get(row.id)} />
+            <Row
+              key={row.id}
+              row={row}
+              index={index}
+              top={start - headerHeight()}
+              now={now}
+              pendingPlan={pendingPlans.get(row.id)}
+            />
           );
         })}
       </div>
@@ -88,18 +95,18 @@ export function IncidentTable({
 
 interface RowProps {
   row: IncidentRow;
-  waits: Waits | undefined;
+  pendingPlan: PendingPlan | undefined;
   index: number;
   top: number;
   now: number;
 }
 
-/** Plain elements throughout: while somebody scrolls, dozens of these come and go in a frame. */
-const Row = memo(function Row({ row, waits, index, top, now }: RowProps): ReactNode {
+/** Uses plain elements for speed, because scrolling mounts dozens of rows per frame. */
+const Row = memo(function Row({ row, pendingPlan, index, top, now }: RowProps): ReactNode {
   const href = `/incidents/${row.id}`;
   return (
-    // The whole row is the target of the mouse; the link in it is what keys and screen readers meet.
-    // biome-ignore lint/a11y/useKeyWithClickEvents: the link within does it
+    // The whole row is clickable. Keyboard and screen reader users use the link inside it.
+    // biome-ignore lint/a11y/useKeyWithClickEvents: the link handles keyboard input
     <div
       className="mg-row"
       role="row"
@@ -116,7 +123,7 @@ const Row = memo(function Row({ row, waits, index, top, now }: RowProps): ReactN
       <span className="mg-cell mg-cell-severity" role="cell">
         <span className={`mg-badge mg-badge-${row.severity ?? 'none'}`}>{row.severity ?? 'not triaged'}</span>
       </span>
-      <span className="mg-cell mg-cell-what" role="cell">
+      <span className="mg-cell mg-cell-summary" role="cell">
         <a className="mg-cell-title" href={href}>
           <bdi>{row.title}</bdi>
         </a>
@@ -124,40 +131,40 @@ const Row = memo(function Row({ row, waits, index, top, now }: RowProps): ReactN
           <bdi>{row.cause ?? row.reason}</bdi>
         </small>
       </span>
-      <span className="mg-cell mg-cell-place" role="cell">
-        <bdi>{row.place}</bdi>
+      <span className="mg-cell mg-cell-location" role="cell">
+        <bdi>{row.location}</bdi>
         <small>
-          {row.cluster} · {row.alerts} alarm{row.alerts === 1 ? '' : 's'}
+          {row.cluster} · {row.alerts} alert{row.alerts === 1 ? '' : 's'}
         </small>
       </span>
       <span className="mg-cell mg-cell-status" role="cell">
-        <span className={`mg-status mg-status-${row.status}`}>{statusWords(row.status)}</span>
-        {waits !== undefined && (
+        <span className={`mg-status mg-status-${row.status}`}>{formatStatus(row.status)}</span>
+        {pendingPlan !== undefined && (
           <small>
-            <bdi>{waits.plan}</bdi>
+            <bdi>{pendingPlan.plan}</bdi>
           </small>
         )}
       </span>
       <span className="mg-cell mg-cell-confidence" role="cell">
-        {row.confidence === undefined ? '–' : percent(row.confidence)}
-        {waits?.band !== undefined && <small>{waits.band}</small>}
+        {row.confidence === undefined ? '–' : formatPercent(row.confidence)}
+        {pendingPlan?.band !== undefined && <small>{pendingPlan.band}</small>}
       </span>
-      <span className="mg-cell mg-cell-age" role="cell" title={absolute(row.openedAt)}>
-        {age(row.openedAt, now)}
+      <span className="mg-cell mg-cell-age" role="cell" title={formatTimestamp(row.openedAt)}>
+        {formatAge(row.openedAt, now)}
       </span>
     </div>
   );
 });
 
-/** Arrow keys go from link to link. */
-function stepThrough(event: KeyboardEvent<HTMLElement>): void {
+/** Moves focus between row links with the arrow keys. */
+function handleArrowKeys(event: KeyboardEvent<HTMLElement>): void {
   if (event.key !== 'ArrowDown' && event.key !== 'ArrowUp') return;
   const links = [...event.currentTarget.querySelectorAll<HTMLAnchorElement>('a.mg-cell-title')].toSorted(
     (a, b) => Number(a.closest('[aria-rowindex]')?.ariaRowIndex) - Number(b.closest('[aria-rowindex]')?.ariaRowIndex),
   );
-  const at = links.indexOf(document.activeElement as HTMLAnchorElement);
-  const next = links[at === -1 ? 0 : at + (event.key === 'ArrowDown' ? 1 : -1)];
-  if (next === undefined || (at === -1 && document.activeElement !== event.currentTarget)) return;
+  const index = links.indexOf(document.activeElement as HTMLAnchorElement);
+  const next = links[index === -1 ? 0 : index + (event.key === 'ArrowDown' ? 1 : -1)];
+  if (next === undefined || (index === -1 && document.activeElement !== event.currentTarget)) return;
   event.preventDefault();
   next.focus();
   next.scrollIntoView({ block: 'nearest' });

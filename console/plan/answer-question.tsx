@@ -5,56 +5,59 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { Answered, AnswerRequest } from '../../src/contracts/api/answers.ts';
-import type { ShownHold } from '../../src/contracts/api/holds.ts';
-import { useNotices } from '../app/notices.tsx';
-import { Refused } from '../parts/part.tsx';
-import { Line } from '../parts/stranger.tsx';
-import { ask } from '../server/ask.ts';
-import { keys } from '../server/keys.ts';
+import { AnswerRequest, AnswerResponse, type ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { fetchJson } from '../api/client.ts';
+import { queryKeys } from '../api/queries.ts';
+import { useNotifications } from '../app/notifications.tsx';
+import { ErrorAlert } from '../components/section.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
 
-/** A question that stands at a plan, and the place to answer it: information, neither a yes nor a no. */
-export function AnswerQuestion({ hold }: { hold: ShownHold }): ReactNode {
-  const [says, setSays] = useState<string>();
+/** Shows an approver's question and a form to answer it. Answering does not decide the request. */
+export function AnswerQuestion({ approvalRequest }: { approvalRequest: ApprovalDetails }): ReactNode {
+  const [message, setMessage] = useState<string>();
   const client = useQueryClient();
-  const { tell } = useNotices();
+  const { notify } = useNotifications();
   const send = useMutation({
     mutationFn: (text: string) =>
-      ask(Answered, `/api/v1/holds/${encodeURIComponent(hold.name)}/answer`, { method: 'POST', body: { says: text } }),
+      fetchJson(AnswerResponse, `/api/v1/approvals/${encodeURIComponent(approvalRequest.name)}/answer`, {
+        method: 'POST',
+        body: { message: text },
+      }),
     onSuccess: () => {
-      setSays(undefined);
-      tell({ type: 'success', header: 'Answered: the plan waits for its yes or no again' });
+      setMessage(undefined);
+      notify({ type: 'success', header: 'Answer sent. The plan is pending approval.' });
     },
     onSettled: () =>
       Promise.all([
-        client.invalidateQueries({ queryKey: keys.holds }),
-        client.invalidateQueries({ queryKey: keys.incident(hold.incident) }),
-        client.invalidateQueries({ queryKey: keys.log(hold.incident) }),
+        client.invalidateQueries({ queryKey: queryKeys.approvals }),
+        client.invalidateQueries({ queryKey: queryKeys.incident(approvalRequest.incident) }),
+        client.invalidateQueries({ queryKey: queryKeys.log(approvalRequest.incident) }),
       ]),
   });
-  const wrong = says === undefined ? undefined : AnswerRequest.safeParse({ says }).error?.issues[0]?.message;
+  const validationError =
+    message === undefined ? undefined : AnswerRequest.safeParse({ message }).error?.issues[0]?.message;
   return (
-    <Alert type="info" header="A question waits">
+    <Alert type="info" header="More information requested">
       <SpaceBetween size="s">
-        <Line text={hold.question ?? ''} most={2000} />
-        {send.error !== null && <Refused what="The answer was not taken: it" error={send.error} stale />}
-        {says === undefined ? (
-          <Button onClick={() => setSays('')}>Answer it</Button>
+        <InlineText text={approvalRequest.question ?? ''} maxLength={2000} />
+        {send.error !== null && <ErrorAlert header="Failed to send the answer" type="warning" error={send.error} />}
+        {message === undefined ? (
+          <Button onClick={() => setMessage('')}>Answer question</Button>
         ) : (
           <SpaceBetween size="s">
-            <FormField label="Answer" constraintText={`${says.length} of 2000 characters`}>
-              <Textarea value={says} rows={3} autoFocus onChange={({ detail }) => setSays(detail.value)} />
+            <FormField label="Answer" constraintText={`${message.length} of 2000 characters`}>
+              <Textarea value={message} rows={3} autoFocus onChange={({ detail }) => setMessage(detail.value)} />
             </FormField>
             <SpaceBetween direction="horizontal" size="xs">
               <Button
                 variant="primary"
-                disabled={wrong !== undefined}
+                disabled={validationError !== undefined}
                 loading={send.isPending}
-                onClick={() => send.mutate(says.trim())}
+                onClick={() => send.mutate(message.trim())}
               >
-                Send the answer
+                Send answer
               </Button>
-              <Button variant="link" onClick={() => setSays(undefined)}>
+              <Button variant="link" onClick={() => setMessage(undefined)}>
                 Cancel
               </Button>
             </SpaceBetween>

@@ -3,92 +3,96 @@ import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { lazy, type ReactNode, Suspense, useState } from 'react';
-import { Decided } from '../../src/contracts/api/decisions.ts';
-import type { ShownHold } from '../../src/contracts/api/holds.ts';
-import { useNotices } from '../app/notices.tsx';
-import { ask, asRefusal } from '../server/ask.ts';
-import { keys } from '../server/keys.ts';
-import { shownLine } from '../view/shown-text.ts';
-import { type Verdict, wordsFor } from './verdicts.ts';
+import { type ApprovalDetails, DecisionResponse } from '../../src/contracts/api/approvals.ts';
+import { fetchJson, toApiError } from '../api/client.ts';
+import { queryKeys } from '../api/queries.ts';
+import { useNotifications } from '../app/notifications.tsx';
+import { toDisplayLine } from '../view-models/text.ts';
+import { type Verdict, verdictLabels } from './verdicts.ts';
 
-const DecisionDialog = lazy(() => import('./decision-dialog.tsx').then((it) => ({ default: it.DecisionDialog })));
+const DecisionDialog = lazy(() =>
+  import('./decision-dialog.tsx').then((module) => ({ default: module.DecisionDialog })),
+);
 
-interface Open {
+interface DecisionDraft {
   verdict: Verdict;
-  /** The hold as it was shown when the dialog opened: the decision is about this plan and no other. */
-  hold: ShownHold;
-  /** One for each answer meant: sent twice by an unsteady network it still acts once. */
-  key: string;
+  /** The request as displayed when the dialog opened. The decision applies only to this plan. */
+  approvalRequest: ApprovalDetails;
+  /** Generated per dialog, so that a retried submission takes effect once. */
+  idempotencyKey: string;
 }
+/** Props for `DecisionButtons`. */
 export interface DecisionButtonsProps {
-  hold: ShownHold;
-  /** The signed link of a mail, when that is where somebody came from. */
+  approvalRequest: ApprovalDetails;
+  /** The signed link token, if the user came from an email. */
   link?: string | undefined;
-  /** Whoever said yes already may only think better of it. */
-  saidYes?: boolean;
+  /** Hides the Approve button for a user who has already approved. */
+  hasApproved?: boolean;
 }
 
-/** Approve, reject, ask: each through a dialog that names the plan. An answer to a plan that has changed meanwhile is not sent. */
-export function DecisionButtons({ hold, link, saidYes = false }: DecisionButtonsProps): ReactNode {
-  const [open, setOpen] = useState<Open>();
+/** Approve, Reject and Ask buttons with confirmation dialogs. Submission is blocked if the plan changes. */
+export function DecisionButtons({ approvalRequest, link, hasApproved = false }: DecisionButtonsProps): ReactNode {
+  const [dialog, setDialog] = useState<DecisionDraft>();
   const client = useQueryClient();
-  const { tell } = useNotices();
+  const { notify } = useNotifications();
   const refresh = () =>
     Promise.all([
-      client.invalidateQueries({ queryKey: keys.holds }),
-      client.invalidateQueries({ queryKey: keys.incident(hold.incident) }),
-      client.invalidateQueries({ queryKey: keys.log(hold.incident) }),
+      client.invalidateQueries({ queryKey: queryKeys.approvals }),
+      client.invalidateQueries({ queryKey: queryKeys.incident(approvalRequest.incident) }),
+      client.invalidateQueries({ queryKey: queryKeys.log(approvalRequest.incident) }),
       client.invalidateQueries({ queryKey: ['link'] }),
     ]);
   const decision = useMutation({
-    mutationFn: ({ of, reason }: { of: Open; reason: string }) =>
-      ask(Decided, `/api/v1/holds/${encodeURIComponent(of.hold.name)}/decision`, {
+    mutationFn: ({ draft, reason }: { draft: DecisionDraft; reason: string }) =>
+      fetchJson(DecisionResponse, `/api/v1/approvals/${encodeURIComponent(draft.approvalRequest.name)}/decision`, {
         method: 'POST',
-        headers: { 'idempotency-key': of.key },
+        headers: { 'idempotency-key': draft.idempotencyKey },
         body: {
-          verdict: of.verdict,
-          planHash: of.hold.planHash,
+          verdict: draft.verdict,
+          planHash: draft.approvalRequest.planHash,
           ...(reason !== '' && { reason }),
           ...(link !== undefined && { link }),
         },
       }),
-    onSuccess: ({ value }, { of }) => {
-      setOpen(undefined);
-      tell({
+    onSuccess: ({ value }, { draft }) => {
+      setDialog(undefined);
+      notify({
         type: 'success',
-        header: `${wordsFor[of.verdict].done}: ${shownLine(of.hold.plan.title, 120)}`,
-        ...(of.verdict === 'approved' &&
-          value.status === 'pending' && { content: `${value.approvals} of ${value.needed} have said yes.` }),
+        header: `${verdictLabels[draft.verdict].success}: ${toDisplayLine(draft.approvalRequest.plan.title, 120)}`,
+        ...(draft.verdict === 'approved' &&
+          value.status === 'pending' && {
+            content: `${value.approvals} of ${value.requiredApprovals} approvals received.`,
+          }),
       });
     },
     onSettled: () => refresh(),
   });
-  const changed = open !== undefined && open.hold.planHash !== hold.planHash;
-  const begin = (verdict: Verdict) => {
+  const changed = dialog !== undefined && dialog.approvalRequest.planHash !== approvalRequest.planHash;
+  const openDialog = (verdict: Verdict) => {
     decision.reset();
-    setOpen({ verdict, hold, key: crypto.randomUUID() });
+    setDialog({ verdict, approvalRequest, idempotencyKey: crypto.randomUUID() });
   };
   return (
     <>
       <SpaceBetween direction="horizontal" size="xs">
-        {!saidYes && (
-          <Button variant="primary" onClick={() => begin('approved')}>
+        {!hasApproved && (
+          <Button variant="primary" onClick={() => openDialog('approved')}>
             Approve
           </Button>
         )}
-        <Button onClick={() => begin('rejected')}>Reject</Button>
-        <Button onClick={() => begin('need_more_info')}>Ask</Button>
+        <Button onClick={() => openDialog('rejected')}>Reject</Button>
+        <Button onClick={() => openDialog('need_more_info')}>Ask</Button>
       </SpaceBetween>
-      {open !== undefined && (
+      {dialog !== undefined && (
         <Suspense fallback={null}>
           <DecisionDialog
-            hold={open.hold}
-            verdict={open.verdict}
+            approvalRequest={dialog.approvalRequest}
+            verdict={dialog.verdict}
             busy={decision.isPending}
             blocked={changed || isStale(decision.error)}
-            refused={<WhyNot changed={changed} error={decision.error} />}
-            onDecide={(reason) => decision.mutate({ of: open, reason })}
-            onClose={() => setOpen(undefined)}
+            errorAlert={<DecisionError changed={changed} error={decision.error} />}
+            onDecide={(reason) => decision.mutate({ draft: dialog, reason })}
+            onClose={() => setDialog(undefined)}
           />
         </Suspense>
       )}
@@ -96,20 +100,20 @@ export function DecisionButtons({ hold, link, saidYes = false }: DecisionButtons
   );
 }
 
-const isStale = (error: Error | null): boolean => error !== null && asRefusal(error).status === 412;
+const isStale = (error: Error | null): boolean => error !== null && toApiError(error).status === 412;
 
-function WhyNot({ changed, error }: { changed: boolean; error: Error | null }): ReactNode {
+function DecisionError({ changed, error }: { changed: boolean; error: Error | null }): ReactNode {
   if (changed || isStale(error))
     return (
-      <Alert type="warning" header="The plan has changed while you looked">
-        Nothing was decided. Close this and read the new plan: it stands on the page now.
+      <Alert type="warning" header="The plan has changed">
+        Your decision was not recorded. Close this dialog and review the new plan.
       </Alert>
     );
   if (error === null) return null;
-  const { message, hint, status } = asRefusal(error);
+  const { message, hint, status } = toApiError(error);
   return (
-    <Alert type="error" header={status === 409 ? 'Somebody was faster' : 'Not decided'}>
-      {shownLine(message)}. {shownLine(hint)}
+    <Alert type="error" header={status === 409 ? 'The request was already updated' : 'Failed to record the decision'}>
+      {toDisplayLine(message)}. {toDisplayLine(hint)}
     </Alert>
   );
 }

@@ -7,45 +7,53 @@ import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { type ReactNode, useState } from 'react';
-import type { ShownHold } from '../../src/contracts/api/holds.ts';
-import { RiskLabel } from '../parts/labels.tsx';
-import { Line } from '../parts/stranger.tsx';
-import { blastRadius, targetName } from '../view/target-name.ts';
-import { type Verdict, wordsFor } from './verdicts.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { RiskLabel } from '../components/labels.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
+import { formatBlastRadius, formatTarget } from '../view-models/format.ts';
+import { type Verdict, verdictLabels } from './verdicts.ts';
 
 interface DialogProps {
-  hold: ShownHold;
+  approvalRequest: ApprovalDetails;
   verdict: Verdict;
   busy: boolean;
-  /** The plan is not the one that was shown: there is nothing to send. */
+  /** Disables submission because the plan has changed. */
   blocked: boolean;
-  refused: ReactNode;
+  errorAlert: ReactNode;
   onDecide(reason: string): void;
   onClose(): void;
 }
-const reasonAtMost = 2000;
+const maxReasonLength = 2000;
 
-/** The last look before a decision is given: what it is about once more, the words where words are wanted, and one button. */
-export function DecisionDialog({ hold, verdict, busy, blocked, refused, onDecide, onClose }: DialogProps): ReactNode {
+/** Confirmation dialog with a plan summary and a field for the reason or question. */
+export function DecisionDialog({
+  approvalRequest,
+  verdict,
+  busy,
+  blocked,
+  errorAlert,
+  onDecide,
+  onClose,
+}: DialogProps): ReactNode {
   const [reason, setReason] = useState('');
-  const [tried, setTried] = useState(false);
-  const words = wordsFor[verdict];
-  const missing = words.needsReason && reason.trim() === '';
-  const tooLong = reason.length > reasonAtMost;
-  const problem = tooLong
-    ? `${reason.length - reasonAtMost} characters too many`
-    : tried && missing
-      ? 'Say what you want to know.'
+  const [submitted, setSubmitted] = useState(false);
+  const labels = verdictLabels[verdict];
+  const missing = labels.needsReason && reason.trim() === '';
+  const tooLong = reason.length > maxReasonLength;
+  const errorText = tooLong
+    ? `${reason.length - maxReasonLength} characters over the limit`
+    : submitted && missing
+      ? 'Enter a question.'
       : '';
   const decide = () => {
-    setTried(true);
+    setSubmitted(true);
     if (!missing && !tooLong) onDecide(reason.trim());
   };
   return (
     <Modal
       visible
       onDismiss={onClose}
-      header={words.title}
+      header={labels.title}
       closeAriaLabel="Close"
       footer={
         <Box float="right">
@@ -54,40 +62,40 @@ export function DecisionDialog({ hold, verdict, busy, blocked, refused, onDecide
               Cancel
             </Button>
             <Button variant="primary" onClick={decide} loading={busy} loadingText="Sending" disabled={blocked}>
-              {words.button}
+              {labels.button}
             </Button>
           </SpaceBetween>
         </Box>
       }
     >
       <SpaceBetween size="m">
-        {refused}
+        {errorAlert}
         <KeyValuePairs
           columns={1}
           items={[
-            { label: 'Plan', value: <Line text={hold.plan.title} /> },
-            { label: 'Target', value: targetName(hold.plan.target) },
+            { label: 'Plan', value: <InlineText text={approvalRequest.plan.title} /> },
+            { label: 'Target', value: formatTarget(approvalRequest.plan.target) },
             {
               label: 'Risk',
               value: (
                 <SpaceBetween direction="horizontal" size="xs" alignItems="center">
-                  <RiskLabel risk={hold.plan.action.risk} />
-                  <span>{blastRadius(hold.plan.blastRadius)}</span>
+                  <RiskLabel risk={approvalRequest.plan.action.risk} />
+                  <span>{formatBlastRadius(approvalRequest.plan.blastRadius)}</span>
                 </SpaceBetween>
               ),
             },
-            { label: 'Plan hash', value: <span className="mg-code">{hold.planHash.slice(0, 16)}…</span> },
+            { label: 'Plan hash', value: <span className="mg-code">{approvalRequest.planHash.slice(0, 16)}…</span> },
           ]}
         />
-        <Box>{words.means}</Box>
-        {verdict === 'approved' && hold.rehearsal?.wayBack.ok !== true && (
-          <Alert type="warning">No way back was proven for this plan.</Alert>
+        <Box>{labels.description}</Box>
+        {verdict === 'approved' && approvalRequest.dryRun?.rollback.ok !== true && (
+          <Alert type="warning">This plan has no verified rollback.</Alert>
         )}
         <FormField
-          label={words.needsReason ? 'What do you want to know?' : 'Reason (optional)'}
-          description="Kept in the audit log with your name."
-          errorText={problem}
-          constraintText={`${reason.length} of ${reasonAtMost} characters`}
+          label={labels.needsReason ? 'Your question' : 'Reason (optional)'}
+          description="Recorded with your name in the audit log."
+          errorText={errorText}
+          constraintText={`${reason.length} of ${maxReasonLength} characters`}
         >
           <Textarea value={reason} onChange={({ detail }) => setReason(detail.value)} rows={3} autoFocus />
         </FormField>

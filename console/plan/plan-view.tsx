@@ -4,69 +4,83 @@ import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import type { Plan, Rehearsal } from '../../src/contracts/plan.ts';
-import type { PolicyDecision } from '../../src/contracts/policy.ts';
-import { Diff } from '../parts/diff.tsx';
-import { BandLabel, RiskLabel } from '../parts/labels.tsx';
-import { Block, Line } from '../parts/stranger.tsx';
-import { Time } from '../parts/time.tsx';
-import { blastRadius, percent, targetName } from '../view/target-name.ts';
-import { EvidenceLines } from './evidence-lines.tsx';
-import { RehearsalView } from './rehearsal-view.tsx';
+import type { EvidenceLine } from '../../src/contracts/diagnosis/evidence.ts';
+import type { DryRunResult, Plan } from '../../src/contracts/remediation/plan.ts';
+import type { PolicyDecision } from '../../src/contracts/remediation/policy.ts';
+import { Diff } from '../components/diff.tsx';
+import { BandLabel, RiskLabel } from '../components/labels.tsx';
+import { Time } from '../components/time.tsx';
+import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
+import { formatBlastRadius, formatPercent, formatTarget } from '../view-models/format.ts';
+import { DryRunView } from './dry-run-view.tsx';
+
+/** Lists evidence messages with their sources. */
+export const EvidenceLines = ({ evidence }: { evidence: readonly EvidenceLine[] }): ReactNode => (
+  <ul className="mg-evidence">
+    {evidence.map((line) => (
+      <li key={line.id}>
+        <code>
+          {line.id} · <InlineText text={line.from} />
+        </code>
+        <InlineText text={line.message} maxLength={1000} />
+      </li>
+    ))}
+  </ul>
+);
 
 interface PlanViewProps {
   plan: Plan;
   planHash: string;
-  rehearsal: Rehearsal | null;
+  dryRun: DryRunResult | null;
   policy: PolicyDecision | null;
-  madeAt?: string | undefined;
+  createdAt?: string | undefined;
 }
 
-/** A plan as whoever decides must see it: what is broken, what would change, what it rests on, how to get back. */
-export function PlanView({ plan, planHash, rehearsal, policy, madeAt }: PlanViewProps): ReactNode {
+/** Shows a plan for review: cause, evidence, diff, dry-run result, rollback and policy decision. */
+export function PlanView({ plan, planHash, dryRun, policy, createdAt }: PlanViewProps): ReactNode {
   return (
     <SpaceBetween size="l">
       <KeyValuePairs
         columns={3}
         items={[
-          { label: 'Target', value: targetName(plan.target) },
+          { label: 'Target', value: formatTarget(plan.target) },
           { label: 'Risk and confidence', value: <RiskAndConfidence plan={plan} /> },
-          { label: 'Touches', value: blastRadius(plan.blastRadius) },
+          { label: 'Impact', value: formatBlastRadius(plan.blastRadius) },
         ]}
       />
       <div>
-        <Box variant="h4">Cause: {<Line text={plan.rootCause} />}</Box>
+        <Box variant="h4">Cause: {<InlineText text={plan.rootCause} />}</Box>
         <EvidenceLines evidence={plan.evidence} />
       </div>
       <div>
         <Box variant="h4" padding={{ bottom: 'xxs' }}>
-          Exact change
+          Proposed change
         </Box>
         <SpaceBetween size="xs">
-          <Line text={plan.solution} most={1000} />
+          <InlineText text={plan.solution} maxLength={1000} />
           <Diff diff={plan.diff} />
         </SpaceBetween>
       </div>
-      {rehearsal === null ? (
-        <StatusIndicator type="pending">Not rehearsed yet</StatusIndicator>
+      {dryRun === null ? (
+        <StatusIndicator type="pending">Dry run pending</StatusIndicator>
       ) : (
-        <RehearsalView rehearsal={rehearsal} wayBack={plan.wayBack} />
+        <DryRunView dryRun={dryRun} rollback={plan.rollback} />
       )}
       {policy !== null && (
         <div>
           <Box variant="h4">Policy</Box>
           <SpaceBetween size="xs" direction="horizontal" alignItems="center">
             <BandLabel band={policy.band} />
-            <Line text={policy.why} most={600} />
+            <InlineText text={policy.reason} maxLength={600} />
           </SpaceBetween>
         </div>
       )}
-      <ExpandableSection headerText="Basis, preview and fingerprint of this plan">
+      <ExpandableSection headerText="Additional details">
         <SpaceBetween size="s">
           <KeyValuePairs
             columns={1}
             items={[
-              { label: 'Basis', value: <Line text={plan.basis} most={1000} /> },
+              { label: 'Basis', value: <InlineText text={plan.basis} maxLength={1000} /> },
               {
                 label: 'Action',
                 value: (
@@ -76,12 +90,12 @@ export function PlanView({ plan, planHash, rehearsal, policy, madeAt }: PlanView
                 ),
               },
               { label: 'Plan hash', value: <span className="mg-code">{planHash}</span> },
-              ...(madeAt === undefined ? [] : [{ label: 'Written', value: <Time at={madeAt} /> }]),
+              ...(createdAt === undefined ? [] : [{ label: 'Created', value: <Time at={createdAt} /> }]),
             ]}
           />
           <div>
-            <Box variant="awsui-key-label">What it would be as a command, for reading only: nothing runs commands</Box>
-            <Block text={plan.preview} label="Preview as a command" />
+            <Box variant="awsui-key-label">Equivalent command (for reference only; Mendgate does not run it)</Box>
+            <TextBlock text={plan.preview} label="Equivalent command" />
           </div>
         </SpaceBetween>
       </ExpandableSection>
@@ -92,6 +106,6 @@ export function PlanView({ plan, planHash, rehearsal, policy, madeAt }: PlanView
 const RiskAndConfidence = ({ plan }: { plan: Plan }): ReactNode => (
   <SpaceBetween size="xs" direction="horizontal" alignItems="center">
     <RiskLabel risk={plan.action.risk} />
-    <span>{percent(plan.confidence)} confident</span>
+    <span>{formatPercent(plan.confidence)} confidence</span>
   </SpaceBetween>
 );

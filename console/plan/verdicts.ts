@@ -1,36 +1,37 @@
-import type { DecisionRequest } from '../../src/contracts/api/decisions.ts';
+import type { DecisionRequest } from '../../src/contracts/api/approvals.ts';
 
+/** An approver's response to an approval request. */
 export type Verdict = DecisionRequest['verdict'];
 
-interface VerdictWords {
+interface VerdictLabels {
   title: string;
   button: string;
-  means: string;
-  done: string;
+  description: string;
+  success: string;
   needsReason: boolean;
 }
 
-export const wordsFor: Readonly<Record<Verdict, VerdictWords>> = {
+export const verdictLabels: Readonly<Record<Verdict, VerdictLabels>> = {
   approved: {
     title: 'Approve this plan?',
     button: 'Approve',
-    means:
-      'Its claims are proven again, then it runs once, is watched, and is undone when it does not help. It will be exactly the plan with this hash.',
-    done: 'Approved',
+    description:
+      'Mendgate revalidates the preconditions, runs this exact plan once and verifies recovery. If the workload does not recover, the change is rolled back.',
+    success: 'Approved',
     needsReason: false,
   },
   rejected: {
     title: 'Reject this plan?',
     button: 'Reject',
-    means: 'It will not run. The incident goes on without it.',
-    done: 'Rejected',
+    description: 'The plan will not run. The incident continues without it.',
+    success: 'Rejected',
     needsReason: false,
   },
   need_more_info: {
-    title: 'Ask before deciding?',
+    title: 'Request more information',
     button: 'Ask',
-    means: 'The plan keeps waiting, and your question stands beside it. This is neither a yes nor a no.',
-    done: 'Asked',
+    description: 'Your question is shown with the plan, and the request stays pending.',
+    success: 'Question sent',
     needsReason: true,
   },
 };

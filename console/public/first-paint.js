@@ -1,14 +1,14 @@
-// Before anything is painted: the kept theme, so that no page flashes white at night. Plain and blocking on purpose.
+// Blocking script that applies the saved theme before first paint, to avoid a white flash in dark mode.
 (() => {
-  // Parsers are not compiled on the fly: our policy allows no code made from text. Read by zod as it loads.
+  // The Content Security Policy forbids eval, so disable zod's JIT compiler before zod loads.
   globalThis.__zod_globalConfig = { jitless: true };
-  let kept = null;
+  let stored = null;
   try {
-    kept = localStorage.getItem('mendgate.theme');
+    stored = localStorage.getItem('mendgate.theme');
   } catch {
-    // Storage may be closed to us; the system's wish is followed then.
+    // Storage is unavailable. Use the system preference.
   }
-  const dark = kept === 'dark' || (kept !== 'light' && matchMedia('(prefers-color-scheme: dark)').matches);
+  const dark = stored === 'dark' || (stored !== 'light' && matchMedia('(prefers-color-scheme: dark)').matches);
   document.body.classList.toggle('awsui-dark-mode', dark);
   document.documentElement.style.colorScheme = dark ? 'dark' : 'light';
 })();

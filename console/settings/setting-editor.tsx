@@ -7,17 +7,15 @@ import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type * as z from 'zod';
-import type { Setting } from '../../src/contracts/api/settings.ts';
-import { SettingSaved } from '../../src/contracts/api/settings.ts';
-import type { SettingName } from '../../src/contracts/settings.ts';
-import { useNotices } from '../app/notices.tsx';
-import { usePerson } from '../app/person.tsx';
-import { isOwner } from '../app/session.ts';
-import { Refused } from '../parts/part.tsx';
-import { Block } from '../parts/stranger.tsx';
-import { ask, asRefusal } from '../server/ask.ts';
-import { keys } from '../server/keys.ts';
-import { wrongWith } from '../view/setting-draft.ts';
+import { type Setting, UpdateSettingResponse } from '../../src/contracts/api/settings.ts';
+import type { SettingName } from '../../src/contracts/config/settings.ts';
+import { fetchJson, toApiError } from '../api/client.ts';
+import { queryKeys } from '../api/queries.ts';
+import { useNotifications } from '../app/notifications.tsx';
+import { isOwner, useCurrentUser } from '../app/session.ts';
+import { ErrorAlert } from '../components/section.tsx';
+import { TextBlock } from '../components/untrusted-text.tsx';
+import { validateSettingDraft } from '../view-models/setting-validation.ts';
 
 interface EditorProps {
   name: SettingName;
@@ -25,56 +23,56 @@ interface EditorProps {
   etag: string;
 }
 
-/** The document as JSON. It is checked while typing by the very schema the server holds, and saved over the version that was read. */
+/** JSON editor that validates with the server's schema and saves with `If-Match` to detect concurrent edits. */
 export function SettingEditor({ name, setting, etag }: EditorProps): ReactNode {
-  const me = usePerson();
+  const me = useCurrentUser();
   const client = useQueryClient();
-  const { tell } = useNotices();
-  const [edit, setEdit] = useState<{ text: string; over: string }>();
+  const { notify } = useNotifications();
+  const [edit, setEdit] = useState<{ text: string; baseEtag: string }>();
   const save = useMutation({
-    mutationFn: ({ text, over }: { text: string; over: string }) =>
-      ask(SettingSaved, `/api/v1/settings/${name}`, {
+    mutationFn: ({ text, baseEtag }: { text: string; baseEtag: string }) =>
+      fetchJson(UpdateSettingResponse, `/api/v1/settings/${name}`, {
         method: 'PUT',
-        headers: { 'if-match': over },
+        headers: { 'if-match': baseEtag },
         body: JSON.parse(text) as unknown,
       }),
     onSuccess: ({ value }) => {
       setEdit(undefined);
-      tell({ type: 'success', header: `Saved: ${name}, version ${value.version}` });
+      notify({ type: 'success', header: `Saved: ${name}, version ${value.version}` });
     },
-    onSettled: () => client.invalidateQueries({ queryKey: keys.setting(name) }),
+    onSettled: () => client.invalidateQueries({ queryKey: queryKeys.setting(name) }),
   });
   const text = JSON.stringify(setting.document, null, 2);
-  const wrong = edit === undefined ? undefined : wrongWith(name, edit.text);
-  const stale = edit !== undefined && edit.over !== etag;
+  const validationError = edit === undefined ? undefined : validateSettingDraft(name, edit.text);
+  const stale = edit !== undefined && edit.baseEtag !== etag;
   return (
     <SpaceBetween size="m">
       <Box color="text-body-secondary">
-        {setting.version === 0 ? 'As shipped' : `Version ${setting.version}`} · sha256{' '}
+        {setting.version === 0 ? 'Default' : `Version ${setting.version}`} · sha256{' '}
         <span className="mg-code">{setting.sha256.slice(0, 16)}…</span>
       </Box>
       {stale && (
-        <Alert type="warning" header="Somebody saved a newer version">
-          Yours is kept in the field. Copy what you need, cancel, and repeat your edit on what stands now.
+        <Alert type="warning" header="A newer version was saved">
+          Copy your changes, cancel, and apply them to the latest version.
         </Alert>
       )}
-      {save.error !== null && asRefusal(save.error).status !== 412 && (
-        <Refused what="Nothing was saved: the document" error={save.error} stale />
+      {save.error !== null && toApiError(save.error).status !== 412 && (
+        <ErrorAlert header="Failed to save the document" type="warning" error={save.error} />
       )}
       {edit === undefined ? (
         <SpaceBetween size="s">
-          <Block text={text} label={`The ${name} document`} />
+          <TextBlock text={text} label={`The ${name} document`} />
           {isOwner(me) ? (
-            <Button onClick={() => setEdit({ text: JSON.stringify(setting.document, null, 2), over: etag })}>
+            <Button onClick={() => setEdit({ text: JSON.stringify(setting.document, null, 2), baseEtag: etag })}>
               Edit
             </Button>
           ) : (
-            <Box color="text-body-secondary">Owners edit settings.</Box>
+            <Box color="text-body-secondary">Only owners can edit settings.</Box>
           )}
         </SpaceBetween>
       ) : (
         <SpaceBetween size="s">
-          <FormField label="Document (JSON)" errorText={wrong} stretch>
+          <FormField label="Document (JSON)" errorText={validationError} stretch>
             <Textarea
               value={edit.text}
               rows={24}
@@ -85,7 +83,7 @@ export function SettingEditor({ name, setting, etag }: EditorProps): ReactNode {
           <SpaceBetween direction="horizontal" size="xs">
             <Button
               variant="primary"
-              disabled={wrong !== undefined || stale}
+              disabled={validationError !== undefined || stale}
               loading={save.isPending}
               onClick={() => save.mutate(edit)}
             >

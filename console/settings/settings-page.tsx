@@ -3,50 +3,54 @@ import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
 import { useLocation, useParams } from 'wouter';
-import { SettingName } from '../../src/contracts/settings.ts';
-import { Empty } from '../parts/empty.tsx';
-import { Answered, Part } from '../parts/part.tsx';
-import { useSetting } from '../server/queries.ts';
+import { SettingName } from '../../src/contracts/config/settings.ts';
+import { useSetting } from '../api/queries.ts';
+import { EmptyState, QueryContent, Section } from '../components/section.tsx';
 import { SettingEditor } from './setting-editor.tsx';
 
-const about: Readonly<Partial<Record<SettingName, string>>> = {
-  policy: 'Which plans wait for whom: bands, conditions in their order.',
-  workflow: 'Times of the workflow, each with its unit in its name.',
-  recovery: 'How recovery is judged, and for how long it is watched.',
-  diagnosis: 'What is read, and how much of it.',
-  guardrails: 'Bounds of what an action may write.',
-  letters: 'Which mail is sent about waiting plans.',
-  triage: 'Words that name a category, alarms that are never real.',
+const descriptions: Readonly<Partial<Record<SettingName, string>>> = {
+  policy: 'Policy bands and the ordered conditions that determine which plans need approval.',
+  workflow: 'Workflow delays and timeouts.',
+  recovery: 'Recovery criteria and verification periods.',
+  diagnosis: 'Scope and limits of evidence collection.',
+  guardrails: 'Limits on the changes that actions can make.',
+  emails: 'Email notifications for approval requests.',
+  triage: 'Category keywords and alerts to ignore.',
 };
 
+/** Page for viewing and editing configuration documents. */
 export function SettingsPage(): ReactNode {
   const { name = 'policy' } = useParams();
   const [, navigate] = useLocation();
-  const known = SettingName.safeParse(name).data;
-  const options = SettingName.options.map((value) => ({ value, label: value, description: about[value] ?? '' }));
+  const selected = SettingName.safeParse(name).data;
+  const options = SettingName.options.map((value) => ({ value, label: value, description: descriptions[value] ?? '' }));
   return (
     <SpaceBetween size="l">
-      <Header variant="h1" description="Whole documents, versioned. Every decision keeps the version it was made by.">
+      <Header variant="h1" description="Versioned configuration documents. Each decision records the version it used.">
         Settings
       </Header>
       <Select
-        ariaLabel="Which document"
+        ariaLabel="Configuration document"
         options={options}
-        selectedOption={options.find(({ value }) => value === known) ?? null}
+        selectedOption={options.find(({ value }) => value === selected) ?? null}
         onChange={({ detail }) => navigate(`/settings/${detail.selectedOption.value}`)}
       />
-      {known === undefined ? <Empty title="There is no such document" /> : <OneSetting key={known} name={known} />}
+      {selected === undefined ? (
+        <EmptyState title="Configuration document not found" />
+      ) : (
+        <SettingSection key={selected} name={selected} />
+      )}
     </SpaceBetween>
   );
 }
 
-function OneSetting({ name }: { name: SettingName }): ReactNode {
+function SettingSection({ name }: { name: SettingName }): ReactNode {
   const setting = useSetting(name);
   return (
-    <Part title={name} description={about[name]}>
-      <Answered query={setting} what={`The ${name} document`} lines={14}>
+    <Section title={name} description={descriptions[name]}>
+      <QueryContent query={setting} label={`The ${name} document`} lines={14}>
         {({ value, etag }) => <SettingEditor name={name} setting={value} etag={etag ?? `"${value.version}"`} />}
-      </Answered>
-    </Part>
+      </QueryContent>
+    </Section>
   );
 }

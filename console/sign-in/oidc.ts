@@ -1,11 +1,10 @@
 import { type User, UserManager, WebStorageStateStore } from 'oidc-client-ts';
-import { signWith } from '../server/ask.ts';
+import { setTokenProvider } from '../api/client.ts';
 
 let manager: UserManager | undefined;
 
 /**
- * Signing in at an OIDC issuer: authorization code with PKCE. The address only ever holds the one-time code; tokens stay in
- * this tab's session storage and travel in a header.
+ * Initializes the OIDC authorization code flow with PKCE. Tokens are kept in session storage and never appear in URLs.
  */
 export function startOidc({ issuer, client }: { issuer: string; client: string }): void {
   manager ??= new UserManager({
@@ -16,49 +15,55 @@ export function startOidc({ issuer, client }: { issuer: string; client: string }
     scope: 'openid email profile',
     userStore: new WebStorageStateStore({ store: sessionStorage }),
     stateStore: new WebStorageStateStore({ store: sessionStorage }),
-    // Renewed by its refresh token when it is asked for; hidden frames are forbidden by our policy.
+    // Renew on demand with the refresh token. The Content Security Policy forbids hidden iframes.
     automaticSilentRenew: false,
     monitorSession: false,
     loadUserInfo: false,
   });
-  signWith(freshToken);
+  setTokenProvider(getOrRenewToken);
 }
 
 const renewBeforeSeconds = 60;
-let renewing: Promise<string | undefined> | undefined;
+let pendingRenewal: Promise<string | undefined> | undefined;
 
 /**
- * The ID token, while it is good for longer than so many seconds. It is for this client, which is what the gateway checks; and
- * it alone carries the verified mail by which somebody who was invited is known the first time.
+ * Returns the ID token if it is valid for more than `seconds`. The API needs the ID token because the gateway checks
+ * its audience, and its verified email identifies an invited user at first sign-in.
  */
-const tokenOf = (user: User | null | undefined, seconds: number): string | undefined =>
+const getValidIdToken = (user: User | null | undefined, seconds: number): string | undefined =>
   user && user.profile.exp - Date.now() / 1000 > seconds ? user.id_token : undefined;
 
-async function freshToken(): Promise<string | undefined> {
+async function getOrRenewToken(): Promise<string | undefined> {
   const user = await manager?.getUser();
-  const good = tokenOf(user, renewBeforeSeconds);
-  if (good !== undefined || user?.refresh_token === undefined) return good ?? tokenOf(user, 0);
-  // Several requests at once renew once: a refresh token may be good for one use only.
-  renewing ??= (manager as UserManager)
+  const token = getValidIdToken(user, renewBeforeSeconds);
+  if (token !== undefined || user?.refresh_token === undefined) return token ?? getValidIdToken(user, 0);
+  // Concurrent requests share one renewal, because a refresh token may be single-use.
+  pendingRenewal ??= (manager as UserManager)
     .signinSilent()
-    .then((renewed) => tokenOf(renewed, 0))
+    .then((renewed) => getValidIdToken(renewed, 0))
     .catch(async () => {
       await manager?.removeUser();
       return undefined;
     })
     .finally(() => {
-      renewing = undefined;
+      pendingRenewal = undefined;
     });
-  return renewing;
+  return pendingRenewal;
 }
 
-export const goToIssuer = async (): Promise<void> => manager?.signinRedirect();
+/** Redirects to the identity provider's sign-in page. */
+export const redirectToIssuer = async (): Promise<void> => manager?.signinRedirect();
 
-/** Back from the issuer: the code of the address becomes tokens. Throws when it was not asked for by this tab. */
-export const comeBack = async (): Promise<void> => {
+/**
+ * Exchanges the authorization code in the URL for tokens.
+ *
+ * @throws If this tab did not start the sign-in.
+ */
+export const completeSignIn = async (): Promise<void> => {
   await manager?.signinRedirectCallback();
 };
 
-export async function endOidc(): Promise<void> {
+/** Removes the tokens from session storage. */
+export async function signOutOidc(): Promise<void> {
   await manager?.removeUser();
 }

@@ -4,19 +4,19 @@ import Spinner from '@cloudscape-design/components/spinner';
 import { useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { navigate } from 'wouter/use-browser-location';
-import type { SiteFacts } from '../../src/contracts/api/site.ts';
-import { useMe, useSite } from '../app/session.ts';
-import { Refused } from '../parts/part.tsx';
-import { PracticeStrip } from '../parts/practice-strip.tsx';
-import { ask, Nothing, Refusal } from '../server/ask.ts';
-import { keys } from '../server/keys.ts';
-import { SignInOffer } from './sign-in-offer.tsx';
-import { takeWay } from './way-back.ts';
+import type { SiteConfig } from '../../src/contracts/api/system.ts';
+import { ApiError, EmptyResponse, fetchJson } from '../api/client.ts';
+import { queryKeys } from '../api/queries.ts';
+import { useCurrentUserQuery, useSiteConfigQuery } from '../app/session.ts';
+import { DemoBanner } from '../components/labels.tsx';
+import { ErrorAlert, LoadError } from '../components/section.tsx';
+import { consumeReturnPath } from './return-path.ts';
+import { SignInPrompt } from './sign-in-prompt.tsx';
 
-type Code = { link: string } | { issuer: true };
+type SignInCredential = { link: string } | { issuer: true };
 
-/** What the address brought, read once and taken out of it at once: neither history nor a shared screen keeps it. */
-function takeCode(): Code | undefined {
+/** Reads the credential from the URL. A link code is removed immediately to keep it out of browser history. */
+function consumeCredential(): SignInCredential | undefined {
   const link = location.hash.slice(1);
   const query = new URLSearchParams(location.search);
   if (link !== '') {
@@ -26,78 +26,78 @@ function takeCode(): Code | undefined {
   return query.has('state') && (query.has('code') || query.has('error')) ? { issuer: true } : undefined;
 }
 
-async function signIn(site: SiteFacts, code: Code): Promise<void> {
+async function signIn(site: SiteConfig, code: SignInCredential): Promise<void> {
   if ('link' in code) {
-    await ask(Nothing, '/api/v1/session', { method: 'POST', body: { code: code.link } });
+    await fetchJson(EmptyResponse, '/api/v1/session', { method: 'POST', body: { code: code.link } });
     return;
   }
-  if (site.signIn.kind !== 'oidc') throw new Error('this home signs people in by link');
-  const { comeBack } = await import('./oidc.ts');
-  await comeBack();
+  if (site.signIn.kind !== 'oidc') throw new Error('This server uses sign-in links, not OIDC');
+  const { completeSignIn } = await import('./oidc.ts');
+  await completeSignIn();
 }
 
-/** Where a sign-in link or an issuer leads to. Goes back to where somebody was once they are signed in. */
+/** Handles sign-in links and OIDC callbacks, then returns to the previous page. */
 export function SignInPage(): ReactNode {
-  const site = useSite();
+  const site = useSiteConfigQuery();
   const client = useQueryClient();
-  const [failed, setFailed] = useState<Error>();
-  /** Null: the address brought none. */
-  const [code, setCode] = useState<Code | null>();
-  const begun = useRef(false);
-  // Not while rendering: React may render a page, throw it away and render it anew, and then the address is empty.
+  const [signInError, setSignInError] = useState<Error>();
+  /** Null if the URL contains no credential. */
+  const [code, setCode] = useState<SignInCredential | null>();
+  const hasStarted = useRef(false);
+  // Consume the code in an effect. React may discard a render, and the code can be read only once.
   useEffect(() => {
-    const look = () => {
-      const brought = takeCode();
-      if (brought === undefined) return setCode((before) => before ?? null);
-      begun.current = false;
-      setFailed(undefined);
-      setCode(brought);
+    const readUrl = () => {
+      const credential = consumeCredential();
+      if (credential === undefined) return setCode((previous) => previous ?? null);
+      hasStarted.current = false;
+      setSignInError(undefined);
+      setCode(credential);
     };
-    look();
-    // Another link, opened where this page stands already.
-    window.addEventListener('hashchange', look);
-    return () => window.removeEventListener('hashchange', look);
+    readUrl();
+    // Opening another link in this tab changes only the fragment.
+    window.addEventListener('hashchange', readUrl);
+    return () => window.removeEventListener('hashchange', readUrl);
   }, []);
   useEffect(() => {
-    if (site.data === undefined || !code || failed !== undefined || begun.current) return;
-    begun.current = true;
+    if (site.data === undefined || !code || signInError !== undefined || hasStarted.current) return;
+    hasStarted.current = true;
     signIn(site.data, code)
       .then(async () => {
-        await client.resetQueries({ queryKey: keys.me });
-        navigate(takeWay(), { replace: true });
+        await client.resetQueries({ queryKey: queryKeys.me });
+        navigate(consumeReturnPath(), { replace: true });
       })
-      .catch((thrown: unknown) => {
+      .catch((error: unknown) => {
         history.replaceState(null, '', '/sign-in');
-        setFailed(thrown instanceof Error ? thrown : new Error(String(thrown)));
+        setSignInError(error instanceof Error ? error : new Error(String(error)));
       });
-  }, [site.data, code, failed, client]);
-  // Somebody who is signed in already, by another tab perhaps, is not asked to sign in.
-  const me = useMe(code === null ? site.data : undefined);
-  const isIn = code === null && me.data != null;
+  }, [site.data, code, signInError, client]);
+  // Redirect users who are already signed in, for example from another tab.
+  const me = useCurrentUserQuery(code === null ? site.data : undefined);
+  const isSignedIn = code === null && me.data != null;
   useEffect(() => {
-    if (isIn) navigate(takeWay(), { replace: true });
-  }, [isIn]);
-  // A link is good for one time, and that time has not come when nobody was reached.
-  const again = () => {
-    begun.current = false;
-    setFailed(undefined);
+    if (isSignedIn) navigate(consumeReturnPath(), { replace: true });
+  }, [isSignedIn]);
+  // A single-use link is still valid if the request never reached the server.
+  const retry = () => {
+    hasStarted.current = false;
+    setSignInError(undefined);
   };
-  const unheard = code && 'link' in code && failed instanceof Refusal && failed.status === 0;
+  const canRetry = code && 'link' in code && signInError instanceof ApiError && signInError.status === 0;
   return (
     <>
-      <PracticeStrip site={site.data} />
-      <main className="mg-phone">
+      <DemoBanner site={site.data} />
+      <main className="mg-narrow-page">
         <SpaceBetween size="l">
-          {site.error !== null && <Refused what="Mendgate" error={site.error} retry={() => void site.refetch()} />}
-          {failed !== undefined && (
-            <Refused what="You are not signed in: this link" error={failed} {...(unheard && { retry: again })} />
+          {site.error !== null && <LoadError label="Mendgate" error={site.error} retry={() => void site.refetch()} />}
+          {signInError !== undefined && (
+            <ErrorAlert header="Sign-in failed" error={signInError} {...(canRetry && { retry })} />
           )}
-          {code !== null && failed === undefined ? (
+          {code !== null && signInError === undefined ? (
             <Box textAlign="center" padding="xxl">
               <Spinner size="large" /> Signing you in
             </Box>
           ) : (
-            site.data !== undefined && <SignInOffer site={site.data} />
+            site.data !== undefined && <SignInPrompt site={site.data} />
           )}
         </SpaceBetween>
       </main>

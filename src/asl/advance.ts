@@ -1,124 +1,146 @@
-import type { EngineParts } from './engine.ts';
-import { armed, calling, type Execution, failed, readied, waiting } from './execution.ts';
-import { fromText, type Json } from './json.ts';
-import { afterError, deadlines, evaluate, isPast, type Moment, resultText, timedOut } from './progress.ts';
+import { handlerError, runtimeError, type StateError } from './errors.ts';
+import {
+  computeDeadlines,
+  type EvaluationEnvironment,
+  evaluate,
+  handleStateError,
+  handleTimeout,
+  isOverdue,
+  serializeResult,
+} from './evaluate.ts';
+import { type Execution, markCalling, markFailed, markReady, markWaiting, setDeadlines } from './execution.ts';
+import { type Json, parseJson } from './json.ts';
+import type { EngineOptions } from './options.ts';
 import type { State } from './state.ts';
-import { handlerError, runtimeError, type StateError } from './state-error.ts';
 
-/** AWS ends an execution at 25,000 events; without a bound a loop of Choice and Pass would run for ever. */
-const MOST_TRANSITIONS = 25_000;
+/** Stops infinite loops. AWS limits an execution to 25,000 history events. */
+const MAX_TRANSITIONS = 25_000;
 
-/** One attempt at a task. A token names it over heartbeats; a plain call is named by its revision, which nothing but its end moves. */
-export const attemptOf = (row: Execution): string => `${row.id}#${row.token ?? row.revision}`;
+/** Identifies a task attempt by its token, which is stable across heartbeats, or otherwise by the row revision. */
+export const getAttemptId = (row: Execution): string => `${row.id}#${row.token ?? row.revision}`;
 
-/** The attempts whose handlers are running in this process. */
-export type Flights = Set<string>;
+/** IDs of the attempts whose handlers are running in this process. */
+export type InFlightAttempts = Set<string>;
 
-type Flown = { result: unknown } | { error: StateError };
+type TaskOutcome = { result: unknown } | { error: StateError };
 
-/** Makes one transition of one execution. Rejects only when the store throws. */
-export function advancer(parts: EngineParts, flights: Flights, moment: () => Moment): (id: string) => Promise<void> {
-  const { executions, tasks, tokens } = parts;
+/** Creates `Engine.advance`. The returned function rejects only if the store throws. */
+export function createAdvance(
+  options: EngineOptions,
+  inFlight: InFlightAttempts,
+  getEnvironment: () => EvaluationEnvironment,
+): (id: string) => Promise<void> {
+  const { executions, tasks, tokens } = options;
 
   return async function advance(id) {
     const row = executions.get(id);
     if (row?.status !== 'running') return;
-    const at = moment();
-    const past = isPast(row, at.now);
-    if (flights.has(attemptOf(row)) && !past) return;
-    const state = parts.machines[row.machine]?.states.get(row.state);
-    if (state === undefined || row.revision >= MOST_TRANSITIONS) {
+    const env = getEnvironment();
+    const overdue = isOverdue(row, env.now);
+    if (inFlight.has(getAttemptId(row)) && !overdue) return;
+    const state = options.machines[row.machine]?.states.get(row.state);
+    if (state === undefined || row.revision >= MAX_TRANSITIONS) {
       const cause =
         state === undefined
-          ? `there is no state ${row.state} in ${row.machine} any more`
-          : `${MOST_TRANSITIONS} transitions`;
-      executions.save(failed(row, 'States.Runtime', cause, at.now));
+          ? `state ${row.state} no longer exists in ${row.machine}`
+          : `exceeded the limit of ${MAX_TRANSITIONS} transitions`;
+      executions.save(markFailed(row, 'States.Runtime', cause, env.now));
       return;
     }
     switch (row.phase) {
       case 'ready':
       case 'calling':
-        if (past) executions.save(timedOut(row, state, at));
-        else await run(row, state, at);
+        if (overdue) executions.save(handleTimeout(row, state, env));
+        else await run(row, state, env);
         return;
       case 'waiting':
-        if (past) executions.save(timedOut(row, state, at));
+        if (overdue) executions.save(handleTimeout(row, state, env));
         return;
       case 'sleeping':
-        if (past) executions.save(wake(row, state, at));
+        if (overdue) executions.save(wake(row, state, env));
         return;
       case 'ended':
         return;
     }
   };
 
-  function wake(row: Execution, state: State, at: Moment): Execution {
+  function wake(row: Execution, state: State, env: EvaluationEnvironment): Execution {
     const { wake: onWake } = state;
-    if (onWake === undefined) return readied(row);
-    const next = evaluate(row, state, at, onWake);
-    return 'do' in next ? failed(row, 'States.Runtime', 'a state may not call a task when it wakes', at.now) : next;
+    if (onWake === undefined) return markReady(row);
+    const next = evaluate(row, state, env, onWake);
+    return 'kind' in next
+      ? markFailed(row, 'States.Runtime', 'a state cannot call a task after a wait', env.now)
+      : next;
   }
 
-  async function run(row: Execution, state: State, at: Moment): Promise<void> {
-    const byToken = state.task?.byToken === true;
-    // A row that is `calling` already keeps its token: whoever got it before a crash may still answer.
-    const token = byToken ? (row.token ?? tokens()) : undefined;
-    const step = evaluate(token === undefined ? row : { ...row, token }, state, at, state.enter);
-    if (!('do' in step)) {
+  async function run(row: Execution, state: State, env: EvaluationEnvironment): Promise<void> {
+    const waitsForToken = state.task?.waitsForToken === true;
+    // Reuse the token after a crash, because it may already have been delivered.
+    const token = waitsForToken ? (row.token ?? tokens()) : undefined;
+    const step = evaluate(token === undefined ? row : { ...row, token }, state, env, state.enter);
+    if (!('kind' in step)) {
       executions.save(step);
       return;
     }
-    const until = deadlines(step, at.now);
+    const attemptDeadlines = computeDeadlines(step, env.now);
     if (token === undefined) {
-      // After a crash the deadline of the first call still holds.
-      const called = until.wakeAt === undefined || row.wakeAt !== undefined ? row : armed(row, until);
+      // Keep the original deadline after a crash.
+      const called =
+        attemptDeadlines.wakeAt === undefined || row.wakeAt !== undefined ? row : setDeadlines(row, attemptDeadlines);
       if (called === row || executions.save(called)) await callPlain(called, state, step.payload);
       return;
     }
-    const called = row.phase === 'calling' ? row : calling(row, token, until);
-    if (called === row || executions.save(called)) await callByToken(called, state, step.payload);
+    const called = row.phase === 'calling' ? row : markCalling(row, token, attemptDeadlines);
+    if (called === row || executions.save(called)) await callWithToken(called, state, step.payload);
   }
 
   async function callPlain(row: Execution, state: State, payload: Json): Promise<void> {
-    const flown = await fly(row, state, payload);
-    const at = moment();
-    if (isPast(row, at.now)) executions.save(timedOut(row, state, at));
-    else executions.save(finished(row, state, at, flown));
+    const outcome = await invokeHandler(row, state, payload);
+    const env = getEnvironment();
+    if (isOverdue(row, env.now)) executions.save(handleTimeout(row, state, env));
+    else executions.save(applyTaskOutcome(row, state, env, outcome));
   }
 
-  async function callByToken(row: Execution, state: State, payload: Json): Promise<void> {
-    const flown = await fly(row, state, payload);
-    // Read anew: an answer or a heartbeat may have come while the handler ran.
+  async function callWithToken(row: Execution, state: State, payload: Json): Promise<void> {
+    const outcome = await invokeHandler(row, state, payload);
+    // Reload the row: a callback or heartbeat may have arrived while the handler ran.
     const current = executions.get(row.id);
     if (current?.phase !== 'calling' || current.token !== row.token) return;
-    const at = moment();
-    if (!('error' in flown)) executions.save(waiting(current));
-    else if (isPast(current, at.now)) executions.save(timedOut(current, state, at));
-    else executions.save(afterError(current, state, at, flown.error));
+    const env = getEnvironment();
+    if (!('error' in outcome)) executions.save(markWaiting(current));
+    else if (isOverdue(current, env.now)) executions.save(handleTimeout(current, state, env));
+    else executions.save(handleStateError(current, state, env, outcome.error));
   }
 
-  async function fly(row: Execution, state: State, payload: Json): Promise<Flown> {
-    const attempt = attemptOf(row);
-    flights.add(attempt);
+  async function invokeHandler(row: Execution, state: State, payload: Json): Promise<TaskOutcome> {
+    const attempt = getAttemptId(row);
+    inFlight.add(attempt);
     try {
       const name = state.task?.functionName ?? '';
       const handler = Object.hasOwn(tasks, name) ? tasks[name] : undefined;
-      if (handler === undefined) return { error: runtimeError(`there is no task ${name}`) };
+      if (handler === undefined) return { error: runtimeError(`unknown task ${name}`) };
       return { result: await handler(payload) };
     } catch (error) {
       return { error: handlerError(error) };
     } finally {
-      flights.delete(attempt);
+      inFlight.delete(attempt);
     }
   }
 }
 
-/** The row that follows from what a task came back with. */
-export function finished(row: Execution, state: State, at: Moment, flown: Flown): Execution {
-  const next = evaluate(row, state, at, (visit) => {
-    if ('error' in flown) throw flown.error;
-    if (state.finish === undefined) throw runtimeError('a state that calls nothing cannot take a result');
-    return state.finish(visit, fromText(resultText(flown.result)));
+/** Returns the next execution row after a task returns or throws. */
+export function applyTaskOutcome(
+  row: Execution,
+  state: State,
+  env: EvaluationEnvironment,
+  outcome: TaskOutcome,
+): Execution {
+  const next = evaluate(row, state, env, (frame) => {
+    if ('error' in outcome) throw outcome.error;
+    if (state.finish === undefined) throw runtimeError('only a Task state can receive a result');
+    return state.finish(frame, parseJson(serializeResult(outcome.result)));
   });
-  return 'do' in next ? failed(row, 'States.Runtime', 'a result may not call another task', at.now) : next;
+  return 'kind' in next
+    ? markFailed(row, 'States.Runtime', 'a state cannot call a task while handling a result', env.now)
+    : next;
 }

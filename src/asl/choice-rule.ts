@@ -1,69 +1,83 @@
 import { comparisons } from './comparisons.ts';
-import { resolve } from './data-flow.ts';
-import { checkFields, sourcePath } from './fields.ts';
-import type { Place } from './invalid-definition.ts';
+import { resolvePath } from './data-flow.ts';
+import type { DefinitionLocation } from './errors.ts';
+import { checkFields, loadSourcePath } from './fields.ts';
 import { isObject, type Json, type JsonObject } from './json.ts';
 import { type ReferencePath, readPath } from './reference-path.ts';
-import type { Visit } from './state.ts';
+import type { StateFrame } from './state.ts';
 
-/** Whether a rule holds. `input` is the state's effective input. */
-export type Condition = (visit: Visit, input: Json) => boolean;
+/** Evaluates a choice rule against the state's effective input. */
+export type Condition = (frame: StateFrame, input: Json) => boolean;
 
 const COMBINERS = ['And', 'Or', 'Not'];
 
-/** Loads one choice rule: And, Or, Not or exactly one comparison (AWS, "Choice rules (JSONPath)"). */
-export function loadCondition(raw: Json | undefined, place: Place, isTop: boolean): Condition {
+/**
+ * Parses a choice rule: And, Or, Not or exactly one comparison.
+ *
+ * @see AWS, "Choice rules (JSONPath)".
+ */
+export function loadCondition(raw: Json | undefined, location: DefinitionLocation, isTopLevel: boolean): Condition {
   if (!isObject(raw)) {
-    place.problem('a choice rule is an object with Variable and one comparison, or with And, Or, Not');
+    location.report('a choice rule must be an object with Variable and one comparison, or with And, Or or Not');
     return () => false;
   }
-  if (!isTop && raw.Next !== undefined) place.in('Next').problem('only the outermost rule has a Next');
+  if (!isTopLevel && raw.Next !== undefined) location.child('Next').report('Next is allowed only in a top-level rule');
   const operators = Object.keys(raw).filter((key) => COMBINERS.includes(key) || Object.hasOwn(comparisons, key));
   const [operator] = operators;
   if (operator === undefined || operators.length > 1) {
     const found = operators.length === 0 ? 'none' : operators.join(' and ');
-    place.problem(
-      `a rule has exactly one of ${[...COMBINERS, ...Object.keys(comparisons)].join(', ')}; here is ${found}`,
+    location.report(
+      `a rule must have exactly one of ${[...COMBINERS, ...Object.keys(comparisons)].join(', ')}; found ${found}`,
     );
     return () => false;
   }
-  const combines = COMBINERS.includes(operator);
-  checkFields(raw, ['Comment', operator, ...(combines ? [] : ['Variable']), ...(isTop ? ['Next'] : [])], place);
-  return combines ? loadCombiner(operator, raw[operator], place.in(operator)) : loadComparison(operator, raw, place);
+  const isCombiner = COMBINERS.includes(operator);
+  checkFields(
+    raw,
+    ['Comment', operator, ...(isCombiner ? [] : ['Variable']), ...(isTopLevel ? ['Next'] : [])],
+    location,
+  );
+  return isCombiner
+    ? loadCombiner(operator, raw[operator], location.child(operator))
+    : loadComparison(operator, raw, location);
 }
 
-function loadCombiner(operator: string, raw: Json | undefined, place: Place): Condition {
+function loadCombiner(operator: string, raw: Json | undefined, location: DefinitionLocation): Condition {
   if (operator === 'Not') {
-    const inner = loadCondition(raw, place, false);
-    return (visit, input) => !inner(visit, input);
+    const inner = loadCondition(raw, location, false);
+    return (frame, input) => !inner(frame, input);
   }
   if (!Array.isArray(raw) || raw.length === 0) {
-    place.problem(`${operator} takes a list with at least one rule`);
+    location.report(`${operator} requires an array with at least one rule`);
     return () => false;
   }
-  const inner = raw.map((rule, i) => loadCondition(rule, place.in(i), false));
+  const inner = raw.map((rule, i) => loadCondition(rule, location.child(i), false));
   return operator === 'And'
-    ? (visit, input) => inner.every((holds) => holds(visit, input))
-    : (visit, input) => inner.some((holds) => holds(visit, input));
+    ? (frame, input) => inner.every((matches) => matches(frame, input))
+    : (frame, input) => inner.some((matches) => matches(frame, input));
 }
 
-function loadComparison(operator: string, raw: JsonObject, place: Place): Condition {
+function loadComparison(operator: string, raw: JsonObject, location: DefinitionLocation): Condition {
   const comparison = comparisons[operator] as (typeof comparisons)[string];
   const operand = raw[operator] as Json;
-  const variable = sourcePath(raw.Variable, place.in('Variable'));
-  if (raw.Variable === undefined) place.in('Variable').problem('a comparison needs Variable, a path like $.name');
-  let other: ReferencePath | undefined;
-  if (comparison.operand === 'path') other = sourcePath(operand, place.in(operator));
+  const variable = loadSourcePath(raw.Variable, location.child('Variable'));
+  if (raw.Variable === undefined)
+    location.child('Variable').report('a comparison requires Variable, a path such as $.name');
+  let operandPath: ReferencePath | undefined;
+  if (comparison.operand === 'path') operandPath = loadSourcePath(operand, location.child(operator));
   else {
-    const problem = comparison.problem(operand);
-    if (problem !== undefined) place.in(operator).problem(problem);
+    const problem = comparison.validate(operand);
+    if (problem !== undefined) location.child(operator).report(problem);
   }
   if (variable === undefined) return () => false;
   if (operator === 'IsPresent') {
-    return (visit, input) => (readPath(variable, variable.context ? visit.context : input) !== undefined) === operand;
+    return (frame, input) => (readPath(variable, variable.context ? frame.context : input) !== undefined) === operand;
   }
-  return (visit, input) => {
-    const left = resolve(variable, input, visit, 'Variable');
-    return comparison.holds(left, other === undefined ? operand : resolve(other, input, visit, operator));
+  return (frame, input) => {
+    const left = resolvePath(variable, input, frame, 'Variable');
+    return comparison.matches(
+      left,
+      operandPath === undefined ? operand : resolvePath(operandPath, input, frame, operator),
+    );
   };
 }

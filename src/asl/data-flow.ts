@@ -1,78 +1,91 @@
-import { sourcePath, targetPath } from './fields.ts';
-import type { Place } from './invalid-definition.ts';
-import { isTooLarge, type Json, type JsonObject, LARGEST_PAYLOAD, toText } from './json.ts';
+import { type DefinitionLocation, runtimeError, stateError } from './errors.ts';
+import { loadResultPath, loadSourcePath } from './fields.ts';
+import { isTooLarge, type Json, type JsonObject, MAX_PAYLOAD_BYTES, stringifyJson } from './json.ts';
 import { loadTemplate, type Template } from './payload-template.ts';
 import { type ReferencePath, readPath, writePath } from './reference-path.ts';
-import type { Visit } from './state.ts';
-import { runtimeError, stateError } from './state-error.ts';
+import type { StateFrame } from './state.ts';
 
-/** How data runs through a state (AWS, "Processing input and output"): InputPath, Parameters, ResultSelector, ResultPath, OutputPath. */
+/**
+ * Applies InputPath, Parameters, ResultSelector, ResultPath and OutputPath.
+ *
+ * @see AWS, "Processing input and output".
+ */
 export interface DataFlow {
-  /** The raw input behind InputPath; States.Runtime when the path does not resolve. */
-  effective(visit: Visit): Json;
-  /** The effective input behind Parameters. */
-  payload(visit: Visit): Json;
-  /** The state's output for a result; States.ResultPathMatchFailure when it does not fit into the raw input. */
-  output(visit: Visit, result: Json): Json;
-  /** The state's output when it has no result of its own (Choice, Wait, Succeed). */
-  passed(visit: Visit): Json;
+  /** Applies InputPath. Throws States.Runtime if the path does not resolve. */
+  effectiveInput(frame: StateFrame): Json;
+  /** Applies InputPath and then Parameters. */
+  payload(frame: StateFrame): Json;
+  /** Builds the output from a result. Throws States.ResultPathMatchFailure if ResultPath cannot be applied. */
+  output(frame: StateFrame, result: Json): Json;
+  /** Builds the output of a state that has no result (Choice, Wait, Succeed). */
+  passThrough(frame: StateFrame): Json;
   readonly readsTaskToken: boolean;
 }
 
-export function loadDataFlow(raw: JsonObject, place: Place, tokenIsThere = false): DataFlow {
-  const inputPath = raw.InputPath === null ? null : sourcePath(raw.InputPath, place.in('InputPath'));
-  const outputPath = raw.OutputPath === null ? null : sourcePath(raw.OutputPath, place.in('OutputPath'));
-  const resultPath = targetPath(raw.ResultPath, place.in('ResultPath'));
-  const parameters = template(raw.Parameters, place.in('Parameters'), tokenIsThere);
-  const selector = template(raw.ResultSelector, place.in('ResultSelector'), false);
+/** Parses the input and output processing fields of a state. */
+export function loadDataFlow(raw: JsonObject, location: DefinitionLocation, hasTaskToken = false): DataFlow {
+  const inputPath = raw.InputPath === null ? null : loadSourcePath(raw.InputPath, location.child('InputPath'));
+  const outputPath = raw.OutputPath === null ? null : loadSourcePath(raw.OutputPath, location.child('OutputPath'));
+  const resultPath = loadResultPath(raw.ResultPath, location.child('ResultPath'));
+  const parameters = loadOptionalTemplate(raw.Parameters, location.child('Parameters'), hasTaskToken);
+  const selector = loadOptionalTemplate(raw.ResultSelector, location.child('ResultSelector'), false);
 
-  const effective = (visit: Visit) => pick(inputPath, visit.input, visit, 'InputPath');
-  const last = (visit: Visit, value: Json) => bounded(pick(outputPath, value, visit, 'OutputPath'));
+  const effectiveInput = (frame: StateFrame) => selectPath(inputPath, frame.input, frame, 'InputPath');
+  const applyOutputPath = (frame: StateFrame, value: Json) =>
+    checkPayloadSize(selectPath(outputPath, value, frame, 'OutputPath'));
   return {
-    effective,
-    payload: (visit) => {
-      const input = effective(visit);
-      return bounded(parameters === undefined ? input : parameters.fill({ input, context: visit.context }));
+    effectiveInput,
+    payload: (frame) => {
+      const input = effectiveInput(frame);
+      return checkPayloadSize(parameters === undefined ? input : parameters.render({ input, context: frame.context }));
     },
-    output: (visit, result) => {
-      const selected = selector === undefined ? result : selector.fill({ input: result, context: visit.context });
-      // ResultPath writes into the raw input, not into what InputPath left of it (spec, "Input and output processing").
+    output: (frame, result) => {
+      const selected = selector === undefined ? result : selector.render({ input: result, context: frame.context });
+      // ResultPath applies to the raw input, before InputPath (specification, "Input and output processing").
       const combined =
         resultPath === null
-          ? visit.input
+          ? frame.input
           : resultPath === undefined
             ? selected
-            : writePath(resultPath, visit.input, selected);
-      return last(visit, combined);
+            : writePath(resultPath, frame.input, selected);
+      return applyOutputPath(frame, combined);
     },
-    passed: (visit) => last(visit, effective(visit)),
+    passThrough: (frame) => applyOutputPath(frame, effectiveInput(frame)),
     readsTaskToken: parameters?.readsTaskToken ?? false,
   };
 }
 
-function template(raw: Json | undefined, place: Place, tokenIsThere: boolean): Template | undefined {
-  return raw === undefined ? undefined : loadTemplate(raw, place, tokenIsThere);
+function loadOptionalTemplate(
+  raw: Json | undefined,
+  location: DefinitionLocation,
+  hasTaskToken: boolean,
+): Template | undefined {
+  return raw === undefined ? undefined : loadTemplate(raw, location, hasTaskToken);
 }
 
-/** A path of null means an empty object (AWS, InputPath and OutputPath). */
-function pick(path: ReferencePath | null | undefined, value: Json, visit: Visit, field: string): Json {
+/** A null InputPath or OutputPath selects an empty object. */
+function selectPath(path: ReferencePath | null | undefined, value: Json, frame: StateFrame, field: string): Json {
   if (path === null) return {};
-  return path === undefined ? value : resolve(path, value, visit, field);
+  return path === undefined ? value : resolvePath(path, value, frame, field);
 }
 
-/** What a path field of a state points at; States.Runtime when that is nothing (AWS: "the path could not be found in the input"). */
-export function resolve(path: ReferencePath, input: Json, visit: Visit, field: string): Json {
-  const found = readPath(path, path.context ? visit.context : input);
+/**
+ * Reads a path from the input or the context object.
+ *
+ * @throws StateError `States.Runtime` if the path does not resolve.
+ */
+export function resolvePath(path: ReferencePath, input: Json, frame: StateFrame, field: string): Json {
+  const found = readPath(path, path.context ? frame.context : input);
   if (found === undefined)
     throw runtimeError(`Invalid path '${path.text}' in ${field}: it could not be found in the input`);
   return found;
 }
 
-/** AWS raises States.DataLimitExceeded for a state's output and for its input behind Parameters. */
-function bounded(value: Json): Json {
-  if (!isTooLarge(toText(value))) return value;
+/** AWS applies the size limit to the state's output and to its input after Parameters. */
+function checkPayloadSize(value: Json): Json {
+  if (!isTooLarge(stringifyJson(value))) return value;
   throw stateError(
     'States.DataLimitExceeded',
-    `The state returned a result or took an input with a size exceeding the maximum number of bytes, ${LARGEST_PAYLOAD}`,
+    `The state returned a result or took an input with a size exceeding the maximum number of bytes, ${MAX_PAYLOAD_BYTES}`,
   );
 }

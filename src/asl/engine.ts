@@ -1,77 +1,73 @@
-import { advancer, attemptOf, type Flights } from './advance.ts';
-import { type Answers, answers } from './answer.ts';
-import { type Execution, type Executions, failed } from './execution.ts';
-import { InvalidDefinition, type Problem, placeIn } from './invalid-definition.ts';
-import { fromText, isTooLarge, LARGEST_PAYLOAD, sameJson, toText } from './json.ts';
-import type { Machine } from './load-machine.ts';
-import { isPast, type Moment } from './progress.ts';
-import { instant } from './timestamp.ts';
+import { createAdvance, getAttemptId, type InFlightAttempts } from './advance.ts';
+import { createTaskCallbacks, type TaskCallbacks } from './callbacks.ts';
+import { createLocation, type DefinitionProblem, InvalidDefinitionError } from './errors.ts';
+import { type EvaluationEnvironment, isOverdue } from './evaluate.ts';
+import { type Execution, markFailed } from './execution.ts';
+import { isJsonEqual, isTooLarge, MAX_PAYLOAD_BYTES, parseJson, stringifyJson } from './json.ts';
+import type { EngineOptions } from './options.ts';
+import { formatTimestamp } from './timestamp.ts';
 
-export interface EngineParts {
-  /** By machine name. */
-  machines: Record<string, Machine>;
-  executions: Executions;
-  /** By FunctionName after substitution. */
-  tasks: Record<string, (payload: unknown) => Promise<unknown>>;
-  clock: { now(): string };
-  /** A new token, never given before. */
-  tokens: () => string;
-  /** In [0, 1); asked for JitterStrategy FULL only. */
-  random: () => number;
-}
-
-export interface Engine extends Answers {
+/** Starts, advances and stops state machine executions. */
+export interface Engine extends TaskCallbacks {
   /**
-   * running-same: the same name and input still run, and nothing was started (StartExecution is idempotent there); exists: the name is taken.
-   * Throws RangeError for what AWS refuses: an unknown machine, a name that is not allowed, an input above 256 KiB; TypeError for no JSON.
+   * Starts an execution. Idempotent in the same way as StartExecution.
+   *
+   * @returns `running-same` if one with this name and input is running, or `exists` if the name is otherwise in use.
+   * @throws RangeError for an unknown state machine, an invalid name or input over 256 KiB.
+   * @throws TypeError if the input cannot be serialized.
    */
   start(machine: string, name: string, input: unknown): 'started' | 'running-same' | 'exists';
-  /** Ids that advance would move now, oldest first; 100 unless told otherwise. */
+  /** Lists the IDs of executions that can advance now, oldest first. The default limit is 100. */
   due(limit?: number): string[];
-  /** Exactly one transition, persisted; a no-op when nothing is due or the row is in flight in this process. */
+  /** Runs and persists one transition. Does nothing if the execution is not due or its task is in flight. */
   advance(id: string): Promise<void>;
   describe(id: string): Execution | undefined;
-  /** Aborts a running execution; false when it does not run. */
+  /** Aborts an execution. Returns false if it is not running. */
   stop(id: string, error: string, cause: string): boolean;
 }
 
-/** AWS, StartExecution: no white space, brackets, wildcards, control or special characters; so `:` can part machine and name in an id. */
+/** The naming rule of StartExecution. It excludes `:`, which is the separator in execution IDs. */
 const NAME = /^[^\s<>{}[\]?*"#%\\^|~`$&,;:/\p{Cc}\p{Cn}\p{Cs}]{1,80}$/u;
 
-/** Throws InvalidDefinition when a machine calls a task that is not there. */
-export function createEngine(parts: EngineParts): Engine {
-  checkMachines(parts);
-  const { executions, machines, clock, random } = parts;
-  const flights: Flights = new Set();
-  const moment = (): Moment => ({ now: instant(Date.parse(clock.now())), random });
+/**
+ * Creates an interpreter for a set of state machines.
+ *
+ * @throws InvalidDefinitionError if a state machine refers to an unknown task.
+ */
+export function createEngine(options: EngineOptions): Engine {
+  validateMachines(options);
+  const { executions, machines, clock, random } = options;
+  const inFlight: InFlightAttempts = new Set();
+  const getEnvironment = (): EvaluationEnvironment => ({ now: formatTimestamp(Date.parse(clock.now())), random });
 
   return {
-    ...answers(parts, moment),
-    advance: advancer(parts, flights, moment),
+    ...createTaskCallbacks(options, getEnvironment),
+    advance: createAdvance(options, inFlight, getEnvironment),
     start(machine, name, input) {
       const startAt = Object.hasOwn(machines, machine) ? machines[machine]?.startAt : undefined;
       if (startAt === undefined) {
-        throw new RangeError(`There is no machine ${machine}; there are ${Object.keys(machines).join(', ')}.`);
+        throw new RangeError(`Unknown state machine ${machine}; expected one of ${Object.keys(machines).join(', ')}.`);
       }
       if (!NAME.test(name))
-        throw new RangeError(`${JSON.stringify(name)} cannot name an execution: 1 to 80 letters, digits, - or _.`);
-      const text = toText(input);
+        throw new RangeError(`Invalid execution name ${JSON.stringify(name)}: use 1 to 80 letters, digits, - or _.`);
+      const text = stringifyJson(input);
       if (isTooLarge(text))
-        throw new RangeError(`The input of an execution may take ${LARGEST_PAYLOAD} bytes: pass a reference.`);
-      const row = firstRow(machine, name, startAt, text, moment().now);
+        throw new RangeError(`The execution input exceeds ${MAX_PAYLOAD_BYTES} bytes. Pass a reference instead.`);
+      const row = createInitialRow(machine, name, startAt, text, getEnvironment().now);
       if (executions.create(row)) return 'started';
-      const there = executions.get(row.id);
-      const same = there?.status === 'running' && sameJson(fromText(there.executionInput), fromText(text));
-      return same ? 'running-same' : 'exists';
+      const existing = executions.get(row.id);
+      const isSameInput =
+        existing?.status === 'running' && isJsonEqual(parseJson(existing.executionInput), parseJson(text));
+      return isSameInput ? 'running-same' : 'exists';
     },
     due(limit = 100) {
-      const { now } = moment();
-      // Rows in flight are due for the store; ask for as many more, so that they never hide the rows behind them.
+      const { now } = getEnvironment();
+      // The store also returns in-flight rows. Fetch extra rows so that these cannot fill the page.
       return executions
-        .due(now, limit + flights.size)
+        .due(now, limit + inFlight.size)
         .filter((id) => {
-          const row = flights.size === 0 ? undefined : executions.get(id);
-          return row === undefined || isPast(row, now) || !flights.has(attemptOf(row));
+          const row = inFlight.size === 0 ? undefined : executions.get(id);
+          return row === undefined || isOverdue(row, now) || !inFlight.has(getAttemptId(row));
         })
         .slice(0, limit);
     },
@@ -80,13 +76,13 @@ export function createEngine(parts: EngineParts): Engine {
       for (;;) {
         const row = executions.get(id);
         if (row?.status !== 'running') return false;
-        if (executions.save(failed(row, error, cause, moment().now, 'aborted'))) return true;
+        if (executions.save(markFailed(row, error, cause, getEnvironment().now, 'aborted'))) return true;
       }
     },
   };
 }
 
-function firstRow(machine: string, name: string, state: string, input: string, now: string): Execution {
+function createInitialRow(machine: string, name: string, state: string, input: string, now: string): Execution {
   return {
     id: `${machine}:${name}`,
     machine,
@@ -103,16 +99,16 @@ function firstRow(machine: string, name: string, state: string, input: string, n
   };
 }
 
-function checkMachines({ machines, tasks }: EngineParts): void {
-  const problems: Problem[] = [];
+function validateMachines({ machines, tasks }: EngineOptions): void {
+  const problems: DefinitionProblem[] = [];
   for (const [name, machine] of Object.entries(machines)) {
-    const place = placeIn(problems).in(name);
-    if (!NAME.test(name)) place.problem('a machine is named by 1 to 80 letters, digits, - or _');
+    const location = createLocation(problems).child(name);
+    if (!NAME.test(name)) location.report('a state machine name must be 1 to 80 letters, digits, - or _');
     for (const [state, { task }] of machine.states) {
       if (task === undefined || Object.hasOwn(tasks, task.functionName)) continue;
-      const here = place.in('States').in(state).in('Parameters').in('FunctionName');
-      here.problem(`there is no task ${task.functionName}; there are ${Object.keys(tasks).join(', ')}`);
+      const childLocation = location.child('States').child(state).child('Parameters').child('FunctionName');
+      childLocation.report(`unknown task ${task.functionName}; expected one of ${Object.keys(tasks).join(', ')}`);
     }
   }
-  if (problems.length > 0) throw new InvalidDefinition(problems);
+  if (problems.length > 0) throw new InvalidDefinitionError(problems);
 }

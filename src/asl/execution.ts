@@ -1,35 +1,38 @@
-import { instant } from './timestamp.ts';
+import { formatTimestamp } from './timestamp.ts';
 
-/** One row; plain JSON values only. Instants are ISO texts of `new Date(ms).toISOString()`, so text order is time order. */
+/** The persisted state of an execution. Timestamps use the `toISOString` format, so they sort chronologically. */
 export interface Execution {
   /** `${machine}:${name}` */
   id: string;
   machine: string;
   name: string;
-  /** 1 when created, one more with every save. */
+  /** Starts at 1 and increases with every save. */
   revision: number;
-  /** `timed-out` is kept for a machine timeout; a state that times out without a catcher ends the execution as `failed`, as on AWS. */
+  /** `timed-out` is reserved for state machine timeouts. An uncaught state timeout results in `failed`, as on AWS. */
   status: 'running' | 'succeeded' | 'failed' | 'timed-out' | 'aborted';
   startedAt: string;
   /** Current state. */
   state: string;
-  /** Fixed when the state is entered and the same over its retries. */
+  /** When the current state was entered. Retries do not change it. */
   enteredAt: string;
   /** JSON text of the raw input of the current state. */
   input: string;
   /** JSON text. */
   executionInput: string;
   /**
-   * ready: to be run now; calling: a token task whose handler may not have been called yet; waiting: for a token;
-   * sleeping: a Wait state or a retry's back-off; ended.
+   * - `ready`: can run now.
+   * - `calling`: has a task token, but the handler may not have been called yet.
+   * - `waiting`: is waiting for a callback.
+   * - `sleeping`: is in a Wait state or a retry delay.
+   * - `ended`: has finished.
    */
   phase: 'ready' | 'calling' | 'waiting' | 'sleeping' | 'ended';
-  /** sleeping: when to go on. waiting, calling, and ready once a plain task with a timeout was called: the deadline. */
+  /** When to resume if sleeping. Otherwise, the next deadline of the running task. */
   wakeAt?: string;
-  /** Only with a heartbeat: the end of the whole attempt, when `wakeAt` is the (earlier) end of the heartbeat. */
+  /** Overall deadline of the attempt. Set only if `wakeAt` is a heartbeat deadline. */
   timeoutAt?: string;
   token?: string;
-  /** Retries so far, per retrier index of this state entry; missing means 0. */
+  /** Retry counts of the current state, by retrier index. A missing count is 0. */
   retries: number[];
   /** JSON text. */
   output?: string;
@@ -38,23 +41,27 @@ export interface Execution {
   endedAt?: string;
 }
 
-/** The engine's store; every method is atomic and synchronous. test/asl/executions-contract.ts is what it must pass. */
-export interface Executions {
-  /** false: the id exists already. */
+/**
+ * Persists executions. Every method must be atomic and synchronous.
+ *
+ * @see test/asl/execution-store-contract.ts
+ */
+export interface ExecutionStore {
+  /** Returns false if the ID already exists. */
   create(row: Execution): boolean;
   get(id: string): Execution | undefined;
-  /** Compare and swap: false unless the stored revision is row.revision - 1. */
+  /** Compare-and-swap. Returns false unless the stored revision is `row.revision - 1`. */
   save(row: Execution): boolean;
-  /** The row whose current token this is. */
+  /** Finds an execution by its current task token. */
   byToken(token: string): Execution | undefined;
-  /** Running and (phase ready or calling, or wakeAt <= now); by startedAt, then id. */
+  /** Lists running executions that are ready, calling or past `wakeAt`, ordered by `startedAt` and then ID. */
   due(now: string, limit: number): string[];
-  /** Smallest wakeAt of the running rows. */
+  /** Returns the earliest `wakeAt` of all running executions. */
   nextWake(): string | undefined;
 }
 
-/** The next row of the same state entry: token, deadlines and whatever else belonged to the attempt are gone unless given again. */
-function next(row: Execution): Execution {
+/** Returns the next revision of a row, without the token and deadlines of the current attempt. */
+function nextRevision(row: Execution): Execution {
   return {
     id: row.id,
     machine: row.machine,
@@ -71,58 +78,70 @@ function next(row: Execution): Execution {
   };
 }
 
+/** The deadline fields of a task attempt. */
 export interface Deadlines {
   wakeAt?: string;
   timeoutAt?: string;
 }
 
-export const entered = (row: Execution, state: string, input: string, now: string): Execution => ({
-  ...next(row),
+/** Moves an execution to another state and resets its retry counts. */
+export const enterState = (row: Execution, state: string, input: string, now: string): Execution => ({
+  ...nextRevision(row),
   state,
   input,
   enteredAt: now,
   retries: [],
 });
 
-export const readied = (row: Execution): Execution => next(row);
+/** Makes the current state runnable again after a retry delay. */
+export const markReady = (row: Execution): Execution => nextRevision(row);
 
-export const armed = (row: Execution, deadlines: Deadlines): Execution => ({ ...next(row), ...deadlines });
+/** Records the deadlines of a request-response task before it is called. */
+export const setDeadlines = (row: Execution, deadlines: Deadlines): Execution => ({
+  ...nextRevision(row),
+  ...deadlines,
+});
 
-export const calling = (row: Execution, token: string, deadlines: Deadlines): Execution => ({
-  ...next(row),
+/** Records the token and deadlines of a callback task before it is called. */
+export const markCalling = (row: Execution, token: string, deadlines: Deadlines): Execution => ({
+  ...nextRevision(row),
   phase: 'calling',
   token,
   ...deadlines,
 });
 
-/** Keeps token and deadlines: the attempt goes on. */
-export const waiting = (row: Execution): Execution => ({ ...row, revision: row.revision + 1, phase: 'waiting' });
+/** Starts waiting for a callback, keeping the token and deadlines. */
+export const markWaiting = (row: Execution): Execution => ({ ...row, revision: row.revision + 1, phase: 'waiting' });
 
-export const prolonged = (row: Execution, wakeAt: string): Execution => ({
+/** Moves the heartbeat deadline. */
+export const extendDeadline = (row: Execution, wakeAt: string): Execution => ({
   ...row,
   revision: row.revision + 1,
   wakeAt,
 });
 
-export const sleeping = (row: Execution, until: number, retries = row.retries): Execution => ({
-  ...next(row),
+/** Suspends an execution until a time in epoch milliseconds. */
+export const markSleeping = (row: Execution, until: number, retries = row.retries): Execution => ({
+  ...nextRevision(row),
   phase: 'sleeping',
-  wakeAt: instant(until),
+  wakeAt: formatTimestamp(until),
   retries,
 });
 
-export const succeeded = (row: Execution, output: string, now: string): Execution => ({
-  ...next(row),
+/** Ends an execution with the given JSON output. */
+export const markSucceeded = (row: Execution, output: string, now: string): Execution => ({
+  ...nextRevision(row),
   status: 'succeeded',
   phase: 'ended',
   output,
   endedAt: now,
 });
 
-export const failed = (
+/** Ends an execution with an error. */
+export const markFailed = (
   row: Execution,
   error: string,
   cause: string,
   now: string,
   status: 'failed' | 'aborted' = 'failed',
-): Execution => ({ ...next(row), status, phase: 'ended', error, cause, endedAt: now });
+): Execution => ({ ...nextRevision(row), status, phase: 'ended', error, cause, endedAt: now });

@@ -1,78 +1,89 @@
-import { contextProblem } from './context-object.ts';
-import type { Place } from './invalid-definition.ts';
+import { validateContextPath } from './context-object.ts';
+import type { DefinitionLocation } from './errors.ts';
 import type { Json, JsonObject } from './json.ts';
-import { NotAPath, parseReferencePath, type ReferencePath } from './reference-path.ts';
+import { InvalidPath, parseReferencePath, type ReferencePath } from './reference-path.ts';
 
-/** What to do instead of a field that AWS knows and this engine refuses. */
+/** Alternatives to fields that AWS supports but this interpreter does not. */
 const HINTS: Record<string, string> = {
-  TimeoutSeconds: 'no machine timeout: see docs; use state timeouts',
-  Assign: 'no variables: keep the value in the state with ResultPath',
-  Arguments: 'JSONPath only: write Parameters',
-  Output: 'JSONPath only: write ResultSelector, ResultPath or OutputPath',
-  Credentials: 'every task runs as itself',
-  QueryLanguage: 'JSONPath only, and only the machine may say so',
+  TimeoutSeconds: 'set timeouts on Task states instead',
+  Assign: 'variables are not supported; use ResultPath',
+  Arguments: 'only JSONPath is supported; use Parameters',
+  Output: 'only JSONPath is supported; use ResultSelector, ResultPath or OutputPath',
+  Credentials: 'tasks cannot assume another role',
+  QueryLanguage: 'only JSONPath is supported, and it can be set only at the top level',
 };
 
-/** Refuses every field that is not in the list: a field that is silently ignored is a promise that is not kept. */
-export function checkFields(raw: JsonObject, allowed: readonly string[], place: Place): void {
+/** Reports every field that is not in `allowed`, so that none is silently ignored. */
+export function checkFields(raw: JsonObject, allowed: readonly string[], location: DefinitionLocation): void {
   for (const key of Object.keys(raw)) {
     if (allowed.includes(key)) continue;
-    const hint = Object.hasOwn(HINTS, key) ? HINTS[key] : `there are ${allowed.join(', ')}`;
-    place.in(key).problem(`${key} is not a field here: ${hint}`);
+    const hint = Object.hasOwn(HINTS, key) ? HINTS[key] : `expected one of ${allowed.join(', ')}`;
+    location.child(key).report(`unsupported field ${key}: ${hint}`);
   }
   const comment = raw.Comment;
-  if (comment !== undefined && typeof comment !== 'string') place.in('Comment').problem('a comment is a text');
+  if (comment !== undefined && typeof comment !== 'string')
+    location.child('Comment').report('Comment must be a string');
 }
 
-export interface Bounds {
-  readonly least: number;
-  readonly most: number;
-  readonly whole: boolean;
+/** The inclusive range of a numeric field. */
+export interface NumberRange {
+  readonly min: number;
+  readonly max: number;
+  readonly integer: boolean;
 }
 
-export function number(raw: JsonObject, key: string, place: Place, bounds: Bounds): number | undefined {
+/** Reads an optional numeric field and reports a problem if it is invalid. */
+export function readNumber(
+  raw: JsonObject,
+  key: string,
+  location: DefinitionLocation,
+  range: NumberRange,
+): number | undefined {
   const value = raw[key];
   if (value === undefined) return undefined;
-  const { least, most, whole } = bounds;
-  if (typeof value !== 'number' || value < least || value > most || (whole && !Number.isInteger(value))) {
-    place.in(key).problem(`${key} must be ${whole ? 'a whole' : 'a'} number from ${least} to ${most}`);
+  const { min, max, integer } = range;
+  if (typeof value !== 'number' || value < min || value > max || (integer && !Number.isInteger(value))) {
+    location.child(key).report(`${key} must be ${integer ? 'an integer' : 'a number'} from ${min} to ${max}`);
     return undefined;
   }
   return value;
 }
 
-export function text(raw: JsonObject, key: string, place: Place): string | undefined {
+/** Reads an optional string field and reports a problem if it has another type. */
+export function readString(raw: JsonObject, key: string, location: DefinitionLocation): string | undefined {
   const value = raw[key];
   if (value === undefined || typeof value === 'string') return value;
-  place.in(key).problem(`${key} must be a text`);
+  location.child(key).report(`${key} must be a string`);
   return undefined;
 }
 
-/** A reference path to read from: `$…`, or `$$…` on the context object. */
-export function sourcePath(raw: Json | undefined, place: Place): ReferencePath | undefined {
+/** Parses a path that reads from the input (`$`) or the context object (`$$`). */
+export function loadSourcePath(raw: Json | undefined, location: DefinitionLocation): ReferencePath | undefined {
   if (raw === undefined) return undefined;
-  const path = typeof raw === 'string' ? parseReferencePath(raw) : new NotAPath('a path must be a text');
-  if (path instanceof NotAPath) {
-    place.problem(path.says);
+  const path = typeof raw === 'string' ? parseReferencePath(raw) : new InvalidPath('a path must be a string');
+  if (path instanceof InvalidPath) {
+    location.report(path.message);
     return undefined;
   }
-  const problem = contextProblem(path, false);
-  if (problem !== undefined) place.problem(problem);
+  const problem = validateContextPath(path, false);
+  if (problem !== undefined) location.report(problem);
   return path;
 }
 
-/** A reference path to write to; the context object cannot be written. null means: throw the result away. */
-export function targetPath(raw: Json | undefined, place: Place): ReferencePath | null | undefined {
+/** Parses a ResultPath. Null means that the result is discarded. */
+export function loadResultPath(raw: Json | undefined, location: DefinitionLocation): ReferencePath | null | undefined {
   if (raw === undefined || raw === null) return raw;
-  const path = typeof raw === 'string' ? parseReferencePath(raw) : new NotAPath('ResultPath is a text or null');
-  if (path instanceof NotAPath) {
-    place.problem(path.says);
+  const path =
+    typeof raw === 'string' ? parseReferencePath(raw) : new InvalidPath('ResultPath must be a string or null');
+  if (path instanceof InvalidPath) {
+    location.report(path.message);
     return undefined;
   }
-  if (path.context) place.problem(`${path.text}: the context object cannot be written; start with $.`);
+  if (path.context) location.report(`${path.text}: the context object is read-only; start the path with $.`);
   return path;
 }
 
-export function onlyOneOf(raw: JsonObject, a: string, b: string, place: Place): void {
-  if (raw[a] !== undefined && raw[b] !== undefined) place.in(b).problem(`both ${a} and ${b}: keep one`);
+/** Reports a problem if both fields are set. */
+export function checkMutuallyExclusive(raw: JsonObject, a: string, b: string, location: DefinitionLocation): void {
+  if (raw[a] !== undefined && raw[b] !== undefined) location.child(b).report(`${a} and ${b} are mutually exclusive`);
 }

@@ -1,6 +1,7 @@
-/** A small engine for the Amazon States Language: one row per execution, resumable at every step. It knows nothing of what it runs. */
-export { createEngine, type Engine, type EngineParts } from './engine.ts';
-export type { Execution, Executions } from './execution.ts';
-export { InvalidDefinition } from './invalid-definition.ts';
-export { loadMachine, type Machine } from './load-machine.ts';
-export { memoryExecutions } from './memory-executions.ts';
+/** An Amazon States Language interpreter. Each execution is stored as one row and can resume after any transition. */
+export { createEngine, type Engine } from './engine.ts';
+export { InvalidDefinitionError } from './errors.ts';
+export type { Execution, ExecutionStore } from './execution.ts';
+export { loadMachine, type StateMachine } from './load-machine.ts';
+export { createMemoryExecutionStore } from './memory-execution-store.ts';
+export type { EngineOptions } from './options.ts';

@@ -1,45 +1,43 @@
+import { isDeepStrictEqual } from 'node:util';
+
+/** Any JSON value. */
 export type Json = null | boolean | number | string | Json[] | JsonObject;
+/** A JSON object. */
 export interface JsonObject {
   [key: string]: Json;
 }
 
-/** AWS: input and output of a state may take 256 KiB of UTF-8 (Step Functions service quotas). */
-export const LARGEST_PAYLOAD = 262_144;
+/** The Step Functions quota for state input and output: 256 KiB of UTF-8. */
+export const MAX_PAYLOAD_BYTES = 262_144;
 
+/** Whether a value is an object other than null or an array. */
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Structural equality; the order of keys does not count, the order of items does. */
-export function sameJson(a: Json, b: Json): boolean {
-  if (a === b) return true;
-  if (Array.isArray(a)) {
-    return Array.isArray(b) && a.length === b.length && a.every((item, i) => sameJson(item, b[i] as Json));
-  }
-  if (!isObject(a) || !isObject(b)) return false;
-  const keys = Object.keys(a);
-  return (
-    keys.length === Object.keys(b).length &&
-    keys.every((key) => Object.hasOwn(b, key) && sameJson(a[key] as Json, b[key] as Json))
-  );
+/** Structural equality that ignores key order. */
+export function isJsonEqual(a: Json, b: Json): boolean {
+  return a === b || isDeepStrictEqual(a, b);
 }
 
 /**
- * JSON text of any value; what JSON has no word for (undefined, a function) is `null`, as a Lambda that returns nothing answers null.
- * Throws TypeError (a cycle, a bigint) or RangeError (too deep) as JSON.stringify does.
+ * Serializes a value. Undefined and functions become `null`, as in a Lambda response.
+ *
+ * @throws TypeError for a cycle or bigint, or RangeError if the nesting is too deep.
  */
-export function toText(value: unknown): string {
+export function stringifyJson(value: unknown): string {
   return JSON.stringify(value) ?? 'null';
 }
 
-/** Parses text this engine wrote itself. */
-export function fromText(text: string): Json {
+/** Parses JSON text without further validation. */
+export function parseJson(text: string): Json {
   return JSON.parse(text) as Json;
 }
 
+/** Whether a string exceeds the payload limit when encoded as UTF-8. */
 export function isTooLarge(text: string): boolean {
-  // Cheap bounds first: one UTF-16 unit is one to three bytes of UTF-8.
-  if (text.length > LARGEST_PAYLOAD) return true;
-  if (text.length * 3 <= LARGEST_PAYLOAD) return false;
-  return new TextEncoder().encode(text).length > LARGEST_PAYLOAD;
+  // Avoid encoding where possible: one UTF-16 code unit is one to three bytes of UTF-8.
+  if (text.length > MAX_PAYLOAD_BYTES) return true;
+  if (text.length * 3 <= MAX_PAYLOAD_BYTES) return false;
+  return new TextEncoder().encode(text).length > MAX_PAYLOAD_BYTES;
 }

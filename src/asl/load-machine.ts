@@ -1,108 +1,130 @@
-import { checkFields, text } from './fields.ts';
-import { InvalidDefinition, type Place, type Problem, placeIn } from './invalid-definition.ts';
+import { createLocation, type DefinitionLocation, type DefinitionProblem, InvalidDefinitionError } from './errors.ts';
+import { checkFields, readString } from './fields.ts';
 import { isObject, type Json, type JsonObject } from './json.ts';
-import { plainDefinition } from './plain-definition.ts';
-import type { State } from './state.ts';
-import { stateTypes } from './state-types.ts';
+import { normalizeDefinition } from './normalize-definition.ts';
+import type { State, StateLoader } from './state.ts';
+import { loadChoice } from './states/choice.ts';
+import { loadPass } from './states/pass.ts';
+import { loadTask } from './states/task.ts';
+import { loadFail, loadSucceed } from './states/terminal.ts';
+import { loadWait } from './states/wait.ts';
 
-/** A definition that was checked and may run. */
-export interface Machine {
+/** Loaders of the supported state types. */
+const stateLoaders: Record<string, StateLoader> = {
+  Choice: loadChoice,
+  Fail: loadFail,
+  Pass: loadPass,
+  Succeed: loadSucceed,
+  Task: loadTask,
+  Wait: loadWait,
+};
+
+/** A validated state machine. */
+export interface StateMachine {
   readonly startAt: string;
   readonly states: ReadonlyMap<string, State>;
 }
 
-const LONGEST_NAME = 80;
+const MAX_NAME_LENGTH = 80;
 
 /**
- * Loads a States Language definition (parsed JSON). `substitutions` fill its `${Name}` placeholders, each of which must be used.
- * Throws InvalidDefinition with every problem at once: what AWS would refuse, and what this engine does not do.
+ * Validates and compiles a States Language definition.
+ *
+ * @param definition - Parsed JSON.
+ * @param substitutions - Values for `${Name}` placeholders. Each one must be used.
+ * @throws InvalidDefinitionError listing everything that is invalid on AWS or unsupported by this interpreter.
  */
-export function loadMachine(definition: unknown, substitutions: Record<string, string>): Machine {
-  const problems: Problem[] = [];
-  const raw = plainDefinition(definition, substitutions, problems);
-  const machine = raw === undefined ? undefined : load(raw, placeIn(problems));
-  if (machine === undefined || problems.length > 0) throw new InvalidDefinition(problems);
+export function loadMachine(definition: unknown, substitutions: Record<string, string>): StateMachine {
+  const problems: DefinitionProblem[] = [];
+  const raw = normalizeDefinition(definition, substitutions, problems);
+  const machine = raw === undefined ? undefined : parseMachine(raw, createLocation(problems));
+  if (machine === undefined || problems.length > 0) throw new InvalidDefinitionError(problems);
   return machine;
 }
 
-function load(raw: Json, place: Place): Machine | undefined {
+function parseMachine(raw: Json, location: DefinitionLocation): StateMachine | undefined {
   if (!isObject(raw)) {
-    place.problem('a definition is an object with StartAt and States; give parsed JSON, not its text');
+    location.report('a definition must be a parsed JSON object with StartAt and States');
     return undefined;
   }
-  checkFields(raw, ['Comment', 'StartAt', 'States', 'Version', 'QueryLanguage'], place);
-  if (raw.Version !== undefined && raw.Version !== '1.0') place.in('Version').problem('there is only version "1.0"');
+  checkFields(raw, ['Comment', 'StartAt', 'States', 'Version', 'QueryLanguage'], location);
+  if (raw.Version !== undefined && raw.Version !== '1.0')
+    location.child('Version').report('only version "1.0" is supported');
   const language = raw.QueryLanguage;
   if (language !== undefined && language !== 'JSONPath')
-    place.in('QueryLanguage').problem('only JSONPath is understood here');
-  const here = place.in('States');
+    location.child('QueryLanguage').report('only JSONPath is supported');
+  const childLocation = location.child('States');
   if (!isObject(raw.States) || Object.keys(raw.States).length === 0) {
-    here.problem('a machine needs at least one state');
+    childLocation.report('at least one state is required');
     return undefined;
   }
-  const states = loadStates(raw.States, here);
-  const startAt = text(raw, 'StartAt', place);
-  if (raw.StartAt === undefined) place.in('StartAt').problem('StartAt is missing: name the first state');
-  else if (startAt !== undefined && !Object.hasOwn(raw.States, startAt)) place.in('StartAt').problem(missing(startAt));
-  checkTargets(states, startAt, new Set(Object.keys(raw.States)), here);
+  const states = loadStates(raw.States, childLocation);
+  const startAt = readString(raw, 'StartAt', location);
+  if (raw.StartAt === undefined) location.child('StartAt').report('StartAt is missing: specify the first state');
+  else if (startAt !== undefined && !Object.hasOwn(raw.States, startAt))
+    location.child('StartAt').report(describeUnknownState(startAt));
+  checkTargets(states, startAt, new Set(Object.keys(raw.States)), childLocation);
   return { startAt: startAt ?? '', states };
 }
 
-function loadStates(raw: JsonObject, place: Place): Map<string, State> {
+function loadStates(raw: JsonObject, location: DefinitionLocation): Map<string, State> {
   const states = new Map<string, State>();
   for (const [name, state] of Object.entries(raw)) {
-    const here = place.in(name);
+    const childLocation = location.child(name);
     const length = [...name].length;
-    if (length > LONGEST_NAME)
-      here.problem(`a state's name may have ${LONGEST_NAME} characters, this one has ${length}`);
-    if (name === '') here.problem('a state needs a name');
+    if (length > MAX_NAME_LENGTH)
+      childLocation.report(`a state name is limited to ${MAX_NAME_LENGTH} characters, found ${length}`);
+    if (name === '') childLocation.report('a state name must not be empty');
     if (!isObject(state)) {
-      here.problem('a state is an object with Type');
+      childLocation.report('a state must be an object with Type');
       continue;
     }
     const type = state.Type;
-    const loadState = typeof type === 'string' && Object.hasOwn(stateTypes, type) ? stateTypes[type] : undefined;
+    const loadState = typeof type === 'string' && Object.hasOwn(stateLoaders, type) ? stateLoaders[type] : undefined;
     if (loadState === undefined)
-      here.in('Type').problem(`Type must be one of ${Object.keys(stateTypes).join(', ')}; ${notHere(type)}`);
-    else states.set(name, loadState(state, here));
+      childLocation
+        .child('Type')
+        .report(`Type must be one of ${Object.keys(stateLoaders).join(', ')}; ${describeInvalidType(type)}`);
+    else states.set(name, loadState(state, childLocation));
   }
   return states;
 }
 
-function notHere(type: Json | undefined): string {
+function describeInvalidType(type: Json | undefined): string {
   if (type === undefined) return 'it is missing';
   return type === 'Map' || type === 'Parallel'
-    ? `${type} is not here yet: let one task do the list`
-    : `${JSON.stringify(type)} is none`;
+    ? `${type} is not supported yet: do the work in a single task`
+    : `found ${JSON.stringify(type)}`;
 }
 
 function checkTargets(
   states: Map<string, State>,
   startAt: string | undefined,
   names: ReadonlySet<string>,
-  place: Place,
+  location: DefinitionLocation,
 ): void {
   for (const state of states.values()) {
     for (const target of state.targets) {
-      // An empty name was already reported where it should stand.
-      if (target.state !== '' && !names.has(target.state)) target.place.problem(missing(target.state));
+      // A missing Next was already reported.
+      if (target.state !== '' && !names.has(target.state)) target.location.report(describeUnknownState(target.state));
     }
   }
-  // A state of an unknown type leads nowhere we know of, so nothing can be said about what is reached.
+  // Reachability cannot be checked if a state failed to load, because its transitions are unknown.
   if (startAt === undefined || !names.has(startAt) || states.size < names.size) return;
   const reached = new Set<string>();
-  const ahead = [startAt];
-  for (let name = ahead.pop(); name !== undefined; name = ahead.pop()) {
+  const pending = [startAt];
+  for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
     if (reached.has(name)) continue;
     reached.add(name);
-    ahead.push(...(states.get(name)?.targets.map((target) => target.state) ?? []));
+    pending.push(...(states.get(name)?.targets.map((target) => target.state) ?? []));
   }
   for (const name of states.keys()) {
-    if (!reached.has(name)) place.in(name).problem('no way leads here from StartAt: link it or drop it');
+    if (!reached.has(name))
+      location.child(name).report('unreachable from StartAt: add a transition to this state or remove it');
   }
-  if (![...reached].some((name) => states.get(name)?.ends)) {
-    place.problem('no reachable state ends the execution: add "End": true, a Succeed or a Fail');
+  if (![...reached].some((name) => states.get(name)?.isTerminal)) {
+    location.report('no reachable state ends the execution: add "End": true, a Succeed or a Fail');
   }
 }
 
-const missing = (name: string): string => `there is no state ${JSON.stringify(name)}`;
+const describeUnknownState = (name: string): string => `unknown state ${JSON.stringify(name)}`;

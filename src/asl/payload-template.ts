@@ -1,121 +1,124 @@
-import { contextProblem, readsTaskToken } from './context-object.ts';
-import { type Argument, type IntrinsicCall, parseIntrinsicCall } from './intrinsic-call.ts';
+import { readsTaskToken, validateContextPath } from './context-object.ts';
+import { type DefinitionLocation, StateError, stateError } from './errors.ts';
+import { type IntrinsicArgument, type IntrinsicCall, parseIntrinsicCall } from './intrinsic-parser.ts';
 import { intrinsicFailure, intrinsics } from './intrinsics.ts';
-import type { Place } from './invalid-definition.ts';
 import { isObject, type Json, type JsonObject } from './json.ts';
-import { NotAPath, parseReferencePath, type ReferencePath, readPath } from './reference-path.ts';
-import { StateError, stateError } from './state-error.ts';
+import { InvalidPath, parseReferencePath, type ReferencePath, readPath } from './reference-path.ts';
 
-/** What a template may look at: `$` and `$$`. */
-export interface Sources {
+/** The values of `$` and `$$`. */
+export interface TemplateSources {
   input: Json;
   context: Json;
 }
 
+/** A compiled payload template. */
 export interface Template {
-  fill(from: Sources): Json;
+  render(sources: TemplateSources): Json;
   readonly readsTaskToken: boolean;
 }
 
+/** A compiled reference path or intrinsic call. */
 export interface Expression {
-  /** Throws States.ParameterPathFailure when a path does not resolve, States.IntrinsicFailure when a function cannot do its work. */
-  value(from: Sources): Json;
+  /** Throws States.ParameterPathFailure if a path does not resolve, or States.IntrinsicFailure if a function fails. */
+  evaluate(sources: TemplateSources): Json;
   readonly readsTaskToken: boolean;
 }
 
-/** Loads Parameters, ResultSelector or a part of one. Every problem goes to `place`; the template is then still safe to hold. */
-export function loadTemplate(raw: Json, place: Place, tokenIsThere: boolean): Template {
-  const [fill, token] = node(raw, place, tokenIsThere);
-  return { fill, readsTaskToken: token };
+/** Compiles Parameters or ResultSelector. Reports problems to `location` instead of throwing. */
+export function loadTemplate(raw: Json, location: DefinitionLocation, hasTaskToken: boolean): Template {
+  const [render, token] = compileNode(raw, location, hasTaskToken);
+  return { render, readsTaskToken: token };
 }
 
-type Node = [(from: Sources) => Json, boolean];
+type TemplateNode = [(sources: TemplateSources) => Json, boolean];
 
-function node(raw: Json, place: Place, tokenIsThere: boolean): Node {
+function compileNode(raw: Json, location: DefinitionLocation, hasTaskToken: boolean): TemplateNode {
   if (Array.isArray(raw)) {
-    const items = raw.map((item, i) => node(item, place.in(i), tokenIsThere));
-    return [(from) => items.map(([fill]) => fill(from)), items.some(([, token]) => token)];
+    const items = raw.map((item, i) => compileNode(item, location.child(i), hasTaskToken));
+    return [(sources) => items.map(([render]) => render(sources)), items.some(([, token]) => token)];
   }
   if (!isObject(raw)) return [() => raw, false];
-  const fields: [string, Node][] = Object.entries(raw).map(([key, value]) => {
-    if (!key.endsWith('.$')) return [key, node(value, place.in(key), tokenIsThere)];
+  const fields: [string, TemplateNode][] = Object.entries(raw).map(([key, value]) => {
+    if (!key.endsWith('.$')) return [key, compileNode(value, location.child(key), hasTaskToken)];
     const name = key.slice(0, -2);
-    if (Object.hasOwn(raw, name)) place.in(key).problem(`both ${name} and ${key}: keep one`);
-    return [name, expressionNode(value, place.in(key), tokenIsThere)];
+    if (Object.hasOwn(raw, name)) location.child(key).report(`${name} and ${key} are mutually exclusive`);
+    return [name, compileExpression(value, location.child(key), hasTaskToken)];
   });
   return [
-    (from) => Object.fromEntries(fields.map(([key, [fill]]) => [key, fill(from)])) as JsonObject,
+    (sources) => Object.fromEntries(fields.map(([key, [render]]) => [key, render(sources)])) as JsonObject,
     fields.some(([, [, token]]) => token),
   ];
 }
 
-function expressionNode(raw: Json, place: Place, tokenIsThere: boolean): Node {
-  const expression = loadExpression(raw, place, tokenIsThere);
-  return expression === undefined ? [() => null, false] : [expression.value, expression.readsTaskToken];
+function compileExpression(raw: Json, location: DefinitionLocation, hasTaskToken: boolean): TemplateNode {
+  const expression = loadExpression(raw, location, hasTaskToken);
+  return expression === undefined ? [() => null, false] : [expression.evaluate, expression.readsTaskToken];
 }
 
-/** A reference path or an intrinsic call, as it stands behind a key that ends in `.$`. */
-export function loadExpression(raw: Json, place: Place, tokenIsThere: boolean): Expression | undefined {
+/** Compiles the value of a field whose name ends in `.$`. Returns undefined if it cannot be parsed. */
+export function loadExpression(raw: Json, location: DefinitionLocation, hasTaskToken: boolean): Expression | undefined {
   if (typeof raw !== 'string' || !/^(?:\$|States\.)/.test(raw)) {
-    place.problem(
-      "a field whose name ends in .$ takes a path ($.name) or an intrinsic (States.Format('…', $.name)) as text",
-    );
+    location.report("a field ending in .$ must contain a path ($.name) or an intrinsic (States.Format('…', $.name))");
     return undefined;
   }
   const parsed = raw.startsWith('$') ? parseReferencePath(raw) : parseIntrinsicCall(raw);
-  if (typeof parsed === 'string' || parsed instanceof NotAPath) {
-    place.problem(typeof parsed === 'string' ? parsed : parsed.says);
+  if (typeof parsed === 'string' || parsed instanceof InvalidPath) {
+    location.report(typeof parsed === 'string' ? parsed : parsed.message);
     return undefined;
   }
-  const paths = 'steps' in parsed ? [parsed] : pathsOf(parsed);
-  const problems = paths.flatMap((path) => contextProblem(path, tokenIsThere) ?? []);
-  for (const says of problems) place.problem(says);
+  const paths = 'steps' in parsed ? [parsed] : collectPaths(parsed);
+  const problems = paths.flatMap((path) => validateContextPath(path, hasTaskToken) ?? []);
+  for (const message of problems) location.report(message);
   return {
-    value: (from) => ('steps' in parsed ? read(parsed, from) : call(parsed, from)),
+    evaluate: (sources) => ('steps' in parsed ? evaluatePath(parsed, sources) : evaluateCall(parsed, sources)),
     readsTaskToken: paths.some(readsTaskToken),
   };
 }
 
-function pathsOf(of: IntrinsicCall): ReferencePath[] {
-  return of.arguments.flatMap((it) => (it.is === 'path' ? [it.path] : it.is === 'call' ? pathsOf(it.call) : []));
+function collectPaths(parsed: IntrinsicCall): ReferencePath[] {
+  return parsed.arguments.flatMap((arg) =>
+    arg.is === 'path' ? [arg.path] : arg.is === 'call' ? collectPaths(arg.call) : [],
+  );
 }
 
-function read(path: ReferencePath, from: Sources): Json {
-  const found = readPath(path, path.context ? from.context : from.input);
+function evaluatePath(path: ReferencePath, sources: TemplateSources): Json {
+  const found = readPath(path, path.context ? sources.context : sources.input);
   if (found === undefined) {
     throw stateError('States.ParameterPathFailure', `The path ${path.text} could not be found in the input`);
   }
   return found;
 }
 
-function call(of: IntrinsicCall, from: Sources): Json {
-  const values = of.arguments.map((it, i) => argument(it, from, of.name === 'States.Format' && i === 0));
+function evaluateCall(parsed: IntrinsicCall, sources: TemplateSources): Json {
+  const values = parsed.arguments.map((arg, i) =>
+    evaluateArgument(arg, sources, parsed.name === 'States.Format' && i === 0),
+  );
   try {
-    return (intrinsics[of.name] as (typeof intrinsics)[string]).run(...values);
+    return (intrinsics[parsed.name] as (typeof intrinsics)[string]).run(...values);
   } catch (error) {
-    // Say which function: a template may hold many.
-    throw error instanceof StateError ? stateError(error.error, `${of.name}: ${error.message}`) : error;
+    // Include the function name, because a template can contain many calls.
+    throw error instanceof StateError ? stateError(error.error, `${parsed.name}: ${error.message}`) : error;
   }
 }
 
-function argument(of: Argument, from: Sources, isTemplate: boolean): Json {
-  switch (of.is) {
+function evaluateArgument(parsed: IntrinsicArgument, sources: TemplateSources, isTemplate: boolean): Json {
+  switch (parsed.is) {
     case 'value':
-      return of.value;
+      return parsed.value;
     case 'text':
-      return isTemplate ? templateParts(of.raw) : of.value;
+      return isTemplate ? splitFormatTemplate(parsed.raw) : parsed.value;
     case 'path':
     case 'call': {
-      const value = of.is === 'path' ? read(of.path, from) : call(of.call, from);
+      const value = parsed.is === 'path' ? evaluatePath(parsed.path, sources) : evaluateCall(parsed.call, sources);
       if (!isTemplate) return value;
-      if (typeof value !== 'string') throw intrinsicFailure('States.Format: the template must be a text');
+      if (typeof value !== 'string') throw intrinsicFailure('States.Format: the template must be a string');
       return value.split('{}');
     }
   }
 }
 
-/** The texts between the `{}` of a States.Format template; escapes are undone after the cut, so `\{\}` stays text. */
-function templateParts(raw: string): string[] {
+/** Splits a States.Format template at each `{}`. An escaped `\{\}` remains literal text. */
+function splitFormatTemplate(raw: string): string[] {
   const parts = [''];
   for (const [token] of raw.matchAll(/\\.|\{\}|[^\\]/gs)) {
     if (token === '{}') parts.push('');

@@ -1,62 +1,64 @@
+import { stateError } from './errors.ts';
 import { isObject, type Json, type JsonObject } from './json.ts';
-import { stateError } from './state-error.ts';
 
-/** `$.a['b c'][0]`, or the same on the context object when it starts with `$$`. */
+/** A parsed path such as `$.a['b c'][0]`. Paths that start with `$$` refer to the context object. */
 export interface ReferencePath {
   readonly text: string;
   readonly context: boolean;
   readonly steps: readonly (string | number)[];
 }
 
-/** Why a text is not a reference path, and what to write instead. */
-export class NotAPath {
-  readonly says: string;
-  constructor(says: string) {
-    this.says = says;
+/** The result of parsing an invalid reference path. */
+export class InvalidPath {
+  readonly message: string;
+  constructor(message: string) {
+    this.message = message;
   }
 }
 
-const LONGEST = 256;
+const MAX_LENGTH = 256;
 const NAME = /[\p{L}\p{N}_-]+/uy;
 const INDEX = /\[(0|[1-9]\d{0,8})\]/y;
 const QUOTED = /\['((?:[^'\\]|\\['\\])+)'\]/y;
-const ALLOWED = "write $, $.name, $['a name'] or $.list[0]";
+const SYNTAX_HINT = "use $, $.name, $['a name'] or $.list[0]";
 
-export function parseReferencePath(text: string): ReferencePath | NotAPath {
-  if (text.length > LONGEST) return new NotAPath(`a path may have ${LONGEST} characters, this one has ${text.length}`);
+/** Parses a reference path, the subset of JSONPath that selects a single value. */
+export function parseReferencePath(text: string): ReferencePath | InvalidPath {
+  if (text.length > MAX_LENGTH)
+    return new InvalidPath(`a path is limited to ${MAX_LENGTH} characters, found ${text.length}`);
   const context = text.startsWith('$$');
-  if (!text.startsWith('$')) return new NotAPath(`${JSON.stringify(text)} is not a path: ${ALLOWED}`);
+  if (!text.startsWith('$')) return new InvalidPath(`${JSON.stringify(text)} is not a path: ${SYNTAX_HINT}`);
   const steps: (string | number)[] = [];
-  let at = context ? 2 : 1;
-  while (at < text.length) {
-    const step = stepAt(text, at);
-    if (step === undefined) return new NotAPath(refusal(text, at));
+  let position = context ? 2 : 1;
+  while (position < text.length) {
+    const step = parseStep(text, position);
+    if (step === undefined) return new InvalidPath(describeSyntaxError(text, position));
     steps.push(step.value);
-    at = step.end;
+    position = step.end;
   }
   return { text, context, steps };
 }
 
-function stepAt(text: string, at: number): { value: string | number; end: number } | undefined {
-  if (text[at] === '.') {
-    NAME.lastIndex = at + 1;
+function parseStep(text: string, position: number): { value: string | number; end: number } | undefined {
+  if (text[position] === '.') {
+    NAME.lastIndex = position + 1;
     const name = NAME.exec(text);
     return name === null ? undefined : { value: name[0], end: NAME.lastIndex };
   }
-  INDEX.lastIndex = at;
+  INDEX.lastIndex = position;
   const index = INDEX.exec(text);
   if (index !== null) return { value: Number(index[1]), end: INDEX.lastIndex };
-  QUOTED.lastIndex = at;
+  QUOTED.lastIndex = position;
   const quoted = QUOTED.exec(text);
   return quoted === null
     ? undefined
     : { value: (quoted[1] as string).replace(/\\(['\\])/g, '$1'), end: QUOTED.lastIndex };
 }
 
-function refusal(text: string, at: number): string {
-  const rest = text.slice(at);
-  const what = rest.startsWith('..')
-    ? 'descent (..)'
+function describeSyntaxError(text: string, position: number): string {
+  const rest = text.slice(position);
+  const construct = rest.startsWith('..')
+    ? 'recursive descent (..)'
     : /^\.?\*|^\[\*/.test(rest)
       ? 'a wildcard (*)'
       : rest.startsWith('[?')
@@ -66,10 +68,10 @@ function refusal(text: string, at: number): string {
           : /^\[-\d/.test(rest)
             ? 'a negative index'
             : `${JSON.stringify(rest.slice(0, 20))}`;
-  return `${text}: ${what} is not part of a reference path: ${ALLOWED}, or let the task pick the value`;
+  return `${text}: ${construct} is not allowed in a reference path: ${SYNTAX_HINT}, or select the value in the task`;
 }
 
-/** The value at the path, or undefined when it does not resolve. JSON has no undefined, so the two never mix. */
+/** Returns the value at a path, or undefined if the path does not resolve. */
 export function readPath(path: ReferencePath, root: Json): Json | undefined {
   let value: Json | undefined = root;
   for (const step of path.steps) {
@@ -81,29 +83,33 @@ export function readPath(path: ReferencePath, root: Json): Json | undefined {
 }
 
 /**
- * A copy of `root` with the value at the path; missing objects on the way are made, as ResultPath does.
- * Throws States.ResultPathMatchFailure where the path meets a value that cannot hold it (AWS, "Specifying state output using ResultPath").
+ * Returns a copy of `root` with a value set at the path, creating intermediate objects as needed.
+ *
+ * @throws StateError `States.ResultPathMatchFailure` if the path conflicts with an existing value.
+ * @see AWS, "Specifying state output using ResultPath".
  */
 export function writePath(path: ReferencePath, root: Json, value: Json): Json {
   return write(path, 0, root, value);
 }
 
-function write(path: ReferencePath, at: number, here: Json | undefined, value: Json): Json {
-  const step = path.steps[at];
+function write(path: ReferencePath, position: number, current: Json | undefined, value: Json): Json {
+  const step = path.steps[position];
   if (step === undefined) return value;
   if (typeof step === 'number') {
-    if (!Array.isArray(here) || step >= here.length) throw mismatch(path, `there is no item ${step} to replace`);
-    return here.with(step, write(path, at + 1, here[step], value));
+    if (!Array.isArray(current) || step >= current.length)
+      throw resultPathError(path, `array index ${step} does not exist`);
+    return current.with(step, write(path, position + 1, current[step], value));
   }
-  if (here !== undefined && !isObject(here)) throw mismatch(path, `${JSON.stringify(step)} is not inside an object`);
-  const inner = here !== undefined && Object.hasOwn(here, step) ? here[step] : undefined;
-  // A computed key makes an own property even for "__proto__", and spread copies it as one.
-  return { ...(here as JsonObject | undefined), [step]: write(path, at + 1, inner, value) };
+  if (current !== undefined && !isObject(current))
+    throw resultPathError(path, `the parent of ${JSON.stringify(step)} is not an object`);
+  const inner = current !== undefined && Object.hasOwn(current, step) ? current[step] : undefined;
+  // A computed key creates an own property even for "__proto__", which prevents prototype pollution.
+  return { ...(current as JsonObject | undefined), [step]: write(path, position + 1, inner, value) };
 }
 
-function mismatch(path: ReferencePath, why: string): Error {
+function resultPathError(path: ReferencePath, reason: string): Error {
   return stateError(
     'States.ResultPathMatchFailure',
-    `Unable to apply ResultPath ${path.text} to the state's input: ${why}`,
+    `Unable to apply ResultPath ${path.text} to the state's input: ${reason}`,
   );
 }

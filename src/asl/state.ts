@@ -1,47 +1,47 @@
-import type { Catcher } from './catch.ts';
-import type { Place } from './invalid-definition.ts';
+import type { Catcher, Retrier } from './error-handling.ts';
+import type { DefinitionLocation } from './errors.ts';
 import type { Json, JsonObject } from './json.ts';
-import type { Retrier } from './retry.ts';
 
-/** One visit of an execution to a state: all that a state may look at. */
-export interface Visit {
+/** The data available while a state is evaluated. */
+export interface StateFrame {
   /** The raw input. */
   readonly input: Json;
   /** The context object, `$$`. */
   readonly context: Json;
-  /** Milliseconds. */
+  /** Epoch milliseconds. */
   readonly enteredAt: number;
 }
 
-/** What a state asks the engine to do. */
-export type Step =
-  | { do: 'go'; next: string; output: Json }
-  | { do: 'succeed'; output: Json }
-  | { do: 'fail'; error: string; cause: string }
-  | { do: 'sleep'; until: number }
-  | { do: 'call'; payload: Json; timeoutSeconds?: number; heartbeatSeconds?: number };
+/** The action that the engine takes after evaluating a state. */
+export type StateCommand =
+  | { kind: 'transition'; next: string; output: Json }
+  | { kind: 'succeed'; output: Json }
+  | { kind: 'fail'; error: string; cause: string }
+  | { kind: 'sleep'; until: number }
+  | { kind: 'call'; payload: Json; timeoutSeconds?: number; heartbeatSeconds?: number };
 
-export interface Target {
+/** A state that another state can transition to. */
+export interface TransitionTarget {
   readonly state: string;
-  /** Where the definition names it, for the problem report. */
-  readonly place: Place;
+  /** Where the reference appears in the definition. */
+  readonly location: DefinitionLocation;
 }
 
-/** A loaded state. Its functions are pure and throw StateError only. */
+/** A compiled state. Its methods are pure and throw only StateError. */
 export interface State {
-  readonly targets: readonly Target[];
-  /** The execution can end here. */
-  readonly ends: boolean;
+  readonly targets: readonly TransitionTarget[];
+  /** Whether the execution can end in this state. */
+  readonly isTerminal: boolean;
   readonly retry: readonly Retrier[];
   readonly catch: readonly Catcher[];
-  /** Task states: whom to call, and whether the result comes by token. */
-  readonly task?: { readonly functionName: string; readonly byToken: boolean };
-  enter(visit: Visit): Step;
-  /** What follows once `sleep` is over; a state without it was sleeping before a retry. */
-  wake?(visit: Visit): Step;
-  /** What follows from the result of `call`. */
-  finish?(visit: Visit, result: Json): Step;
+  /** Set only for Task states. */
+  readonly task?: { readonly functionName: string; readonly waitsForToken: boolean };
+  enter(frame: StateFrame): StateCommand;
+  /** Called when a `sleep` command ends. Without this method, the sleep was a retry delay. */
+  wake?(frame: StateFrame): StateCommand;
+  /** Called with the result of a `call` command. */
+  finish?(frame: StateFrame, result: Json): StateCommand;
 }
 
-/** Loads one state type: every problem goes to `place`, and what comes back is only used when there was none. */
-export type LoadState = (raw: JsonObject, place: Place) => State;
+/** Compiles a state and reports problems to `location`. The result is valid only if there were none. */
+export type StateLoader = (raw: JsonObject, location: DefinitionLocation) => State;

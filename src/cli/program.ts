@@ -1,71 +1,79 @@
 import { Command, CommanderError } from 'commander';
-import { asFault, faults } from '../contracts/fault.ts';
-import { alarmCommands } from './commands/alarms.ts';
-import { auditCommands } from './commands/audit.ts';
-import { catalogueCommand } from './commands/catalogue.ts';
-import { clusterCommands } from './commands/clusters.ts';
-import { deadLetterCommands } from './commands/dead-letters.ts';
-import { decisionCommands } from './commands/decisions.ts';
-import { diagnoseCommands } from './commands/diagnose.ts';
-import { hookCommands } from './commands/hooks.ts';
-import { incidentCommands } from './commands/incidents.ts';
-import { settingCommands } from './commands/settings.ts';
-import { startCommand } from './commands/start.ts';
-import { stopCommands } from './commands/stop.ts';
-import { tokenCommands } from './commands/tokens.ts';
-import { userCommands } from './commands/users.ts';
-import { watchCommand } from './commands/watch.ts';
-import { version } from './version.ts';
+import manifest from '../../package.json' with { type: 'json' };
+import { errorCodes, toMendgateError } from '../contracts/common/errors.ts';
+import { registerAlertCommands } from './commands/alerts.ts';
+import { registerApprovalCommands } from './commands/approvals.ts';
+import { registerAuditCommands } from './commands/audit.ts';
+import { registerCatalogCommand } from './commands/catalog.ts';
+import { registerClusterCommands } from './commands/clusters.ts';
+import { registerConfigCommands } from './commands/config.ts';
+import { registerDeadLetterCommands } from './commands/dead-letters.ts';
+import { registerDiagnoseCommands } from './commands/diagnose.ts';
+import { registerIncidentCommands } from './commands/incidents.ts';
+import { registerStartCommand } from './commands/start.ts';
+import { registerKillSwitchCommands } from './commands/stop.ts';
+import { registerTokenCommands } from './commands/tokens.ts';
+import { registerUserCommands } from './commands/users.ts';
+import { registerWatchCommand } from './commands/watch.ts';
+import { registerWebhookCommands } from './commands/webhooks.ts';
+import { formatExamples } from './options.ts';
 
-/** The command line. Exit codes: 0 done, 1 bad news, 2 wrong use, 3 the world failed. */
+const version: string = manifest.version;
+
+/** Builds the CLI with its global options and all commands. */
 export function buildProgram(): Command {
   const program = new Command('mendgate')
-    .description('Turns alarms into fixes that wait for your yes.')
+    .description('Investigate alerts, propose fixes and run them after approval.')
+    .addHelpText('after', formatExamples('start --demo', 'diagnose --context prod', 'approvals list', 'approve k7m2q'))
     .version(version)
-    .option('--data <dir>', 'data directory (default: $XDG_DATA_HOME/mendgate)')
-    .option('--server <url>', 'another home than the one of the data directory')
-    .option('--token <token>', 'token for --server (or MENDGATE_TOKEN)')
-    .option('--format <format>', 'table or json')
-    .option('--yes', 'do not ask back')
+    .option('--data <dir>', 'Data directory (default: $XDG_DATA_HOME/mendgate)')
+    .option('--server <url>', 'Server URL (default: the local server for the data directory)')
+    .option('--token <token>', 'API token for --server (env: MENDGATE_TOKEN)')
+    .option('--format <format>', 'Output format: table or json')
+    .option('--yes', 'Skip confirmation prompts')
     .configureHelp({ showGlobalOptions: true })
     .exitOverride()
-    .showHelpAfterError('(mendgate --help shows the commands)');
-  startCommand(program);
-  incidentCommands(program);
-  watchCommand(program);
-  decisionCommands(program);
-  diagnoseCommands(program);
-  alarmCommands(program);
-  auditCommands(program);
-  clusterCommands(program);
-  userCommands(program);
-  hookCommands(program);
-  tokenCommands(program);
-  stopCommands(program);
-  settingCommands(program);
-  catalogueCommand(program);
-  deadLetterCommands(program);
+    .showHelpAfterError('Run `mendgate --help` for usage.');
+  registerStartCommand(program);
+  registerIncidentCommands(program);
+  registerWatchCommand(program);
+  registerApprovalCommands(program);
+  registerDiagnoseCommands(program);
+  registerAlertCommands(program);
+  registerAuditCommands(program);
+  registerClusterCommands(program);
+  registerUserCommands(program);
+  registerWebhookCommands(program);
+  registerTokenCommands(program);
+  registerKillSwitchCommands(program);
+  registerConfigCommands(program);
+  registerCatalogCommand(program);
+  registerDeadLetterCommands(program);
   return program;
 }
 
+/**
+ * Runs the CLI and sets the exit code: 0 for success, 1 for findings or a rejected request, 2 for a usage error and 3
+ * for a dependency failure.
+ */
 export async function main(argv: readonly string[]): Promise<void> {
-  // Whoever reads us may have seen enough (`| head`): then there is nobody left to tell.
+  // Exit quietly when the reader closes the pipe, as in `| head`.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') throw error;
     process.exit();
   });
   try {
     await buildProgram().parseAsync([...argv], { from: 'user' });
-  } catch (thrown) {
-    if (thrown instanceof CommanderError) {
-      // Help and version are no errors; everything else commander refuses is wrong use.
-      process.exitCode = thrown.exitCode === 0 ? 0 : 2;
+  } catch (error) {
+    if (error instanceof CommanderError) {
+      // Commander also throws for --help and --version. Any other exception is a usage error.
+      process.exitCode = error.exitCode === 0 ? 0 : 2;
       return;
     }
-    const fault = asFault(thrown);
-    process.stderr.write(`mendgate: ${fault.message}\n  ${fault.hint}\n`);
-    if (fault.word === 'Bug' && thrown instanceof Error && process.env.MENDGATE_DEBUG !== undefined)
-      process.stderr.write(`${thrown.stack}\n`);
-    process.exitCode = faults[fault.word].exit;
+    const failure = toMendgateError(error);
+    process.stderr.write(`mendgate: ${failure.message}\n  ${failure.hint}\n`);
+    if (failure.code === 'Internal' && error instanceof Error && process.env.MENDGATE_DEBUG !== undefined)
+      process.stderr.write(`${error.stack}\n`);
+    process.exitCode = errorCodes[failure.code].exitCode;
   }
 }

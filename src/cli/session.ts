@@ -1,23 +1,27 @@
 import type { Command } from 'commander';
-import { Fault } from '../contracts/fault.ts';
-import { calledFor, defaultDataDirectory } from './called.ts';
-import { type Client, openClient } from './client.ts';
+import { MendgateError } from '../contracts/common/errors.ts';
+import { type ApiClient, createApiClient } from './client/api-client.ts';
+import { buildCommandPrefix, defaultDataDirectory } from './command-prefix.ts';
 
-/** What every command is told: where the home's data lies, which server to talk to, how to print. */
+/** Resolved global options for one CLI invocation. */
 export interface Session {
   data: string;
   format: 'table' | 'json';
-  /** Do not ask back. */
+  /** Skip confirmation prompts. */
   yes: boolean;
-  /** Talks to the home of the data directory, whose files are at hand. */
-  here: boolean;
-  /** How to call the command line for this home, in what is printed to be typed. */
-  called: string;
-  client(): Client;
+  /** Whether the target is the local server, whose data directory is accessible. */
+  isLocal: boolean;
+  /** Prefix for suggested commands that target the same server. */
+  commandPrefix: string;
+  client(): ApiClient;
 }
 
-/** Reads the global options, wherever on the line they stood. */
-export function sessionOf(command: Command): Session {
+/**
+ * Resolves the global options of a command.
+ *
+ * @throws MendgateError `InvalidInput` for an unsupported output format.
+ */
+export function createSession(command: Command): Session {
   const options = command.optsWithGlobals<{
     data?: string;
     server?: string;
@@ -27,14 +31,18 @@ export function sessionOf(command: Command): Session {
   }>();
   const format = options.format ?? 'table';
   if (format !== 'table' && format !== 'json')
-    throw new Fault('Malformed', `--format ${format} is not known`, 'Use --format table or --format json.');
+    throw new MendgateError(
+      'InvalidInput',
+      `--format ${format} is not supported`,
+      'Use --format table or --format json.',
+    );
   const data = options.data ?? defaultDataDirectory();
   return {
     data,
     format,
     yes: options.yes ?? false,
-    here: options.server === undefined,
-    called: calledFor({ data, server: options.server }),
-    client: () => openClient({ data, server: options.server, token: options.token ?? process.env.MENDGATE_TOKEN }),
+    isLocal: options.server === undefined,
+    commandPrefix: buildCommandPrefix({ data, server: options.server }),
+    client: () => createApiClient({ data, server: options.server, token: options.token ?? process.env.MENDGATE_TOKEN }),
   };
 }

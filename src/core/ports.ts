@@ -1,52 +1,57 @@
-import type { SiteFacts } from '../contracts/api/site.ts';
-import type { Identity } from '../contracts/identities.ts';
-import type { Instant } from '../contracts/instant.ts';
-import type { Json, PatchOp } from '../contracts/json.ts';
-import type { Kind, KubeObject, ObjectRef } from '../contracts/kube.ts';
-import type { LogEntry } from '../contracts/log.ts';
-import type { SettingStamp } from '../contracts/policy.ts';
-import type { SettingName, SettingOf } from '../contracts/settings.ts';
-import type { Signal, SignalItem } from '../contracts/signals.ts';
-import type { TopicMessage } from '../contracts/topic.ts';
+import type { SnsMessage } from '../contracts/alerts/sns.ts';
+import type { SiteConfig } from '../contracts/api/system.ts';
+import type { Json, PatchOp } from '../contracts/common/json.ts';
+import type { Instant } from '../contracts/common/time.ts';
+import type { SettingName, SettingValue } from '../contracts/config/settings.ts';
+import type { ClusterIdentity } from '../contracts/deployment/clusters.ts';
+import type { SignalItem, SignalType } from '../contracts/diagnosis/signals.ts';
+import type { AuditEntry } from '../contracts/incidents/audit-log.ts';
+import type { Kind, KubeObject, ObjectRef } from '../contracts/kubernetes/core.ts';
+import type { SettingRef } from '../contracts/remediation/policy.ts';
 
-/** All we ask of the world, on one page. A port throws only `Fault`s; whatever is expected comes back as a value. */
+/** All I/O interfaces of the core. Ports return expected outcomes as values and throw only `MendgateError`. */
 export interface Ports {
   clock: Clock;
-  ids: Ids;
-  records: Records;
-  objects: Objects;
+  ids: IdGenerator;
+  store: Store;
+  objects: ObjectStore;
   alerts: Queue;
   workflows: Workflows;
   clusters: Clusters;
   settings: Settings;
   secrets: Secrets;
-  sealer: Sealer;
+  encryptor: Encryptor;
   site: Site;
-  vault: Vault;
-  live: Live;
+  secretWriter: SecretWriter;
+  websockets: WebSocketGateway;
   audit: AuditTrail;
-  mail: Mail;
-  topics: Topics;
+  email: EmailSender;
+  sns: SnsVerifier;
 }
 
+/** The source of the current time. */
 export interface Clock {
   now(): Instant;
 }
 
-/** Random ids (ULID), for the edge only: a step derives its ids, so that a retry makes the same ones. */
-export interface Ids {
+/**
+ * Generates random IDs (ULIDs) for routes. Workflow steps derive their IDs instead, so that retries produce the same
+ * ones.
+ */
+export interface IdGenerator {
   next(): string;
-  /** 256 random bits as 43 characters of base64url: tokens, codes, tickets, secrets. Nobody can guess one. */
+  /** Returns 256 cryptographically random bits as 43 base64url characters. */
   secret(): string;
 }
 
+/** The partition key and sort key of an item. */
 export interface Key {
   pk: string;
   sk: string;
 }
 /**
- * One stored item. `rev` counts its writes and is what conditions test; `v` is the version of its shape; `list` puts it
- * into a sparse index for screens, ordered by `order`.
+ * A stored item. `rev` increases with each write and is used for optimistic locking, and `v` is the schema version.
+ * `list` and `order` are the keys of a sparse secondary index.
  */
 export interface Item extends Key {
   type: string;
@@ -56,190 +61,225 @@ export interface Item extends Key {
   order?: string;
   body: { [key: string]: Json };
 }
-/** `absent`: nothing may stand there. A number: an item of exactly this revision must stand there. */
-export type When = 'absent' | number;
-export type Write = { put: Item; when: When } | { remove: Key; when: number } | { check: Key; when: When };
-/** All writes or none. Refused: which writes' conditions failed, and what stood there. */
-export type Written = { ok: true } | { ok: false; refused: { index: number; found: Item | undefined }[] };
+/** Requires that the item does not exist (`absent`) or has exactly the given revision. */
+export type WriteCondition = 'absent' | number;
+/** One conditional put, delete or check in a transaction. */
+export type Write =
+  | { put: Item; when: WriteCondition }
+  | { remove: Key; when: number }
+  | { check: Key; when: WriteCondition };
+/** The result of an atomic write. On failure, it lists the writes whose conditions failed and the current items. */
+export type TransactionResult = { ok: true } | { ok: false; conflicts: { index: number; current: Item | undefined }[] };
+/** One page of query results. `cursor` is omitted on the last page. */
 export interface Page {
   items: Item[];
   cursor?: string;
 }
 
 /**
- * The one store. Refuses (Fault TooLarge, Impossible): items over 300 KB, more than 100 writes, one key twice, empty keys.
- * Throws Contended when the store asks to try again and Unavailable when it cannot be reached.
+ * The transactional key-value store.
+ *
+ * @throws MendgateError `TooLarge` or `Unprocessable` for items over 300 KB, more than 100 writes, and duplicate or
+ * empty keys; `Contended` if the call should be retried; `Unavailable` if the store is unreachable.
  */
-export interface Records {
+export interface Store {
   get(key: Key): Promise<Item | undefined>;
-  /** One partition in order of `sk`, consistent. `after` is exclusive. */
-  query(ask: { pk: string; prefix?: string; after?: string; newestFirst?: boolean; limit?: number }): Promise<Page>;
-  /** A sparse index: may lag behind. Never read for a decision. */
-  browse(ask: { list: string; newestFirst?: boolean; limit?: number; cursor?: string }): Promise<Page>;
-  write(writes: readonly Write[]): Promise<Written>;
+  /** Reads one partition in sort key order with strong consistency. `after` is exclusive. */
+  query(query: { pk: string; prefix?: string; after?: string; newestFirst?: boolean; limit?: number }): Promise<Page>;
+  /** Reads the secondary index. It is eventually consistent, so decisions must not depend on it. */
+  queryIndex(query: { list: string; newestFirst?: boolean; limit?: number; cursor?: string }): Promise<Page>;
+  write(writes: readonly Write[]): Promise<TransactionResult>;
 }
 
-/** Content-addressed bytes: the key is their SHA-256 in hex. Putting the same bytes twice is one object. */
-export interface Objects {
+/** Content-addressed storage, keyed by the hex SHA-256 of the bytes. */
+export interface ObjectStore {
   put(bytes: Uint8Array): Promise<string>;
   get(sha256: string): Promise<Uint8Array | undefined>;
 }
 
-/** Durable when `send` has resolved; delivered at least once, in any order. */
+/** A queue with at-least-once, unordered delivery. A message is durable once `send` resolves. */
 export interface Queue {
   send(body: string): Promise<void>;
 }
 
+/** Starts, resumes and inspects state machine executions. */
 export interface Workflows {
-  /** Idempotent by name: an execution of this name, running or ended, is never started again. */
+  /** Idempotent by name: does nothing if an execution with this name is running or has ended. */
   start(machine: 'investigation' | 'remediation', name: string, input: Json): Promise<'started' | 'exists'>;
   succeed(token: string, output: Json): Promise<'accepted' | 'gone'>;
   status(machine: 'investigation' | 'remediation', name: string): Promise<'running' | 'ended' | 'unknown'>;
 }
 
-export type { Identity };
+export type { ClusterIdentity };
 /**
- * For which piece of work a cluster is opened: the proposal, the incident where there is none yet, and who approved the plan
- * that is carried out. Where the cluster's ways to sign in can carry it, their trail names both.
+ * Identifies the work and the approver in the cluster's audit log, if the authentication method supports it. `session`
+ * is the proposal ID, or the incident ID before a proposal exists.
  */
-export interface Behalf {
+export interface Attribution {
   session: string;
   approver?: string;
 }
+/** Provides clients for the configured clusters. */
 export interface Clusters {
   /**
-   * Throws NotFound for a cluster nobody configured or that is not there, Forbidden where the identity was not granted,
-   * Unavailable where it may work later and Malformed where what was configured cannot be used.
+   * Returns a client that uses the given identity.
+   *
+   * @throws MendgateError `NotFound` for an unknown cluster, `Forbidden` if the identity is not granted, `Unavailable`
+   * for transient failures and `InvalidInput` for unusable configuration.
    */
-  open(id: string, identity: Identity, on?: Behalf): Promise<Cluster>;
+  open(id: string, identity: ClusterIdentity, attribution?: Attribution): Promise<Cluster>;
 }
-export interface ListHow {
-  /** Whoever asks does not read `metadata.managedFields`, and leaving them out may save work. */
-  brief?: boolean;
-  /** Told of each page while the server makes the next one. The list is whole without it: not every cluster has pages. */
-  page?: (objects: readonly KubeObject[]) => void;
+/** Options for `Cluster.list`. */
+export interface ListOptions {
+  /** Allows the adapter to drop `metadata.managedFields`. */
+  omitManagedFields?: boolean;
 }
 
 /**
- * A Kubernetes API under one identity. Faults: Forbidden, Unavailable, NotFound (the object to patch), Stale (a `test` of
- * the patch failed), Impossible (the server refused the content: validation, admission, quota).
+ * A Kubernetes API client for one identity.
+ *
+ * @throws MendgateError `Forbidden`, `Unavailable`, `NotFound` (patch target), `PreconditionFailed` (a patch `test`
+ * failed) or `Unprocessable` (rejected by validation, admission or quota).
  */
 export interface Cluster {
-  readonly practice: boolean;
-  /** What is known of it besides its objects. Absent: no source was named for it. */
-  readonly signals?: Signals;
-  /** Its logs lie at hand: to read them costs nobody a request, so everybody's are read, not those of the sick alone. */
-  readonly logsAtHand?: true;
-  /** Lists that a dump holds for other namespaces and not for these: there, nothing found says nothing. */
-  readonly unlisted?: readonly { kind: Kind; namespace: string; why: string }[];
-  /** The same moment by the cluster's own clock, as far as its answers have told: ages of its objects count by that. */
-  byItsClock?(at: Instant): Instant;
-  list(kind: Kind, namespace?: string, how?: ListHow): Promise<KubeObject[]>;
+  readonly demo: boolean;
+  /** Telemetry for the cluster, if a source is configured. */
+  readonly signals?: SignalSource;
+  /** Set if reading logs needs no API requests. Logs are then collected for healthy pods too. */
+  readonly hasLocalLogs?: true;
+  /** Lists that a snapshot has for other namespaces but not for these. An empty result for them means unknown. */
+  readonly missingLists?: readonly { kind: Kind; namespace: string; reason: string }[];
+  /** Adjusts a time for the cluster's observed clock skew, for computing the age of objects. */
+  toClusterTime?(at: Instant): Instant;
+  list(kind: Kind, namespace?: string, options?: ListOptions): Promise<KubeObject[]>;
   get(ref: ObjectRef): Promise<KubeObject | undefined>;
-  /** Undefined when the container has no such log (never started, no previous run). */
-  logs(ask: {
+  /** Returns undefined if the log does not exist, for example because the container never started. */
+  logs(query: {
     namespace: string;
     pod: string;
     container: string;
     previous: boolean;
     lines: number;
   }): Promise<string | undefined>;
-  patch(ref: ObjectRef, ops: readonly PatchOp[], how: WriteHow): Promise<{ object: KubeObject; warnings: string[] }>;
-  /** Only ever rehearsed: creates nothing. */
-  tryCreate(object: KubeObject, how: { manager: string }): Promise<{ warnings: string[] }>;
+  patch(
+    ref: ObjectRef,
+    ops: readonly PatchOp[],
+    options: WriteOptions,
+  ): Promise<{ object: KubeObject; warnings: string[] }>;
+  /** Submits a server-side dry-run create. Nothing is persisted. */
+  dryRunCreate(object: KubeObject, options: { manager: string }): Promise<{ warnings: string[] }>;
 }
-/** Figures over time, who calls whom, checks that somebody made, what was changed by whom. */
-export interface Signals {
+/** A source of metrics, traces, probe results and change history. */
+export interface SignalSource {
   /**
-   * Undefined: this source keeps none of these. What it cannot read of them it leaves out; it throws only when it can give
-   * nothing (Forbidden, Unavailable, Exhausted when the budget was spent).
+   * Reads one signal type and skips unreadable items.
+   *
+   * @returns Undefined if the source does not provide this signal.
+   * @throws MendgateError `Forbidden`, `Unavailable` or `Throttled` (budget exceeded), only if nothing could be read.
    */
-  read<S extends Signal>(of: S, ask: SignalsAsk): Promise<readonly SignalItem<S>[] | undefined>;
+  read<S extends SignalType>(signal: S, query: SignalQuery): Promise<readonly SignalItem<S>[] | undefined>;
 }
-export interface SignalsAsk {
-  /** Absent: of the whole cluster. */
+/** The scope and budget of a signal read. */
+export interface SignalQuery {
+  /** Defaults to all namespaces. */
   namespace?: string;
-  /** Series end here. */
+  /** The end of the time range. */
   at: Instant;
   budget: SignalBudget;
 }
-/** What one reading may cost, however many pods there are. */
+/** Limits for one signal read, independent of cluster size. */
 export interface SignalBudget {
   calls: number;
   bytes: number;
   seconds: number;
 }
 
-export interface WriteHow {
+/** Options for `Cluster.patch`. */
+export interface WriteOptions {
   dryRun: boolean;
-  /** The field manager: names us and the proposal in the object's managedFields. */
+  /** The field manager, which identifies Mendgate and the proposal in `managedFields`. */
   manager: string;
 }
 
+/** Read access to tenant settings. */
 export interface Settings {
-  /** The effective document: the tenant's newest version, else the house rule. Never merged. */
-  read<N extends SettingName>(tenant: string, name: N): Promise<{ value: SettingOf<N>; stamp: SettingStamp }>;
+  /** Returns the tenant's latest version of a setting, or the default. The two are never merged. */
+  read<N extends SettingName>(tenant: string, name: N): Promise<{ value: SettingValue<N>; stamp: SettingRef }>;
 }
 
+/** Read access to secrets. */
 export interface Secrets {
-  /** Live values, newest first: two while a key is being rotated. Empty when the name is unknown. */
+  /** Returns the valid values, newest first: two after a rotation, and none if the secret does not exist. */
   read(name: string): Promise<string[]>;
 }
 
-/** Writes what `Secrets` reads; only groups of owners hold it. */
-export interface Vault {
-  /** `value` is the newest from now on; the newest until now is read beside it, what was before that is gone. */
+/** Write access to secrets. Only administrative handlers receive this port. */
+export interface SecretWriter {
+  /** Stores a new value. The previous value stays readable, and older ones are discarded. */
   put(name: string, value: string): Promise<void>;
 }
 
-/** Where this home is and how people sign in to it. */
+/** Provides the server's public URL and sign-in method. */
 export interface Site {
-  facts(): SiteFacts;
+  getConfig(): SiteConfig;
 }
 
-export interface Letter {
+/** An email with plain text and HTML parts. */
+export interface EmailMessage {
   to: string;
   subject: string;
   text: string;
   html: string;
-  /** The same when the same letter is sent again. */
+  /** Stable across retries. */
   id: string;
 }
 /**
- * `sent`: a mail server has taken it. `refused`: it never will, for this address or this letter. `off`: this home sends no
- * mail. Throws Exhausted when too much was sent, Unavailable when the way there or what it needs is missing: later it may go.
+ * Sends email. The result is `sent` if the mail server accepted it, `refused` for a permanent rejection, and `off` if
+ * email is not configured.
+ *
+ * @throws MendgateError `Throttled` or `Unavailable` if a later attempt may succeed.
  */
-export interface Mail {
-  send(letter: Letter): Promise<'sent' | 'refused' | 'off'>;
+export interface EmailSender {
+  send(message: EmailMessage): Promise<'sent' | 'refused' | 'off'>;
 }
 
-/** Amazon SNS, as far as somebody needs it who is sent to. */
-export interface Topics {
+/** The subscriber side of Amazon SNS. */
+export interface SnsVerifier {
   /**
-   * Whether SNS itself signed this; otherwise what speaks against it. Throws Unavailable when that cannot be said now, and
-   * Exhausted when too many certificates were asked for: the same message passes later.
+   * Verifies the signature of a message.
+   *
+   * @returns `valid`, or the check that failed.
+   * @throws MendgateError `Unavailable` if the certificate cannot be fetched, or `Throttled` after too many downloads.
    */
-  verify(message: TopicMessage): Promise<'genuine' | 'address' | 'certificate' | 'signature'>;
-  /** Accepts what a genuine SubscriptionConfirmation offers. Throws Impossible when SNS takes its token no longer. */
-  confirm(message: TopicMessage): Promise<void>;
+  verify(message: SnsMessage): Promise<'valid' | 'address' | 'certificate' | 'signature'>;
+  /**
+   * Confirms a verified SubscriptionConfirmation.
+   *
+   * @throws MendgateError `Unprocessable` if SNS rejects the token.
+   */
+  confirm(message: SnsMessage): Promise<void>;
 }
 
-/** Authenticated encryption at rest; `context` must be equal for sealing and opening. */
-export interface Sealer {
-  seal(plain: string, context: string): Promise<string>;
-  open(sealed: string, context: string): Promise<string>;
+/** Authenticated encryption at rest. Decryption requires the same `context` as encryption. */
+export interface Encryptor {
+  encrypt(plaintext: string, context: string): Promise<string>;
+  decrypt(ciphertext: string, context: string): Promise<string>;
 }
 
-/** The sockets of those who watch, by the name each got when it was opened. */
-export interface Live {
-  /** `sent` says that it is on its way. `gone`: there is no such socket, not yet or no more. Throws what may pass. */
-  push(connection: string, frame: string): Promise<'sent' | 'gone'>;
-  /** Ends a socket; one that is gone stays gone. */
+/** Sends to and closes WebSocket connections by ID. */
+export interface WebSocketGateway {
+  /** Returns `gone` if the connection is closed or not yet open. Throws on transient failures. */
+  push(connection: string, message: string): Promise<'sent' | 'gone'>;
+  /** Closes a connection. Does nothing if it is already closed. */
   close(connection: string): Promise<void>;
 }
 
-/** A copy of every log entry in hands that can only add. */
+/** An append-only copy of the audit log. */
 export interface AuditTrail {
-  /** Idempotent. Throws Conflict when another entry stands in this one's place: one of both was changed. */
-  append(entry: LogEntry): Promise<void>;
+  /**
+   * Appends an entry idempotently.
+   *
+   * @throws MendgateError `Conflict` if a different entry has the same sequence number, which indicates tampering.
+   */
+  append(entry: AuditEntry): Promise<void>;
 }

@@ -1,78 +1,78 @@
 import { describe, expect, test } from 'vitest';
-import { createEngine, InvalidDefinition, loadMachine, memoryExecutions } from '../../src/asl/index.ts';
-import { bench, hold, T, task } from './bench.ts';
+import { createEngine, createMemoryExecutionStore, InvalidDefinitionError, loadMachine } from '../../src/asl/index.ts';
+import { atSecond, callbackTask, createHarness, task } from './harness.ts';
 
 const done = { S: { Type: 'Succeed' } };
 
 describe('start', () => {
-  test('the first row', () => {
-    const on = bench(done);
-    expect(on.engine.start('m', 'e', { a: 1 })).toBe('started');
-    expect(on.engine.describe('m:e')).toEqual({
+  test('creates the initial row', () => {
+    const harness = createHarness(done);
+    expect(harness.engine.start('m', 'e', { a: 1 })).toBe('started');
+    expect(harness.engine.describe('m:e')).toEqual({
       id: 'm:e',
       machine: 'm',
       name: 'e',
       revision: 1,
       status: 'running',
-      startedAt: T(0),
+      startedAt: atSecond(0),
       state: 'S',
-      enteredAt: T(0),
+      enteredAt: atSecond(0),
       input: '{"a":1}',
       executionInput: '{"a":1}',
       phase: 'ready',
       retries: [],
     });
-    expect(on.engine.describe('m:other')).toBeUndefined();
+    expect(harness.engine.describe('m:other')).toBeUndefined();
   });
 
-  test('is idempotent while the same name and input run, in whatever order the keys stand', async () => {
-    const on = bench(done);
-    on.engine.start('m', 'e', { a: 1, b: [{ c: 2, d: 3 }] });
-    expect(on.engine.start('m', 'e', { b: [{ d: 3, c: 2 }], a: 1 })).toBe('running-same');
-    expect(on.engine.start('m', 'e', { a: 1, b: [] })).toBe('exists');
-    await on.drain();
-    expect(on.engine.start('m', 'e', { a: 1, b: [{ c: 2, d: 3 }] })).toBe('exists');
-    expect(on.row().status).toBe('succeeded');
+  test('is idempotent for a running execution with the same name and input, ignoring key order', async () => {
+    const harness = createHarness(done);
+    harness.engine.start('m', 'e', { a: 1, b: [{ c: 2, d: 3 }] });
+    expect(harness.engine.start('m', 'e', { b: [{ d: 3, c: 2 }], a: 1 })).toBe('running-same');
+    expect(harness.engine.start('m', 'e', { a: 1, b: [] })).toBe('exists');
+    await harness.drain();
+    expect(harness.engine.start('m', 'e', { a: 1, b: [{ c: 2, d: 3 }] })).toBe('exists');
+    expect(harness.row().status).toBe('succeeded');
   });
 
   test.each<[string, string, unknown, RegExp]>([
-    ['nope', 'e', {}, /There is no machine nope; there are m/],
-    ['toString', 'e', {}, /There is no machine toString/],
-    ['m', '', {}, /cannot name an execution/],
-    ['m', 'a b', {}, /cannot name/],
-    ['m', 'a:b', {}, /cannot name/],
-    ['m', 'a#b', {}, /cannot name/],
-    ['m', 'x'.repeat(81), {}, /cannot name/],
-    ['m', 'e', 'x'.repeat(262_143), /may take 262144 bytes: pass a reference/],
-  ])('refuses %s, %s', (machine, name, input, says) => {
-    const on = bench(done);
-    expect(() => on.engine.start(machine, name, input)).toThrow(says);
-    expect(on.engine.due()).toEqual([]);
+    ['nope', 'e', {}, /Unknown state machine nope; expected one of m/],
+    ['toString', 'e', {}, /Unknown state machine toString/],
+    ['m', '', {}, /Invalid execution name/],
+    ['m', 'a b', {}, /Invalid execution name/],
+    ['m', 'a:b', {}, /Invalid execution name/],
+    ['m', 'a#b', {}, /Invalid execution name/],
+    ['m', 'x'.repeat(81), {}, /Invalid execution name/],
+    ['m', 'e', 'x'.repeat(262_143), /exceeds 262144 bytes\. Pass a reference/],
+  ])('rejects %s, %s', (machine, name, input, message) => {
+    const harness = createHarness(done);
+    expect(() => harness.engine.start(machine, name, input)).toThrow(message);
+    expect(harness.engine.due()).toEqual([]);
   });
 
-  test('refuses what is no JSON', () => {
-    expect(() => bench(done).engine.start('m', 'e', 1n)).toThrow(TypeError);
+  test('rejects unserializable input', () => {
+    expect(() => createHarness(done).engine.start('m', 'e', 1n)).toThrow(TypeError);
   });
 });
 
 describe('due', () => {
-  test('oldest first, up to the limit, and flights never hide what is behind them', async () => {
-    const on = bench({ A: task('never') }, { tasks: { never: () => new Promise(() => {}) } });
+  test('lists oldest first and does not count in-flight executions against the limit', async () => {
+    const harness = createHarness({ A: task('never') }, { tasks: { never: () => new Promise(() => {}) } });
     for (const name of ['c', 'a', 'b']) {
-      on.engine.start('m', name, {});
-      on.clock.ms += 1;
+      harness.engine.start('m', name, {});
+      harness.clock.ms += 1;
     }
-    expect(on.engine.due(2)).toEqual(['m:c', 'm:a']);
-    void on.engine.advance('m:c');
-    void on.engine.advance('m:a');
-    expect(on.engine.due(1)).toEqual(['m:b']);
-    void on.engine.advance('m:b');
-    expect(on.engine.due()).toEqual([]);
+    expect(harness.engine.due(2)).toEqual(['m:c', 'm:a']);
+    void harness.engine.advance('m:c');
+    void harness.engine.advance('m:a');
+    expect(harness.engine.due(1)).toEqual(['m:b']);
+    void harness.engine.advance('m:b');
+    expect(harness.engine.due()).toEqual([]);
   });
 
-  test('a row in flight is not called twice', async () => {
+  test('does not call an in-flight task twice', async () => {
     let calls = 0;
-    const on = bench(
+    const harness = createHarness(
       { A: task('t') },
       {
         tasks: {
@@ -83,144 +83,144 @@ describe('due', () => {
         },
       },
     );
-    on.engine.start('m', 'e', {});
-    void on.engine.advance('m:e');
-    await on.engine.advance('m:e');
+    harness.engine.start('m', 'e', {});
+    void harness.engine.advance('m:e');
+    await harness.engine.advance('m:e');
     expect(calls).toBe(1);
   });
 });
 
 describe('advance', () => {
-  test('is one transition', async () => {
-    const on = bench({ A: { Type: 'Pass', Next: 'B' }, B: { Type: 'Pass', Next: 'S' }, ...done });
-    on.engine.start('m', 'e', {});
+  test('runs one transition per call', async () => {
+    const harness = createHarness({ A: { Type: 'Pass', Next: 'B' }, B: { Type: 'Pass', Next: 'S' }, ...done });
+    harness.engine.start('m', 'e', {});
     const seen: string[] = [];
     for (let i = 0; i < 4; i += 1) {
-      seen.push(`${on.row().state} ${on.row().revision}`);
-      await on.engine.advance('m:e');
+      seen.push(`${harness.row().state} ${harness.row().revision}`);
+      await harness.engine.advance('m:e');
     }
     expect(seen).toEqual(['A 1', 'B 2', 'S 3', 'S 4']);
-    expect(on.row().revision).toBe(4);
+    expect(harness.row().revision).toBe(4);
   });
 
-  test('nothing happens to an unknown, ended, sleeping or waiting row', async () => {
-    const on = bench({ H: hold('ask') }, { tasks: { ask: async () => null } });
-    await on.engine.advance('m:none');
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    const before = on.row();
-    await on.engine.advance('m:e');
-    expect(on.row()).toEqual(before);
+  test('ignores unknown and waiting executions', async () => {
+    const harness = createHarness({ H: callbackTask('notify') }, { tasks: { notify: async () => null } });
+    await harness.engine.advance('m:none');
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    const before = harness.row();
+    await harness.engine.advance('m:e');
+    expect(harness.row()).toEqual(before);
   });
 
-  test('a loop without end fails after 25,000 transitions', async () => {
-    const on = bench({
+  test('fails an infinite loop after 25,000 transitions', async () => {
+    const harness = createHarness({
       A: { Type: 'Choice', Choices: [{ Variable: '$', IsNull: false, Next: 'A' }], Default: 'S' },
       ...done,
     });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    expect(on.row()).toMatchObject({
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    expect(harness.row()).toMatchObject({
       status: 'failed',
       error: 'States.Runtime',
-      cause: '25000 transitions',
+      cause: 'exceeded the limit of 25000 transitions',
       revision: 25_001,
     });
   });
 
-  test('a state that a newer definition has no more fails instead of hanging', async () => {
-    const store = memoryExecutions();
-    bench({ Old: { Type: 'Succeed' } }, { store }).engine.start('m', 'e', {});
-    const on = bench({ New: { Type: 'Succeed' } }, { store });
-    await on.drain();
-    expect(on.row()).toMatchObject({
+  test('fails an execution whose state was removed from the definition', async () => {
+    const store = createMemoryExecutionStore();
+    createHarness({ Old: { Type: 'Succeed' } }, { store }).engine.start('m', 'e', {});
+    const harness = createHarness({ New: { Type: 'Succeed' } }, { store });
+    await harness.drain();
+    expect(harness.row()).toMatchObject({
       status: 'failed',
       error: 'States.Runtime',
-      cause: 'there is no state Old in m any more',
+      cause: 'state Old no longer exists in m',
     });
   });
 
-  test('a store that throws is not taken for a failed state', async () => {
-    const store = memoryExecutions();
+  test('propagates store errors without failing the execution', async () => {
+    const store = createMemoryExecutionStore();
     const full = {
       ...store,
       save: () => {
         throw new Error('disk full');
       },
     };
-    const on = bench(done, { store: full });
-    on.engine.start('m', 'e', {});
-    await expect(on.engine.advance('m:e')).rejects.toThrow('disk full');
-    expect(on.row().status).toBe('running');
+    const harness = createHarness(done, { store: full });
+    harness.engine.start('m', 'e', {});
+    await expect(harness.engine.advance('m:e')).rejects.toThrow('disk full');
+    expect(harness.row().status).toBe('running');
   });
 });
 
 describe('stop', () => {
-  test('aborts a running execution once; its hold is gone and its handler is dropped', async () => {
-    const on = bench({ H: hold('ask') }, { tasks: { ask: async () => null } });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    on.clock.ms += 1_000;
-    expect(on.engine.stop('m:e', 'Stopped', 'by hand')).toBe(true);
-    expect(on.row()).toMatchObject({
+  test('aborts a running execution once and invalidates its token', async () => {
+    const harness = createHarness({ H: callbackTask('notify') }, { tasks: { notify: async () => null } });
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    harness.clock.ms += 1_000;
+    expect(harness.engine.stop('m:e', 'Stopped', 'manual stop')).toBe(true);
+    expect(harness.row()).toMatchObject({
       status: 'aborted',
       phase: 'ended',
       error: 'Stopped',
-      cause: 'by hand',
-      endedAt: T(1),
+      cause: 'manual stop',
+      endedAt: atSecond(1),
     });
-    expect(on.engine.stop('m:e', 'Stopped', 'again')).toBe(false);
-    expect(on.engine.stop('m:none', '', '')).toBe(false);
-    expect(on.engine.succeed('token-1', 1)).toBe('gone');
-    expect(on.store.nextWake()).toBeUndefined();
+    expect(harness.engine.stop('m:e', 'Stopped', 'again')).toBe(false);
+    expect(harness.engine.stop('m:none', '', '')).toBe(false);
+    expect(harness.engine.succeed('token-1', 1)).toBe('gone');
+    expect(harness.store.nextWake()).toBeUndefined();
   });
 
-  test('a plain task in flight cannot undo it', async () => {
-    let answer: (value: unknown) => void = () => {};
-    const on = bench(
+  test('discards the result of an in-flight task', async () => {
+    let resolveTask: (value: unknown) => void = () => {};
+    const harness = createHarness(
       { A: task('t') },
       {
         tasks: {
           t: () =>
             new Promise((resolve) => {
-              answer = resolve;
+              resolveTask = resolve;
             }),
         },
       },
     );
-    on.engine.start('m', 'e', {});
-    const flight = on.engine.advance('m:e');
-    on.engine.stop('m:e', 'Stopped', '');
-    answer(1);
-    await flight;
-    expect(on.row().status).toBe('aborted');
+    harness.engine.start('m', 'e', {});
+    const pending = harness.engine.advance('m:e');
+    harness.engine.stop('m:e', 'Stopped', '');
+    resolveTask(1);
+    await pending;
+    expect(harness.row().status).toBe('aborted');
   });
 });
 
 describe('createEngine', () => {
-  const parts = {
-    executions: memoryExecutions(),
+  const options = {
+    executions: createMemoryExecutionStore(),
     tasks: { known: async () => null },
-    clock: { now: () => T(0) },
+    clock: { now: () => atSecond(0) },
     tokens: () => 't',
     random: () => 0,
   };
   const machine = (name: string) => loadMachine({ StartAt: 'Do it', States: { 'Do it': task(name) } }, {});
 
-  test.each(['unknown', 'toString'])('refuses a machine that calls %s', (name) => {
+  test.each(['unknown', 'toString'])('rejects a state machine that calls %s', (name) => {
     let caught: unknown;
     try {
-      createEngine({ ...parts, machines: { good: machine('known'), bad: machine(name) } });
+      createEngine({ ...options, machines: { good: machine('known'), bad: machine(name) } });
     } catch (error) {
       caught = error;
     }
-    expect(caught).toBeInstanceOf(InvalidDefinition);
-    expect((caught as InvalidDefinition).problems).toEqual([
-      { path: '/bad/States/Do it/Parameters/FunctionName', says: `there is no task ${name}; there are known` },
+    expect(caught).toBeInstanceOf(InvalidDefinitionError);
+    expect((caught as InvalidDefinitionError).problems).toEqual([
+      { path: '/bad/States/Do it/Parameters/FunctionName', message: `unknown task ${name}; expected one of known` },
     ]);
   });
 
-  test('refuses a machine name that could not be part of an id', () => {
-    expect(() => createEngine({ ...parts, machines: { 'a:b': machine('known') } })).toThrow(InvalidDefinition);
+  test('rejects a state machine name that contains the ID separator', () => {
+    expect(() => createEngine({ ...options, machines: { 'a:b': machine('known') } })).toThrow(InvalidDefinitionError);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { InvalidDefinition, loadMachine } from '../../src/asl/index.ts';
-import { run } from './bench.ts';
+import { InvalidDefinitionError, loadMachine } from '../../src/asl/index.ts';
+import { run } from './harness.ts';
 
 const input = {
   id: 123456,
@@ -14,7 +14,7 @@ const input = {
   'odd key': "it's (fine), really",
 };
 
-const eval1 = (expression: string) =>
+const evaluateExpression = (expression: string) =>
   run({ P: { Type: 'Pass', Parameters: { 'v.$': expression }, OutputPath: '$.v', End: true } }, input);
 
 describe('intrinsics', () => {
@@ -58,67 +58,67 @@ describe('intrinsics', () => {
     ["States.Format('{}{}', $.nine[0], $$.Execution.Name)", '1e'],
     ["States.ArrayGetItem(States.StringSplit(States.Format('{}/{}', 'a', 'b'), '/'), 1)", 'b'],
   ])('%s', async (expression, value) => {
-    expect(await eval1(expression)).toEqual({ status: 'succeeded', state: 'P', output: value });
+    expect(await evaluateExpression(expression)).toEqual({ status: 'succeeded', state: 'P', output: value });
   });
 
   test.each<[string, string, string]>([
-    ['States.ArrayPartition($.nine, 0)', 'States.IntrinsicFailure', 'a chunk has at least 1 item'],
+    ['States.ArrayPartition($.nine, 0)', 'States.IntrinsicFailure', 'the chunk size must be at least 1'],
     ['States.ArrayPartition($.id, 1)', 'States.IntrinsicFailure', 'expected an array, found a number'],
-    ['States.ArrayRange(1, 1001, 1)', 'States.IntrinsicFailure', 'a range has at most 1000 items'],
+    ['States.ArrayRange(1, 1001, 1)', 'States.IntrinsicFailure', 'a range is limited to 1000 items'],
     ['States.ArrayRange(1, 9, 0)', 'States.IntrinsicFailure', 'must not be 0'],
-    ['States.ArrayGetItem($.nine, 9)', 'States.IntrinsicFailure', 'no item 9'],
-    ['States.ArrayGetItem($.nine, -1)', 'States.IntrinsicFailure', 'no item -1'],
-    ["States.Base64Decode('%%')", 'States.IntrinsicFailure', 'not Base64'],
+    ['States.ArrayGetItem($.nine, 9)', 'States.IntrinsicFailure', 'index 9 is out of bounds'],
+    ['States.ArrayGetItem($.nine, -1)', 'States.IntrinsicFailure', 'index -1 is out of bounds'],
+    ["States.Base64Decode('%%')", 'States.IntrinsicFailure', 'invalid Base64'],
     ["States.Hash('x', 'CRC')", 'States.IntrinsicFailure', 'CRC is not one of MD5'],
     ["States.Hash('x', 'constructor')", 'States.IntrinsicFailure', 'constructor is not one of'],
     ['States.JsonMerge($.json1, $.json2, true)', 'States.IntrinsicFailure', 'must be false'],
-    ["States.StringToJson('no')", 'States.IntrinsicFailure', 'not JSON: no'],
+    ["States.StringToJson('no')", 'States.IntrinsicFailure', 'invalid JSON: no'],
     ['States.MathAdd(2147483647, 1)', 'States.IntrinsicFailure', 'outside'],
     ["States.MathAdd('1', 1)", 'States.IntrinsicFailure', 'expected a number'],
-    ["States.Format('{} {}', 1)", 'States.IntrinsicFailure', 'the template has 2 {} for 1 values'],
-    ['States.Format($.id, 1)', 'States.IntrinsicFailure', 'States.Format: the template must be a text'],
+    ["States.Format('{} {}', 1)", 'States.IntrinsicFailure', 'the template has 2 placeholders for 1 values'],
+    ['States.Format($.id, 1)', 'States.IntrinsicFailure', 'States.Format: the template must be a string'],
     ['States.Array($.nope)', 'States.ParameterPathFailure', '$.nope could not be found'],
   ])('%s fails', async (expression, error, cause) => {
-    const end = await eval1(expression);
-    expect(end).toMatchObject({ status: 'failed', error });
-    expect(end.cause).toContain(cause);
+    const result = await evaluateExpression(expression);
+    expect(result).toMatchObject({ status: 'failed', error });
+    expect(result.cause).toContain(cause);
   });
 
   const nested = (depth: number): string => (depth === 0 ? '$' : `States.Array(${nested(depth - 1)})`);
 
   test.each<[string, string]>([
-    ['States.UUID()', 'must replay'],
-    ['States.MathRandom(1, 2)', 'must replay'],
-    ['States.Nope(1)', 'is not an intrinsic; there are States.Array'],
+    ['States.UUID()', 'must be deterministic'],
+    ['States.MathRandom(1, 2)', 'must be deterministic'],
+    ['States.Nope(1)', 'is not an intrinsic; expected one of States.Array'],
     ['States.constructor()', 'is not an intrinsic'],
-    ['States.ArrayLength()', 'takes 1 arguments, here are 0'],
+    ['States.ArrayLength()', 'takes 1 arguments, found 0'],
     ['States.Format()', 'takes at least 1 arguments'],
     ['States.Array(1', "expected ',' or ')'"],
-    ['States.Array(1,)', 'character 16: an argument is'],
-    ['States.Array(1) ', 'nothing may follow'],
+    ['States.Array(1,)', 'character 16: expected a path'],
+    ['States.Array(1) ', 'unexpected text after'],
     ['States.Array (1)', "with no space before '('"],
-    ["States.Array('open)", 'an argument is'],
-    ["States.Array('a{b')", 'write \\{ and \\} for braces'],
-    ["States.Format('{x}', 1)", 'and {} where a value goes'],
-    ["States.Array('\\n')", 'a backslash may only stand before'],
+    ["States.Array('open)", 'expected a path'],
+    ["States.Array('a{b')", 'use \\{ and \\} for literal braces'],
+    ["States.Format('{x}', 1)", 'and {} for a placeholder'],
+    ["States.Array('\\n')", 'a backslash can only escape'],
     ['States.Array($.a[*])', 'a wildcard'],
     ['States.Array($..a)', 'descent'],
     ['States.Array($.a[?(@.b)])', 'a filter'],
-    ['States.Array($$.Task.Token)', 'only the Parameters of a .waitForTaskToken task have a token'],
-    [nested(11), 'nested 10 deep'],
-  ])('%s is refused', (expression, says) => {
+    ['States.Array($$.Task.Token)', 'the task token is available only in the Parameters of a .waitForTaskToken task'],
+    [nested(11), 'nested at most 10 deep'],
+  ])('rejects %s', (expression, message) => {
     const definition = { StartAt: 'P', States: { P: { Type: 'Pass', Parameters: { 'v.$': expression }, End: true } } };
-    let problems: InvalidDefinition['problems'] = [];
+    let problems: InvalidDefinitionError['problems'] = [];
     try {
       loadMachine(definition, {});
     } catch (error) {
-      expect(error).toBeInstanceOf(InvalidDefinition);
-      problems = (error as InvalidDefinition).problems;
+      expect(error).toBeInstanceOf(InvalidDefinitionError);
+      problems = (error as InvalidDefinitionError).problems;
     }
-    expect(problems).toEqual([{ path: '/States/P/Parameters/v.$', says: expect.stringContaining(says) }]);
+    expect(problems).toEqual([{ path: '/States/P/Parameters/v.$', message: expect.stringContaining(message) }]);
   });
 
-  test('ten deep is allowed', async () => {
-    expect((await eval1(nested(10))).status).toBe('succeeded');
+  test('allows ten levels of nesting', async () => {
+    expect((await evaluateExpression(nested(10))).status).toBe('succeeded');
   });
 });

@@ -1,411 +1,498 @@
 import { describe, expect, test } from 'vitest';
-import { createEngine, InvalidDefinition, loadMachine, memoryExecutions } from '../../src/asl/index.ts';
-import { BY_TOKEN, hold, INVOKE, type States, task } from './bench.ts';
+import { createEngine, createMemoryExecutionStore, InvalidDefinitionError, loadMachine } from '../../src/asl/index.ts';
+import { callbackTask, INVOKE, INVOKE_WITH_TOKEN, type States, task } from './harness.ts';
 
-function problemsOf(definition: unknown, substitutions: Record<string, string> = {}): InvalidDefinition['problems'] {
+function findProblems(
+  definition: unknown,
+  substitutions: Record<string, string> = {},
+): InvalidDefinitionError['problems'] {
   try {
     loadMachine(definition, substitutions);
   } catch (error) {
-    expect(error).toBeInstanceOf(InvalidDefinition);
-    return (error as InvalidDefinition).problems;
+    expect(error).toBeInstanceOf(InvalidDefinitionError);
+    return (error as InvalidDefinitionError).problems;
   }
   return [];
 }
 
-const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
-const of = (states: States): unknown => plain({ StartAt: Object.keys(states)[0], States: states });
-const end = { S: { Type: 'Succeed' } };
-/** One state `X` with these fields, and `S` to go to. */
-const x = (state: Record<string, unknown>): unknown => of({ X: { Next: 'S', ...state }, ...end });
-const pass = (over: Record<string, unknown>) => x({ Type: 'Pass', ...over });
-const t = (over: Record<string, unknown>) => x({ ...task('f'), End: undefined, ...over });
-const h = (over: Record<string, unknown>) => x({ ...hold('f'), End: undefined, ...over });
-const retry = (...Retry: unknown[]) => t({ Retry });
-const katch = (...Catch: unknown[]) => t({ Catch });
-const wait = (over: Record<string, unknown>) => x({ Type: 'Wait', ...over });
-const choice = (...Choices: unknown[]) => of({ X: { Type: 'Choice', Choices, Default: 'S' }, ...end });
-const rule = (over: Record<string, unknown>) => choice({ Next: 'S', ...over });
-const E = { ErrorEquals: ['E'] };
+const cloneJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
+const withStates = (states: States): unknown => cloneJson({ StartAt: Object.keys(states)[0], States: states });
+const finalState = { S: { Type: 'Succeed' } };
+/** A definition in which state `X` transitions to the final state `S`. */
+const withState = (state: Record<string, unknown>): unknown =>
+  withStates({ X: { Next: 'S', ...state }, ...finalState });
+const withPass = (overrides: Record<string, unknown>) => withState({ Type: 'Pass', ...overrides });
+const withTask = (overrides: Record<string, unknown>) => withState({ ...task('f'), End: undefined, ...overrides });
+const withCallback = (overrides: Record<string, unknown>) =>
+  withState({ ...callbackTask('f'), End: undefined, ...overrides });
+const withRetry = (...Retry: unknown[]) => withTask({ Retry });
+const withCatch = (...Catch: unknown[]) => withTask({ Catch });
+const withWait = (overrides: Record<string, unknown>) => withState({ Type: 'Wait', ...overrides });
+const withChoices = (...Choices: unknown[]) =>
+  withStates({ X: { Type: 'Choice', Choices, Default: 'S' }, ...finalState });
+const withRule = (overrides: Record<string, unknown>) => withChoices({ Next: 'S', ...overrides });
+const matchError = { ErrorEquals: ['E'] };
 
-describe('refused definitions', () => {
+describe('invalid definitions', () => {
   test.each<[string, unknown, string, string]>([
-    // the machine
-    ['null', null, '/', 'a definition is an object'],
-    ['its text', '{"StartAt":"S"}', '/', 'give parsed JSON, not its text'],
-    ['a list', [], '/', 'a definition is an object'],
+    // Top level
+    ['null', null, '/', 'must be a parsed JSON object'],
+    ['unparsed JSON', '{"StartAt":"S"}', '/', 'a definition must be a parsed JSON object'],
+    ['a list', [], '/', 'must be a parsed JSON object'],
     ['no States', { StartAt: 'S' }, '/States', 'at least one state'],
     ['empty States', { StartAt: 'S', States: {} }, '/States', 'at least one state'],
-    ['no StartAt', { States: end }, '/StartAt', 'StartAt is missing'],
-    ['StartAt elsewhere', { StartAt: 'Z', States: end }, '/StartAt', 'there is no state "Z"'],
-    ['StartAt no text', { StartAt: 1, States: end }, '/StartAt', 'must be a text'],
-    ['StartAt an inherited name', { StartAt: 'toString', States: end }, '/StartAt', 'there is no state "toString"'],
+    ['no StartAt', { States: finalState }, '/StartAt', 'StartAt is missing'],
+    ['unknown StartAt', { StartAt: 'Z', States: finalState }, '/StartAt', 'unknown state "Z"'],
+    ['non-string StartAt', { StartAt: 1, States: finalState }, '/StartAt', 'must be a string'],
+    ['StartAt an inherited name', { StartAt: 'toString', States: finalState }, '/StartAt', 'unknown state "toString"'],
     [
       'machine timeout',
-      { StartAt: 'S', States: end, TimeoutSeconds: 9 },
+      { StartAt: 'S', States: finalState, TimeoutSeconds: 9 },
       '/TimeoutSeconds',
-      'no machine timeout: see docs; use state timeouts',
+      'set timeouts on Task states instead',
     ],
     [
       'unknown field',
-      { StartAt: 'S', States: end, Foo: 9 },
+      { StartAt: 'S', States: finalState, Foo: 9 },
       '/Foo',
-      'there are Comment, StartAt, States, Version, QueryLanguage',
+      'expected one of Comment, StartAt, States, Version, QueryLanguage',
     ],
-    ['JSONata', { StartAt: 'S', States: end, QueryLanguage: 'JSONata' }, '/QueryLanguage', 'only JSONPath'],
-    ['Version', { StartAt: 'S', States: end, Version: '2.0' }, '/Version', 'only version "1.0"'],
-    ['Comment', { StartAt: 'S', States: end, Comment: 1 }, '/Comment', 'a comment is a text'],
+    ['JSONata', { StartAt: 'S', States: finalState, QueryLanguage: 'JSONata' }, '/QueryLanguage', 'only JSONPath'],
+    ['Version', { StartAt: 'S', States: finalState, Version: '2.0' }, '/Version', 'only version "1.0"'],
+    ['Comment', { StartAt: 'S', States: finalState, Comment: 1 }, '/Comment', 'Comment must be a string'],
     [
       'no end',
-      of({ A: { Type: 'Pass', Next: 'B' }, B: { Type: 'Pass', Next: 'A' } }),
+      withStates({ A: { Type: 'Pass', Next: 'B' }, B: { Type: 'Pass', Next: 'A' } }),
       '/States',
       'no reachable state ends',
     ],
     [
       'unreachable',
-      of({ A: { Type: 'Pass', End: true }, Lost: { Type: 'Succeed' } }),
+      withStates({ A: { Type: 'Pass', End: true }, Lost: { Type: 'Succeed' } }),
       '/States/Lost',
-      'no way leads here',
+      'unreachable from StartAt',
     ],
     [
       'long name',
-      of({ ['n'.repeat(81)]: { Type: 'Succeed' } }),
+      withStates({ ['n'.repeat(81)]: { Type: 'Succeed' } }),
       `/States/${'n'.repeat(81)}`,
-      'may have 80 characters, this one has 81',
+      'limited to 80 characters, found 81',
     ],
-    ['empty name', of({ '': { Type: 'Succeed' } }), '/States/', 'a state needs a name'],
-    // every state
-    ['no object', of({ X: 1 as never }), '/States/X', 'a state is an object with Type'],
-    ['no type', of({ X: {} }), '/States/X/Type', 'it is missing'],
-    ['Map', of({ X: { Type: 'Map' } }), '/States/X/Type', 'Map is not here yet'],
-    ['Parallel', of({ X: { Type: 'Parallel' } }), '/States/X/Type', 'Parallel is not here yet'],
-    ['inherited type', of({ X: { Type: 'constructor' } }), '/States/X/Type', '"constructor" is none'],
-    ['next elsewhere', pass({ Next: 'Z' }), '/States/X/Next', 'there is no state "Z"'],
-    ['both Next and End', pass({ End: true }), '/States/X/End', 'both Next and End'],
-    ['neither', of({ X: { Type: 'Pass' } }), '/States/X', 'neither Next nor End'],
-    ['End false', of({ X: { Type: 'Pass', End: false } }), '/States/X/End', 'End is true or not there'],
-    ['Assign', pass({ Assign: {} }), '/States/X/Assign', 'no variables'],
-    ['Output', pass({ Output: {} }), '/States/X/Output', 'JSONPath only'],
-    ['QueryLanguage', pass({ QueryLanguage: 'JSONPath' }), '/States/X/QueryLanguage', 'only the machine may say so'],
-    ['Retry on Pass', pass({ Retry: [E] }), '/States/X/Retry', 'Retry is not a field here'],
-    ['Catch on Wait', wait({ Seconds: 1, Catch: [] }), '/States/X/Catch', 'Catch is not a field here'],
-    ['ResultSelector on Pass', pass({ ResultSelector: {} }), '/States/X/ResultSelector', 'is not a field here'],
-    ['Parameters on Wait', wait({ Seconds: 1, Parameters: {} }), '/States/X/Parameters', 'is not a field here'],
-    ['Next on Succeed', of({ X: { Type: 'Succeed', Next: 'X' } }), '/States/X/Next', 'Next is not a field here'],
-    ['InputPath on Fail', of({ X: { Type: 'Fail', InputPath: '$' } }), '/States/X/InputPath', 'is not a field here'],
+    ['empty name', withStates({ '': { Type: 'Succeed' } }), '/States/', 'a state name must not be empty'],
+    // Common fields
+    ['non-object state', withStates({ X: 1 as never }), '/States/X', 'a state must be an object with Type'],
+    ['no type', withStates({ X: {} }), '/States/X/Type', 'it is missing'],
+    ['Map', withStates({ X: { Type: 'Map' } }), '/States/X/Type', 'Map is not supported yet'],
+    ['Parallel', withStates({ X: { Type: 'Parallel' } }), '/States/X/Type', 'Parallel is not supported yet'],
+    ['inherited type', withStates({ X: { Type: 'constructor' } }), '/States/X/Type', 'found "constructor"'],
+    ['unknown Next', withPass({ Next: 'Z' }), '/States/X/Next', 'unknown state "Z"'],
+    [
+      'Next and End are mutually exclusive',
+      withPass({ End: true }),
+      '/States/X/End',
+      'Next and End are mutually exclusive',
+    ],
+    ['neither', withStates({ X: { Type: 'Pass' } }), '/States/X', 'either Next or "End": true is required'],
+    ['End false', withStates({ X: { Type: 'Pass', End: false } }), '/States/X/End', 'End must be true if present'],
+    ['Assign', withPass({ Assign: {} }), '/States/X/Assign', 'variables are not supported'],
+    ['Output', withPass({ Output: {} }), '/States/X/Output', 'only JSONPath'],
+    ['QueryLanguage', withPass({ QueryLanguage: 'JSONPath' }), '/States/X/QueryLanguage', 'only at the top level'],
+    ['Retry on Pass', withPass({ Retry: [matchError] }), '/States/X/Retry', 'unsupported field Retry'],
+    ['Catch on Wait', withWait({ Seconds: 1, Catch: [] }), '/States/X/Catch', 'unsupported field Catch'],
+    ['ResultSelector on Pass', withPass({ ResultSelector: {} }), '/States/X/ResultSelector', 'unsupported field'],
+    ['Parameters on Wait', withWait({ Seconds: 1, Parameters: {} }), '/States/X/Parameters', 'unsupported field'],
+    ['Next on Succeed', withStates({ X: { Type: 'Succeed', Next: 'X' } }), '/States/X/Next', 'unsupported field Next'],
+    [
+      'InputPath on Fail',
+      withStates({ X: { Type: 'Fail', InputPath: '$' } }),
+      '/States/X/InputPath',
+      'unsupported field',
+    ],
     [
       'ResultPath on Choice',
-      of({ X: { Type: 'Choice', Choices: [{ Variable: '$', IsNull: true, Next: 'S' }], ResultPath: '$' }, ...end }),
+      withStates({
+        X: { Type: 'Choice', Choices: [{ Variable: '$', IsNull: true, Next: 'S' }], ResultPath: '$' },
+        ...finalState,
+      }),
       '/States/X/ResultPath',
-      'is not a field here',
+      'unsupported field',
     ],
-    // paths
+    // Paths
     [
       'wildcard',
-      pass({ InputPath: '$.a[*]' }),
+      withPass({ InputPath: '$.a[*]' }),
       '/States/X/InputPath',
-      'a wildcard (*) is not part of a reference path',
+      'a wildcard (*) is not allowed in a reference path',
     ],
-    ['dotted wildcard', pass({ InputPath: '$.*' }), '/States/X/InputPath', 'a wildcard'],
-    ['descent', pass({ InputPath: '$..a' }), '/States/X/InputPath', 'descent (..)'],
-    ['filter', pass({ OutputPath: '$.a[?(@.b > 1)]' }), '/States/X/OutputPath', 'a filter'],
-    ['slice', pass({ OutputPath: '$.a[0:2]' }), '/States/X/OutputPath', 'a slice'],
-    ['negative index', pass({ OutputPath: '$.a[-1]' }), '/States/X/OutputPath', 'a negative index'],
-    ['function', pass({ OutputPath: '$.a.length()' }), '/States/X/OutputPath', '"()" is not part of a reference path'],
-    ['no path', pass({ InputPath: 'a' }), '/States/X/InputPath', 'is not a path: write $, $.name'],
-    ['number', pass({ InputPath: 1 }), '/States/X/InputPath', 'a path must be a text'],
+    ['dotted wildcard', withPass({ InputPath: '$.*' }), '/States/X/InputPath', 'a wildcard'],
+    ['descent', withPass({ InputPath: '$..a' }), '/States/X/InputPath', 'descent (..)'],
+    ['filter', withPass({ OutputPath: '$.a[?(@.b > 1)]' }), '/States/X/OutputPath', 'a filter'],
+    ['slice', withPass({ OutputPath: '$.a[0:2]' }), '/States/X/OutputPath', 'a slice'],
+    ['negative index', withPass({ OutputPath: '$.a[-1]' }), '/States/X/OutputPath', 'a negative index'],
+    [
+      'function',
+      withPass({ OutputPath: '$.a.length()' }),
+      '/States/X/OutputPath',
+      '"()" is not allowed in a reference path',
+    ],
+    ['no path', withPass({ InputPath: 'a' }), '/States/X/InputPath', 'is not a path: use $, $.name'],
+    ['number', withPass({ InputPath: 1 }), '/States/X/InputPath', 'a path must be a string'],
     [
       'long path',
-      pass({ InputPath: `$.${'a'.repeat(255)}` }),
+      withPass({ InputPath: `$.${'a'.repeat(255)}` }),
       '/States/X/InputPath',
-      'may have 256 characters, this one has 257',
+      'limited to 256 characters, found 257',
     ],
     [
       'unknown context',
-      pass({ InputPath: '$$.Map.Item.Value' }),
+      withPass({ InputPath: '$$.Map.Item.Value' }),
       '/States/X/InputPath',
-      'the context object has Execution, State',
+      'the context object supports only Execution, State',
     ],
     [
       'unknown context field',
-      pass({ InputPath: '$$.Execution.RoleArn' }),
+      withPass({ InputPath: '$$.Execution.RoleArn' }),
       '/States/X/InputPath',
-      '$$.Execution has Id, Input, Name, StartTime',
+      '$$.Execution supports only Id, Input, Name, StartTime',
     ],
     [
-      'token outside',
-      pass({ InputPath: '$$.Task.Token' }),
+      'token outside Parameters',
+      withPass({ InputPath: '$$.Task.Token' }),
       '/States/X/InputPath',
-      'only the Parameters of a .waitForTaskToken task',
+      'only in the Parameters of a .waitForTaskToken task',
     ],
-    ['ResultPath filter', pass({ ResultPath: '$.a[?(@)]' }), '/States/X/ResultPath', 'a filter'],
+    ['ResultPath filter', withPass({ ResultPath: '$.a[?(@)]' }), '/States/X/ResultPath', 'a filter'],
     [
       'ResultPath context',
-      pass({ ResultPath: '$$.State' }),
+      withPass({ ResultPath: '$$.State' }),
       '/States/X/ResultPath',
-      'the context object cannot be written',
+      'the context object is read-only',
     ],
-    ['ResultPath number', pass({ ResultPath: 1 }), '/States/X/ResultPath', 'ResultPath is a text or null'],
+    ['ResultPath number', withPass({ ResultPath: 1 }), '/States/X/ResultPath', 'ResultPath must be a string or null'],
     [
-      '.$ with a text',
-      pass({ Parameters: { 'a.$': 'b' } }),
+      '.$ with a plain string',
+      withPass({ Parameters: { 'a.$': 'b' } }),
       '/States/X/Parameters/a.$',
-      'takes a path ($.name) or an intrinsic',
+      'must contain a path ($.name) or an intrinsic',
     ],
     [
       '.$ with a number, deep',
-      pass({ Parameters: { a: [{ 'b.$': 1 }] } }),
+      withPass({ Parameters: { a: [{ 'b.$': 1 }] } }),
       '/States/X/Parameters/a/0/b.$',
-      'takes a path',
+      'must contain a path',
     ],
-    ['a and a.$', pass({ Parameters: { a: 1, 'a.$': '$' } }), '/States/X/Parameters/a.$', 'both a and a.$'],
+    [
+      'a and a.$',
+      withPass({ Parameters: { a: 1, 'a.$': '$' } }),
+      '/States/X/Parameters/a.$',
+      'a and a.$ are mutually exclusive',
+    ],
     // Task
     [
       'other resource',
-      t({ Resource: 'arn:aws:states:::sqs:sendMessage' }),
+      withTask({ Resource: 'arn:aws:states:::sqs:sendMessage' }),
       '/States/X/Resource',
-      `write ${INVOKE} or ${BY_TOKEN}`,
+      `only ${INVOKE} and ${INVOKE_WITH_TOKEN}`,
     ],
     [
       'function as resource',
-      t({ Resource: 'arn:aws:lambda:eu-west-1:1:function:f' }),
+      withTask({ Resource: 'arn:aws:lambda:eu-west-1:1:function:f' }),
       '/States/X/Resource',
-      'nothing else is called here',
+      'are supported',
     ],
-    ['no parameters', t({ Parameters: undefined }), '/States/X/Parameters', 'a task needs Parameters'],
-    ['no name', t({ Parameters: { Payload: 1 } }), '/States/X/Parameters/FunctionName', 'must be a text'],
+    ['no parameters', withTask({ Parameters: undefined }), '/States/X/Parameters', 'a task requires Parameters'],
+    ['no name', withTask({ Parameters: { Payload: 1 } }), '/States/X/Parameters/FunctionName', 'must be a string'],
     [
       'name from input',
-      t({ Parameters: { 'FunctionName.$': '$.f' } }),
+      withTask({ Parameters: { 'FunctionName.$': '$.f' } }),
       '/States/X/Parameters/FunctionName',
       'cannot come from the input',
     ],
     [
       'other parameter',
-      t({ Parameters: { FunctionName: 'f', Qualifier: '1' } }),
+      withTask({ Parameters: { FunctionName: 'f', Qualifier: '1' } }),
       '/States/X/Parameters/Qualifier',
-      'is not a field here',
+      'unsupported field',
     ],
-    ['Credentials', t({ Credentials: {} }), '/States/X/Credentials', 'every task runs as itself'],
-    ['timeout 0', t({ TimeoutSeconds: 0 }), '/States/X/TimeoutSeconds', 'a whole number from 1 to 99999999'],
-    ['timeout 1.5', t({ TimeoutSeconds: 1.5 }), '/States/X/TimeoutSeconds', 'a whole number'],
+    ['Credentials', withTask({ Credentials: {} }), '/States/X/Credentials', 'cannot assume another role'],
+    ['timeout 0', withTask({ TimeoutSeconds: 0 }), '/States/X/TimeoutSeconds', 'an integer from 1 to 99999999'],
+    ['timeout 1.5', withTask({ TimeoutSeconds: 1.5 }), '/States/X/TimeoutSeconds', 'an integer'],
     [
       'both timeouts',
-      t({ TimeoutSeconds: 1, TimeoutSecondsPath: '$.t' }),
+      withTask({ TimeoutSeconds: 1, TimeoutSecondsPath: '$.t' }),
       '/States/X/TimeoutSecondsPath',
-      'both TimeoutSeconds and TimeoutSecondsPath',
+      'TimeoutSeconds and TimeoutSecondsPath are mutually exclusive',
     ],
     [
       'both heartbeats',
-      h({ HeartbeatSeconds: 1, HeartbeatSecondsPath: '$.t' }),
+      withCallback({ HeartbeatSeconds: 1, HeartbeatSecondsPath: '$.t' }),
       '/States/X/HeartbeatSecondsPath',
-      'both HeartbeatSeconds',
+      'HeartbeatSecondsPath are mutually exclusive',
     ],
     [
       'heartbeat too long',
-      h({ HeartbeatSeconds: 60 }),
+      withCallback({ HeartbeatSeconds: 60 }),
       '/States/X/HeartbeatSeconds',
       'must be shorter than TimeoutSeconds',
     ],
     [
       'heartbeat of a plain task',
-      t({ HeartbeatSeconds: 1 }),
+      withTask({ HeartbeatSeconds: 1 }),
       '/States/X/HeartbeatSeconds',
-      'a plain invoke cannot send heartbeats',
+      'heartbeats require .waitForTaskToken',
     ],
-    ['hold without end', h({ TimeoutSeconds: undefined }), '/States/X', 'a hold must end'],
+    ['callback without timeout', withCallback({ TimeoutSeconds: undefined }), '/States/X', 'requires TimeoutSeconds'],
     [
-      'hold without token',
-      h({ Parameters: { FunctionName: 'f', Payload: {} } }),
+      'callback without token',
+      withCallback({ Parameters: { FunctionName: 'f', Payload: {} } }),
       '/States/X/Parameters',
-      'nothing carries $$.Task.Token',
+      'the task token is never passed',
     ],
     [
       'token in ResultSelector',
-      h({ ResultSelector: { 'a.$': '$$.Task.Token' } }),
+      withCallback({ ResultSelector: { 'a.$': '$$.Task.Token' } }),
       '/States/X/ResultSelector/a.$',
-      'only the Parameters',
+      'only in the Parameters',
     ],
     [
       'token of a plain task',
-      t({ Parameters: { FunctionName: 'f', 'Payload.$': '$$.Task.Token' } }),
+      withTask({ Parameters: { FunctionName: 'f', 'Payload.$': '$$.Task.Token' } }),
       '/States/X/Parameters/Payload.$',
-      'only the Parameters',
+      'only in the Parameters',
     ],
     // Retry and Catch
-    ['Retry no list', t({ Retry: {} }), '/States/X/Retry', 'a list of retriers'],
-    ['retrier no object', retry(1), '/States/X/Retry/0', 'a retrier is an object'],
-    ['no ErrorEquals', retry(E, {}), '/States/X/Retry/1/ErrorEquals', 'at least one error name'],
-    ['empty ErrorEquals', retry({ ErrorEquals: [] }), '/States/X/Retry/0/ErrorEquals', 'at least one error name'],
-    ['ALL not alone', retry({ ErrorEquals: ['States.ALL', 'E'] }), '/States/X/Retry/0/ErrorEquals', 'must stand alone'],
-    ['ALL not last', retry({ ErrorEquals: ['States.ALL'] }, E), '/States/X/Retry/0/ErrorEquals', 'must come last'],
+    ['non-array Retry', withTask({ Retry: {} }), '/States/X/Retry', 'an array of retriers'],
+    ['non-object retrier', withRetry(1), '/States/X/Retry/0', 'a retrier must be an object'],
+    ['no ErrorEquals', withRetry(matchError, {}), '/States/X/Retry/1/ErrorEquals', 'at least one error name'],
+    ['empty ErrorEquals', withRetry({ ErrorEquals: [] }), '/States/X/Retry/0/ErrorEquals', 'at least one error name'],
+    [
+      'ALL not alone',
+      withRetry({ ErrorEquals: ['States.ALL', 'E'] }),
+      '/States/X/Retry/0/ErrorEquals',
+      'must appear alone',
+    ],
+    [
+      'ALL not last',
+      withRetry({ ErrorEquals: ['States.ALL'] }, matchError),
+      '/States/X/Retry/0/ErrorEquals',
+      'must come last',
+    ],
     [
       'unknown States.*',
-      retry({ ErrorEquals: ['States.TimedOut'] }),
+      withRetry({ ErrorEquals: ['States.TimedOut'] }),
       '/States/X/Retry/0/ErrorEquals',
-      'it would never match',
+      'would never match',
     ],
-    ['interval 0', retry({ ...E, IntervalSeconds: 0 }), '/States/X/Retry/0/IntervalSeconds', 'from 1 to'],
-    ['attempts -1', retry({ ...E, MaxAttempts: -1 }), '/States/X/Retry/0/MaxAttempts', 'from 0 to'],
-    ['rate 0.5', retry({ ...E, BackoffRate: 0.5 }), '/States/X/Retry/0/BackoffRate', 'a number from 1 to'],
+    ['interval 0', withRetry({ ...matchError, IntervalSeconds: 0 }), '/States/X/Retry/0/IntervalSeconds', 'from 1 to'],
+    ['attempts -1', withRetry({ ...matchError, MaxAttempts: -1 }), '/States/X/Retry/0/MaxAttempts', 'from 0 to'],
+    ['rate 0.5', withRetry({ ...matchError, BackoffRate: 0.5 }), '/States/X/Retry/0/BackoffRate', 'a number from 1 to'],
     [
       'max delay',
-      retry({ ...E, MaxDelaySeconds: 31_622_400 }),
+      withRetry({ ...matchError, MaxDelaySeconds: 31_622_400 }),
       '/States/X/Retry/0/MaxDelaySeconds',
       'from 1 to 31622399',
     ],
     [
       'max delay below interval',
-      retry({ ...E, IntervalSeconds: 5, MaxDelaySeconds: 4 }),
+      withRetry({ ...matchError, IntervalSeconds: 5, MaxDelaySeconds: 4 }),
       '/States/X/Retry/0/MaxDelaySeconds',
       'shorter than IntervalSeconds',
     ],
-    ['jitter', retry({ ...E, JitterStrategy: 'SOME' }), '/States/X/Retry/0/JitterStrategy', 'write FULL or NONE'],
-    ['retrier field', retry({ ...E, Next: 'S' }), '/States/X/Retry/0/Next', 'is not a field here'],
-    ['Catch no list', t({ Catch: 'S' }), '/States/X/Catch', 'a list of catchers'],
-    ['catcher without Next', katch(E), '/States/X/Catch/0/Next', 'a catcher needs Next'],
-    ['catcher to nowhere', katch({ ...E, Next: 'Z' }), '/States/X/Catch/0/Next', 'there is no state "Z"'],
+    [
+      'jitter',
+      withRetry({ ...matchError, JitterStrategy: 'SOME' }),
+      '/States/X/Retry/0/JitterStrategy',
+      'must be FULL or NONE',
+    ],
+    ['retrier field', withRetry({ ...matchError, Next: 'S' }), '/States/X/Retry/0/Next', 'unsupported field'],
+    ['non-array Catch', withTask({ Catch: 'S' }), '/States/X/Catch', 'an array of catchers'],
+    [
+      'catcher without Next',
+      withCatch(matchError),
+      '/States/X/Catch/0/Next',
+      'a catcher requires a state name in Next',
+    ],
+    [
+      'catcher with unknown target',
+      withCatch({ ...matchError, Next: 'Z' }),
+      '/States/X/Catch/0/Next',
+      'unknown state "Z"',
+    ],
     [
       'catcher ALL not last',
-      katch({ ErrorEquals: ['States.ALL'], Next: 'S' }, { ...E, Next: 'S' }),
+      withCatch({ ErrorEquals: ['States.ALL'], Next: 'S' }, { ...matchError, Next: 'S' }),
       '/States/X/Catch/0/ErrorEquals',
       'must come last',
     ],
-    ['catcher path', katch({ ...E, Next: 'S', ResultPath: '$..a' }), '/States/X/Catch/0/ResultPath', 'descent'],
+    [
+      'catcher path',
+      withCatch({ ...matchError, Next: 'S', ResultPath: '$..a' }),
+      '/States/X/Catch/0/ResultPath',
+      'descent',
+    ],
     // Wait
-    ['no time', wait({}), '/States/X', 'here is none'],
+    ['no time', withWait({}), '/States/X', 'found none'],
     [
       'two times',
-      wait({ Seconds: 1, Timestamp: '2026-01-01T00:00:00Z' }),
+      withWait({ Seconds: 1, Timestamp: '2026-01-01T00:00:00Z' }),
       '/States/X',
-      'here are Seconds and Timestamp',
+      'found Seconds and Timestamp',
     ],
-    ['both X and XPath', wait({ Seconds: 1, SecondsPath: '$.s' }), '/States/X', 'here are Seconds and SecondsPath'],
-    ['negative seconds', wait({ Seconds: -1 }), '/States/X/Seconds', 'from 0 to 99999999'],
+    ['both X and XPath', withWait({ Seconds: 1, SecondsPath: '$.s' }), '/States/X', 'found Seconds and SecondsPath'],
+    ['negative seconds', withWait({ Seconds: -1 }), '/States/X/Seconds', 'from 0 to 99999999'],
     [
       'timestamp with a space',
-      wait({ Timestamp: '2026-01-01 00:00:00Z' }),
+      withWait({ Timestamp: '2026-01-01 00:00:00Z' }),
       '/States/X/Timestamp',
       'is not a timestamp like',
     ],
-    ['small t', wait({ Timestamp: '2026-01-01t00:00:00Z' }), '/States/X/Timestamp', 'is not a timestamp'],
-    ['no zone', wait({ Timestamp: '2026-01-01T00:00:00' }), '/States/X/Timestamp', 'is not a timestamp'],
-    ['30 February', wait({ Timestamp: '2026-02-30T00:00:00Z' }), '/States/X/Timestamp', 'is not a timestamp'],
-    ['29 February 2025', wait({ Timestamp: '2025-02-29T00:00:00Z' }), '/States/X/Timestamp', 'is not a timestamp'],
-    ['hour 24', wait({ Timestamp: '2026-01-01T24:00:00Z' }), '/States/X/Timestamp', 'is not a timestamp'],
+    ['lowercase t', withWait({ Timestamp: '2026-01-01t00:00:00Z' }), '/States/X/Timestamp', 'is not a timestamp'],
+    ['no zone', withWait({ Timestamp: '2026-01-01T00:00:00' }), '/States/X/Timestamp', 'is not a timestamp'],
+    ['30 February', withWait({ Timestamp: '2026-02-30T00:00:00Z' }), '/States/X/Timestamp', 'is not a timestamp'],
+    ['29 February 2025', withWait({ Timestamp: '2025-02-29T00:00:00Z' }), '/States/X/Timestamp', 'is not a timestamp'],
+    ['hour 24', withWait({ Timestamp: '2026-01-01T24:00:00Z' }), '/States/X/Timestamp', 'is not a timestamp'],
     // Choice
-    ['no Choices', of({ X: { Type: 'Choice', Default: 'S' }, ...end }), '/States/X/Choices', 'at least one rule'],
-    ['empty Choices', choice(), '/States/X/Choices', 'at least one rule'],
+    [
+      'no Choices',
+      withStates({ X: { Type: 'Choice', Default: 'S' }, ...finalState }),
+      '/States/X/Choices',
+      'at least one rule',
+    ],
+    ['empty Choices', withChoices(), '/States/X/Choices', 'at least one rule'],
     [
       'End on Choice',
-      of({ X: { Type: 'Choice', Choices: [{ Variable: '$', IsNull: true, Next: 'S' }], End: true }, ...end }),
+      withStates({
+        X: { Type: 'Choice', Choices: [{ Variable: '$', IsNull: true, Next: 'S' }], End: true },
+        ...finalState,
+      }),
       '/States/X/End',
-      'End is not a field here',
+      'unsupported field End',
     ],
-    ['rule without Next', choice({ Variable: '$', IsNull: true }), '/States/X/Choices/0', 'a rule needs Next'],
     [
-      'rule to nowhere',
-      choice({ Variable: '$', IsNull: true, Next: 'Z' }),
+      'rule without Next',
+      withChoices({ Variable: '$', IsNull: true }),
+      '/States/X/Choices/0',
+      'a rule requires a state name in Next',
+    ],
+    [
+      'rule with unknown target',
+      withChoices({ Variable: '$', IsNull: true, Next: 'Z' }),
       '/States/X/Choices/0/Next',
-      'there is no state "Z"',
+      'unknown state "Z"',
     ],
     [
-      'default to nowhere',
-      of({ X: { Type: 'Choice', Choices: [{ Variable: '$', IsNull: true, Next: 'S' }], Default: 'Z' }, ...end }),
+      'default with unknown target',
+      withStates({
+        X: { Type: 'Choice', Choices: [{ Variable: '$', IsNull: true, Next: 'S' }], Default: 'Z' },
+        ...finalState,
+      }),
       '/States/X/Default',
-      'there is no state "Z"',
+      'unknown state "Z"',
     ],
-    ['no operator', rule({ Variable: '$.a' }), '/States/X/Choices/0', 'here is none'],
+    ['no operator', withRule({ Variable: '$.a' }), '/States/X/Choices/0', 'found none'],
     [
       'ambiguous',
-      rule({ Variable: '$.a', IsNull: true, IsString: true }),
+      withRule({ Variable: '$.a', IsNull: true, IsString: true }),
       '/States/X/Choices/0',
-      'here is IsNull and IsString',
+      'found IsNull and IsString',
     ],
     [
       'ambiguous with And',
-      rule({ And: [], Variable: '$.a', IsNull: true }),
+      withRule({ And: [], Variable: '$.a', IsNull: true }),
       '/States/X/Choices/0',
-      'here is And and IsNull',
+      'found And and IsNull',
     ],
-    ['no variable', rule({ IsNull: true }), '/States/X/Choices/0/Variable', 'a comparison needs Variable'],
-    ['inherited operator', rule({ Variable: '$.a', toString: 1 }), '/States/X/Choices/0', 'here is none'],
-    ['empty And', rule({ And: [] }), '/States/X/Choices/0/And', 'at least one rule'],
+    ['no variable', withRule({ IsNull: true }), '/States/X/Choices/0/Variable', 'a comparison requires Variable'],
+    ['inherited operator', withRule({ Variable: '$.a', toString: 1 }), '/States/X/Choices/0', 'found none'],
+    ['empty And', withRule({ And: [] }), '/States/X/Choices/0/And', 'at least one rule'],
     [
       'nested Next',
-      rule({ Not: { Variable: '$', IsNull: true, Next: 'S' } }),
+      withRule({ Not: { Variable: '$', IsNull: true, Next: 'S' } }),
       '/States/X/Choices/0/Not/Next',
-      'only the outermost rule',
+      'only in a top-level rule',
     ],
     [
       'nested problem',
-      rule({ And: [{ Or: [{ Variable: '$', NumericEquals: '1' }] }] }),
+      withRule({ And: [{ Or: [{ Variable: '$', NumericEquals: '1' }] }] }),
       '/States/X/Choices/0/And/0/Or/0/NumericEquals',
-      'takes a number',
+      'requires a number',
     ],
-    ['text for a number', rule({ Variable: '$', StringEquals: 1 }), '/States/X/Choices/0/StringEquals', 'takes a text'],
+    [
+      'number instead of string',
+      withRule({ Variable: '$', StringEquals: 1 }),
+      '/States/X/Choices/0/StringEquals',
+      'requires a string',
+    ],
     [
       'bad timestamp',
-      rule({ Variable: '$', TimestampEquals: 'soon' }),
+      withRule({ Variable: '$', TimestampEquals: 'soon' }),
       '/States/X/Choices/0/TimestampEquals',
-      'takes a timestamp like',
+      'requires a timestamp like',
     ],
-    ['IsNull text', rule({ Variable: '$', IsNull: 'true' }), '/States/X/Choices/0/IsNull', 'takes true or false'],
+    ['IsNull text', withRule({ Variable: '$', IsNull: 'true' }), '/States/X/Choices/0/IsNull', 'must be true or false'],
     [
       'bad escape',
-      rule({ Variable: '$', StringMatches: 'a\\b' }),
+      withRule({ Variable: '$', StringMatches: 'a\\b' }),
       '/States/X/Choices/0/StringMatches',
-      'stand for themselves',
+      'the only valid escapes',
     ],
     [
       'path operand',
-      rule({ Variable: '$', NumericEqualsPath: 1 }),
+      withRule({ Variable: '$', NumericEqualsPath: 1 }),
       '/States/X/Choices/0/NumericEqualsPath',
-      'a path must be a text',
+      'a path must be a string',
     ],
-    ['Condition', rule({ Condition: '{% true %}' }), '/States/X/Choices/0', 'here is none'],
+    ['Condition', withRule({ Condition: '{% true %}' }), '/States/X/Choices/0', 'found none'],
     // Fail
     [
       'both errors',
-      of({ X: { Type: 'Fail', Error: 'a', ErrorPath: '$.a' } }),
+      withStates({ X: { Type: 'Fail', Error: 'a', ErrorPath: '$.a' } }),
       '/States/X/ErrorPath',
-      'both Error and ErrorPath',
+      'Error and ErrorPath are mutually exclusive',
     ],
     [
       'both causes',
-      of({ X: { Type: 'Fail', Cause: 'a', CausePath: '$.a' } }),
+      withStates({ X: { Type: 'Fail', Cause: 'a', CausePath: '$.a' } }),
       '/States/X/CausePath',
-      'both Cause and CausePath',
+      'Cause and CausePath are mutually exclusive',
     ],
     [
       'list intrinsic',
-      of({ X: { Type: 'Fail', CausePath: 'States.Array(1)' } }),
+      withStates({ X: { Type: 'Fail', CausePath: 'States.Array(1)' } }),
       '/States/X/CausePath',
-      'does not make a text',
+      'does not return a string',
     ],
-    ['error no text', of({ X: { Type: 'Fail', Error: 1 } }), '/States/X/Error', 'must be a text'],
-  ])('%s', (_, definition, path, says) => {
-    const problems = problemsOf(definition);
-    expect(problems).toContainEqual({ path, says: expect.stringContaining(says) });
+    ['non-string Error', withStates({ X: { Type: 'Fail', Error: 1 } }), '/States/X/Error', 'must be a string'],
+  ])('%s', (_, definition, path, message) => {
+    const problems = findProblems(definition);
+    expect(problems).toContainEqual({ path, message: expect.stringContaining(message) });
   });
 
-  test('a sound variant of each base is accepted, or the table would prove nothing', () => {
+  test('accepts a valid variant of each base definition', () => {
     for (const definition of [
-      pass({}),
-      t({ TimeoutSeconds: 5, Retry: [E, { ErrorEquals: ['States.ALL'], MaxAttempts: 0, Comment: 'c' }] }),
-      katch({ ...E, Next: 'S', ResultPath: null, Comment: 'c' }),
-      h({ HeartbeatSeconds: 59 }),
-      h({ TimeoutSeconds: undefined, TimeoutSecondsPath: '$.t', HeartbeatSecondsPath: '$$.Execution.Input.h' }),
-      wait({ Timestamp: '2024-02-29T23:59:59.123+05:30' }),
-      rule({ Variable: '$', IsNull: true, Comment: 'c' }),
-      { Comment: 'c', Version: '1.0', QueryLanguage: 'JSONPath', StartAt: 'S', States: end },
-      of({ ['ä'.repeat(80)]: { Type: 'Succeed' } }),
+      withPass({}),
+      withTask({
+        TimeoutSeconds: 5,
+        Retry: [matchError, { ErrorEquals: ['States.ALL'], MaxAttempts: 0, Comment: 'c' }],
+      }),
+      withCatch({ ...matchError, Next: 'S', ResultPath: null, Comment: 'c' }),
+      withCallback({ HeartbeatSeconds: 59 }),
+      withCallback({
+        TimeoutSeconds: undefined,
+        TimeoutSecondsPath: '$.t',
+        HeartbeatSecondsPath: '$$.Execution.Input.h',
+      }),
+      withWait({ Timestamp: '2024-02-29T23:59:59.123+05:30' }),
+      withRule({ Variable: '$', IsNull: true, Comment: 'c' }),
+      { Comment: 'c', Version: '1.0', QueryLanguage: 'JSONPath', StartAt: 'S', States: finalState },
+      withStates({ ['ä'.repeat(80)]: { Type: 'Succeed' } }),
     ]) {
-      expect(problemsOf(definition)).toEqual([]);
+      expect(findProblems(definition)).toEqual([]);
     }
   });
 
-  test('all problems come at once, and the message lists them', () => {
-    const problems = problemsOf({
+  test('reports all problems in one error', () => {
+    const problems = findProblems({
       StartAt: 'Z',
       Foo: 1,
       States: { X: { Type: 'Pass', InputPath: '$..' }, Y: { Type: 'Wait' } },
@@ -418,7 +505,7 @@ describe('refused definitions', () => {
       '/States/Y',
       '/StartAt',
     ]);
-    expect(new InvalidDefinition(problems).message).toContain('6 problems:\n  /Foo: Foo is not a field here');
+    expect(new InvalidDefinitionError(problems).message).toContain('6 problems:\n  /Foo: unsupported field Foo');
   });
 });
 
@@ -428,55 +515,62 @@ describe('substitutions', () => {
     States: { A: { ...task('${TriageIncident}'), Comment: '${TriageIncident} and ${Other}' } },
   };
 
-  test('fill placeholders anywhere in texts', () => {
+  test('replaces placeholders in any string', () => {
     const machine = loadMachine(definition, { TriageIncident: 'triage', Other: 'o' });
-    const parts = { executions: memoryExecutions(), clock: { now: () => '' }, tokens: () => '', random: () => 0 };
-    const make = (name: string) =>
-      createEngine({ ...parts, machines: { m: machine }, tasks: { [name]: async () => null } });
-    expect(() => make('triage')).not.toThrow();
-    expect(() => make('${TriageIncident}')).toThrow(InvalidDefinition);
+    const options = {
+      executions: createMemoryExecutionStore(),
+      clock: { now: () => '' },
+      tokens: () => '',
+      random: () => 0,
+    };
+    const createWithTask = (name: string) =>
+      createEngine({ ...options, machines: { m: machine }, tasks: { [name]: async () => null } });
+    expect(() => createWithTask('triage')).not.toThrow();
+    expect(() => createWithTask('${TriageIncident}')).toThrow(InvalidDefinitionError);
   });
 
   test.each<[Record<string, string>, string, string]>([
-    [{ TriageIncident: 't' }, '/States/A/Comment', '${Other} has no substitution: give one for Other'],
+    [{ TriageIncident: 't' }, '/States/A/Comment', '${Other} has no substitution: provide a value for Other'],
     [{ Other: 'o' }, '/States/A/Parameters/FunctionName', '${TriageIncident} has no substitution'],
-    [{ TriageIncident: 't', Other: 'o', Spare: 's' }, '/', 'nothing uses the substitution Spare'],
-  ])('%j', (substitutions, path, says) => {
-    expect(problemsOf(definition, substitutions)).toContainEqual({ path, says: expect.stringContaining(says) });
+    [{ TriageIncident: 't', Other: 'o', Spare: 's' }, '/', 'unused substitution Spare'],
+  ])('%j', (substitutions, path, message) => {
+    expect(findProblems(definition, substitutions)).toContainEqual({ path, message: expect.stringContaining(message) });
   });
 
-  test('an inherited name is no substitution, and a filled text is not filled again', () => {
-    expect(problemsOf({ StartAt: 'S', States: { S: { Type: 'Succeed', Comment: '${toString}' } } })).toHaveLength(1);
-    expect(problemsOf({ StartAt: 'S', States: { S: { Type: 'Succeed', Comment: '${A}' } } }, { A: '${B}' })).toEqual(
+  test('ignores inherited properties and does not substitute recursively', () => {
+    expect(findProblems({ StartAt: 'S', States: { S: { Type: 'Succeed', Comment: '${toString}' } } })).toHaveLength(1);
+    expect(findProblems({ StartAt: 'S', States: { S: { Type: 'Succeed', Comment: '${A}' } } }, { A: '${B}' })).toEqual(
       [],
     );
   });
 });
 
-describe('bounds', () => {
+describe('limits', () => {
   const nested = (depth: number): unknown => (depth === 0 ? 1 : [nested(depth - 1)]);
   const withResult = (Result: unknown) => ({ StartAt: 'P', States: { P: { Type: 'Pass', Result, End: true } } });
 
-  test('64 levels pass, 65 do not', () => {
-    // Machine, States, P are three; Result is the fourth.
-    expect(problemsOf(withResult(nested(60)))).toEqual([]);
-    expect(problemsOf(withResult(nested(61)))).toEqual([
-      { path: '/', says: expect.stringContaining('deeper than 64 levels') },
+  test('allows at most 64 levels', () => {
+    // Result starts at level four.
+    expect(findProblems(withResult(nested(60)))).toEqual([]);
+    expect(findProblems(withResult(nested(61)))).toEqual([
+      { path: '/', message: expect.stringContaining('deeper than 64 levels') },
     ]);
   });
 
-  test('1 MB', () => {
-    expect(problemsOf(withResult('x'.repeat(900_000)))).toEqual([]);
-    expect(problemsOf(withResult('x'.repeat(1_000_001)))).toEqual([{ path: '/', says: 'larger than 1000000 bytes' }]);
-    expect(problemsOf(withResult('${A}'.repeat(200)), { A: 'x'.repeat(10_000) })).toEqual([
-      { path: '/', says: 'larger than 1000000 bytes' },
+  test('allows at most 1 MB', () => {
+    expect(findProblems(withResult('x'.repeat(900_000)))).toEqual([]);
+    expect(findProblems(withResult('x'.repeat(1_000_001)))).toEqual([
+      { path: '/', message: 'larger than 1000000 bytes' },
+    ]);
+    expect(findProblems(withResult('${A}'.repeat(200)), { A: 'x'.repeat(10_000) })).toEqual([
+      { path: '/', message: 'larger than 1000000 bytes' },
     ]);
   });
 
-  test('what is no JSON', () => {
+  test('rejects non-JSON values', () => {
     const cycle: Record<string, unknown> = {};
     cycle.self = cycle;
-    const laughs = Array.from({ length: 40 }).reduce<unknown>((inner) => [inner, inner], 1);
+    const billionLaughs = Array.from({ length: 40 }).reduce<unknown>((inner) => [inner, inner], 1);
     const throwing = {
       get StartAt(): string {
         throw new Error('x');
@@ -489,7 +583,7 @@ describe('bounds', () => {
       () => 1,
       Number.NaN,
       cycle,
-      laughs,
+      billionLaughs,
       throwing,
       new Proxy(
         {},
@@ -500,8 +594,8 @@ describe('bounds', () => {
         },
       ),
     ]) {
-      expect(problemsOf(value)).toHaveLength(1);
-      expect(problemsOf(withResult(value)).length).toBeGreaterThan(0);
+      expect(findProblems(value)).toHaveLength(1);
+      expect(findProblems(withResult(value)).length).toBeGreaterThan(0);
     }
   });
 });

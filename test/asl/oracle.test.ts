@@ -1,25 +1,25 @@
 import { describe, expect, test } from 'vitest';
-import { InvalidDefinition } from '../../src/asl/index.ts';
-import { type Answer, type Case, caseFiles } from '../../tools/oracle/cases.ts';
-import { bench, type Tasks } from './bench.ts';
+import { InvalidDefinitionError } from '../../src/asl/index.ts';
+import { type Case, type ExecutionResult, loadCaseFiles } from '../../tools/oracle/cases.ts';
+import { createHarness, type Tasks } from './harness.ts';
 
-const files = caseFiles();
-const longest = 1_000_000;
+const files = loadCaseFiles();
+const maxSeconds = 1_000_000;
 
-/** What our engine makes of a case, in the words of the table. */
-async function ourAnswer({ states, input, tasks }: Case): Promise<Answer> {
+/** Runs a case on our engine and returns the result in the recorded format. */
+async function runCase({ states, input, tasks }: Case): Promise<ExecutionResult> {
   const calls = new Map<string, number>();
   const handlers: Tasks = {};
   try {
-    const on = bench(states, { tasks: handlersOf() });
-    on.engine.start('m', 'e', input);
-    await on.drain(longest);
-    const row = on.row();
+    const harness = createHarness(states, { tasks: createHandlers() });
+    harness.engine.start('m', 'e', input);
+    await harness.drain(maxSeconds);
+    const row = harness.row();
     if (row.status === 'succeeded') return { status: 'succeeded', output: JSON.parse(row.output ?? '') };
-    const said = Object.values(states).some((state) => state.Type === 'Fail') ? { cause: row.cause ?? '' } : {};
-    return { status: 'failed', error: row.error ?? '', ...said };
+    const failureCause = Object.values(states).some((state) => state.Type === 'Fail') ? { cause: row.cause ?? '' } : {};
+    return { status: 'failed', error: row.error ?? '', ...failureCause };
 
-    function handlersOf(): Tasks {
+    function createHandlers(): Tasks {
       for (const [name, results] of Object.entries(tasks))
         handlers[name] = async (payload) => {
           const call = calls.get(name) ?? 0;
@@ -32,33 +32,33 @@ async function ourAnswer({ states, input, tasks }: Case): Promise<Answer> {
             if ('throw' in result) throw Object.assign(new Error(result.cause), { name: result.throw });
             return result.return;
           }
-          if ('throw' in result) on.engine.fail(token, result.throw, result.cause);
-          else on.engine.succeed(token, result.return);
+          if ('throw' in result) harness.engine.fail(token, result.throw, result.cause);
+          else harness.engine.succeed(token, result.return);
           return null;
         };
       return handlers;
     }
-  } catch (thrown) {
-    if (thrown instanceof InvalidDefinition) return { status: 'refused' };
-    throw thrown;
+  } catch (error) {
+    if (error instanceof InvalidDefinitionError) return { status: 'refused' };
+    throw error;
   }
 }
 
-describe.each(files)('the independent interpreter on $group', ({ cases }) => {
-  test.each(cases)('$name', async (one) => {
-    expect(one.answer, 'node tools/oracle/ask.ts writes the answers').toBeDefined();
-    const answer = await ourAnswer(one);
-    if (one.ours === undefined) {
-      expect(answer).toEqual(one.answer);
+describe.each(files)('conformance with LocalStack: $group', ({ cases }) => {
+  test.each(cases)('$name', async (testCase) => {
+    expect(testCase.answer, 'missing LocalStack result: record it with tools/oracle').toBeDefined();
+    const actual = await runCase(testCase);
+    if (testCase.ours === undefined) {
+      expect(actual).toEqual(testCase.answer);
       return;
     }
-    expect(answer, one.ours.why).toEqual(one.ours.answer);
-    expect(answer, 'no longer a difference: take `ours` away').not.toEqual(one.answer);
+    expect(actual, testCase.ours.reason).toEqual(testCase.ours.answer);
+    expect(actual, 'the results now match: remove the documented difference').not.toEqual(testCase.answer);
   });
 });
 
-test('the table is not empty, and most of it agrees', () => {
+test('matches LocalStack in more than 80% of over 400 cases', () => {
   const all = files.flatMap(({ cases }) => cases);
   expect(all.length).toBeGreaterThan(400);
-  expect(all.filter((one) => one.ours !== undefined).length).toBeLessThan(all.length / 5);
+  expect(all.filter((testCase) => testCase.ours !== undefined).length).toBeLessThan(all.length / 5);
 });

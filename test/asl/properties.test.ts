@@ -1,11 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { InvalidDefinition, loadMachine } from '../../src/asl/index.ts';
-import { type Json, sameJson } from '../../src/asl/json.ts';
-import { NotAPath, parseReferencePath, type ReferencePath, readPath, writePath } from '../../src/asl/reference-path.ts';
-import { StateError } from '../../src/asl/state-error.ts';
-import { loadWildcard, matchesWildcard } from '../../src/asl/wildcard.ts';
-import { bench, hold, START, type States, task } from './bench.ts';
+import { matchesWildcard, parseWildcard } from '../../src/asl/comparisons.ts';
+import { StateError } from '../../src/asl/errors.ts';
+import { InvalidDefinitionError, loadMachine } from '../../src/asl/index.ts';
+import { isJsonEqual, type Json } from '../../src/asl/json.ts';
+import {
+  InvalidPath,
+  parseReferencePath,
+  type ReferencePath,
+  readPath,
+  writePath,
+} from '../../src/asl/reference-path.ts';
+import { callbackTask, createHarness, START, type States, task } from './harness.ts';
 
 const key = fc.oneof(
   fc.constantFrom('a', 'b', 'a b', '__proto__', 'constructor', "it's", 'back\\slash', 'x.y', '0'),
@@ -14,17 +20,17 @@ const key = fc.oneof(
 const steps = fc.array(fc.oneof({ weight: 3, arbitrary: key }, { weight: 1, arbitrary: fc.nat(3) }), { maxLength: 5 });
 const json = fc.jsonValue({ maxDepth: 4 }) as fc.Arbitrary<Json>;
 
-const asText = (path: (string | number)[]): string =>
+const formatPath = (path: (string | number)[]): string =>
   `$${path.map((step) => (typeof step === 'number' ? `[${step}]` : `['${step.replace(/['\\]/g, '\\$&')}']`)).join('')}`;
 
-function parsed(text: string): ReferencePath {
+function parseOrThrow(text: string): ReferencePath {
   const path = parseReferencePath(text);
-  if (path instanceof NotAPath) throw new Error(path.says);
+  if (path instanceof InvalidPath) throw new Error(path.message);
   return path;
 }
 
-/** The value with the path written, or undefined where ResultPath refuses. */
-function written(path: ReferencePath, root: Json, value: Json): Json | undefined {
+/** Returns undefined on States.ResultPathMatchFailure. */
+function tryWrite(path: ReferencePath, root: Json, value: Json): Json | undefined {
   try {
     return writePath(path, root, value);
   } catch (error) {
@@ -35,64 +41,66 @@ function written(path: ReferencePath, root: Json, value: Json): Json | undefined
 }
 
 describe('reference paths', () => {
-  test('a path read back from its text has the same steps', () => {
+  test('round-trips through formatting and parsing', () => {
     fc.assert(
       fc.property(steps, (path) => {
-        expect(parsed(asText(path)).steps).toEqual(path);
+        expect(parseOrThrow(formatPath(path)).steps).toEqual(path);
       }),
     );
   });
 
-  test('any text is a path or a reason, never a throw', () => {
+  test('parsing never throws', () => {
     const hostile = fc.oneof(fc.string(), fc.stringMatching(/^\$[.$[\]'*?@a0-9:-]{0,12}$/));
     fc.assert(
       fc.property(hostile, (text) => {
         const path = parseReferencePath(text);
-        if (path instanceof NotAPath) expect(path.says).not.toBe('');
+        if (path instanceof InvalidPath) expect(path.message).not.toBe('');
         else expect(text.startsWith('$')).toBe(true);
       }),
       { numRuns: 2_000 },
     );
   });
 
-  test('what was written is read; writing twice keeps the last; writing what is there changes nothing; the original stays', () => {
-    let wrote = 0;
+  test('satisfies the lens laws and does not mutate the input', () => {
+    let writeCount = 0;
     fc.assert(
       fc.property(steps, json, json, json, (path, root, first, second) => {
-        const at = parsed(asText(path));
+        const location = parseOrThrow(formatPath(path));
         const before = JSON.stringify(root);
-        const once = written(at, root, first);
+        const updated = tryWrite(location, root, first);
         expect(JSON.stringify(root)).toBe(before);
-        if (once !== undefined) {
-          wrote += 1;
-          expect(readPath(at, once)).toEqual(first);
-          expect(writePath(at, once, second)).toEqual(writePath(at, root, second));
+        if (updated !== undefined) {
+          writeCount += 1;
+          expect(readPath(location, updated)).toEqual(first);
+          expect(writePath(location, updated, second)).toEqual(writePath(location, root, second));
         }
-        const there = readPath(at, root);
-        if (there !== undefined) expect(sameJson(writePath(at, root, there), root)).toBe(true);
+        const existing = readPath(location, root);
+        if (existing !== undefined) expect(isJsonEqual(writePath(location, root, existing), root)).toBe(true);
       }),
       { numRuns: 1_000 },
     );
-    expect(wrote).toBeGreaterThan(200);
+    expect(writeCount).toBeGreaterThan(200);
   });
 
-  test('writing leaves every other field alone', () => {
+  test('writing preserves other fields', () => {
     fc.assert(
-      fc.property(fc.dictionary(key, json), key, key, json, (root, here, elsewhere, value) => {
-        fc.pre(here !== elsewhere);
-        const after = writePath(parsed(asText([here])), root, value);
-        expect(readPath(parsed(asText([elsewhere])), after)).toEqual(readPath(parsed(asText([elsewhere])), root));
+      fc.property(fc.dictionary(key, json), key, key, json, (root, writtenKey, otherKey, value) => {
+        fc.pre(writtenKey !== otherKey);
+        const after = writePath(parseOrThrow(formatPath([writtenKey])), root, value);
+        expect(readPath(parseOrThrow(formatPath([otherKey])), after)).toEqual(
+          readPath(parseOrThrow(formatPath([otherKey])), root),
+        );
       }),
     );
   });
 });
 
 describe('wildcards', () => {
-  test('agree with the regular expression they stand for', () => {
+  test('match the equivalent regular expression', () => {
     const part = fc.stringMatching(/^[ab*\\]{0,6}$/);
     fc.assert(
       fc.property(part, fc.stringMatching(/^[ab*\\]{0,8}$/), (pattern, value) => {
-        const loaded = loadWildcard(pattern);
+        const loaded = parseWildcard(pattern);
         if (loaded === undefined) return;
         const source = loaded.map((text) => text.replace(/[*\\]/g, '\\$&')).join('.*');
         expect(matchesWildcard(loaded, value)).toBe(new RegExp(`^${source}$`, 's').test(value));
@@ -102,43 +110,43 @@ describe('wildcards', () => {
   });
 });
 
-/** The way to every value inside, objects and lists included. */
-function placesOf(value: Json, at: (string | number)[] = []): (string | number)[][] {
-  if (typeof value !== 'object' || value === null) return [at];
+/** Lists the path of every nested value, including objects and arrays. */
+function listPaths(value: Json, location: (string | number)[] = []): (string | number)[][] {
+  if (typeof value !== 'object' || value === null) return [location];
   const inner = Array.isArray(value) ? value.map((item, i) => [i, item] as const) : Object.entries(value);
-  return [at, ...inner.flatMap(([step, item]) => placesOf(item, [...at, step]))];
+  return [location, ...inner.flatMap(([step, item]) => listPaths(item, [...location, step]))];
 }
 
 describe('untrusted definitions', () => {
-  const mustBeInvalid = (definition: unknown): void => {
+  const expectOnlyValidationErrors = (definition: unknown): void => {
     try {
       loadMachine(definition, {});
     } catch (error) {
-      expect(error).toBeInstanceOf(InvalidDefinition);
-      expect((error as InvalidDefinition).problems.length).toBeGreaterThan(0);
+      expect(error).toBeInstanceOf(InvalidDefinitionError);
+      expect((error as InvalidDefinitionError).problems.length).toBeGreaterThan(0);
     }
   };
 
-  test('any value: only InvalidDefinition escapes', () => {
-    fc.assert(fc.property(fc.oneof(fc.jsonValue(), fc.anything()), mustBeInvalid), { numRuns: 500 });
+  test('throws only InvalidDefinitionError for arbitrary values', () => {
+    fc.assert(fc.property(fc.oneof(fc.jsonValue(), fc.anything()), expectOnlyValidationErrors), { numRuns: 500 });
   });
 
-  test('a sound definition with one place replaced by anything: only InvalidDefinition escapes', () => {
-    const sound = { StartAt: 'Work', States: JSON.parse(JSON.stringify(machine)) } as Json;
-    const places = placesOf(sound);
-    expect(places.length).toBeGreaterThan(60);
-    expect(() => loadMachine(sound, {})).not.toThrow();
+  test('throws only InvalidDefinitionError for mutations of a valid definition', () => {
+    const valid = { StartAt: 'Work', States: JSON.parse(JSON.stringify(machine)) } as Json;
+    const paths = listPaths(valid);
+    expect(paths.length).toBeGreaterThan(60);
+    expect(() => loadMachine(valid, {})).not.toThrow();
     const text = fc.oneof(json, fc.stringMatching(/^(\$|States\.)[A-Za-z.$[\]()',{}*0-9\\ ]{0,30}$/));
     fc.assert(
-      fc.property(fc.constantFrom(...places), text, (place, value) => {
-        mustBeInvalid(writePath({ text: '', context: false, steps: place }, sound, value));
+      fc.property(fc.constantFrom(...paths), text, (path, value) => {
+        expectOnlyValidationErrors(writePath({ text: '', context: false, steps: path }, valid, value));
       }),
       { numRuns: 2_000 },
     );
   });
 });
 
-/** Every state type, with every path into the input that a machine may have. */
+/** Uses every state type and every kind of input path. */
 const machine: States = {
   Work: {
     ...task('work', {
@@ -169,7 +177,12 @@ const machine: States = {
     OutputPath: '$.in',
   },
   Ask: {
-    ...hold('ask', { TimeoutSeconds: undefined, TimeoutSecondsPath: '$.limit', ResultPath: '$.list[0]', Next: 'Note' }),
+    ...callbackTask('notify', {
+      TimeoutSeconds: undefined,
+      TimeoutSecondsPath: '$.limit',
+      ResultPath: '$.list[0]',
+      Next: 'Note',
+    }),
     End: undefined,
   },
   Note: {
@@ -182,7 +195,7 @@ const machine: States = {
 };
 
 describe('untrusted input', () => {
-  const fitting = fc.record(
+  const plausibleInput = fc.record(
     {
       a: fc.oneof(json, fc.constantFrom('x1', '2026-01-01T00:00:00Z')),
       list: fc.oneof(json, fc.array(json, { minLength: 1, maxLength: 3 })),
@@ -193,54 +206,59 @@ describe('untrusted input', () => {
   );
   const result = fc.oneof(fc.anything(), fc.jsonValue());
 
-  test('whatever comes in or back, advance never rejects and the execution ends', async () => {
-    const ends = new Set<string>();
+  test('terminates without rejecting for arbitrary inputs and task results', async () => {
+    const outcomes = new Set<string>();
     const definition = JSON.parse(JSON.stringify(machine)) as States;
     await fc.assert(
       fc.asyncProperty(
-        fc.oneof(fc.record({ in: fitting }), json),
+        fc.oneof(fc.record({ in: plausibleInput }), json),
         result,
         fc.boolean(),
         json,
-        async (input, back, rejects, said) => {
-          const tasks = { work: async () => (rejects ? Promise.reject(back) : back), ask: async () => null };
-          const on = bench(definition, { tasks });
-          on.engine.start('m', 'e', input);
-          for (let i = 0; i < 20 && on.row().status === 'running'; i += 1) {
-            await on.drain((on.clock.ms - START) / 1000);
-            const { token } = on.row();
-            if (token !== undefined) on.engine.succeed(token, said);
-            else on.clock.ms = Date.parse(on.store.nextWake() ?? on.clock.now());
+        async (input, taskResult, rejects, callbackOutput) => {
+          const tasks = {
+            work: async () => (rejects ? Promise.reject(taskResult) : taskResult),
+            notify: async () => null,
+          };
+          const harness = createHarness(definition, { tasks });
+          harness.engine.start('m', 'e', input);
+          for (let i = 0; i < 20 && harness.row().status === 'running'; i += 1) {
+            await harness.drain((harness.clock.ms - START) / 1000);
+            const { token } = harness.row();
+            if (token !== undefined) harness.engine.succeed(token, callbackOutput);
+            else harness.clock.ms = Date.parse(harness.store.nextWake() ?? harness.clock.now());
           }
-          const row = on.row();
+          const row = harness.row();
           expect(row.status).toBeOneOf(['succeeded', 'failed']);
           expect(row.phase).toBe('ended');
           expect(row.status === 'failed' ? row.error : row.output).toBeTypeOf('string');
-          ends.add(`${row.state} ${row.status}`);
+          outcomes.add(`${row.state} ${row.status}`);
         },
       ),
       { numRuns: 800 },
     );
-    expect([...ends]).toEqual(expect.arrayContaining(['Work failed', 'Which? failed', 'Ask failed', 'Note succeeded']));
+    expect([...outcomes]).toEqual(
+      expect.arrayContaining(['Work failed', 'Which? failed', 'Ask failed', 'Note succeeded']),
+    );
   });
 
   test.each([1_000, 3_000, 10_000, 60_000])(
-    'input nested %d deep is refused at the start or runs to an end',
+    'input nested %d deep is rejected at start or runs to completion',
     async (depth) => {
       const deep = JSON.parse('['.repeat(depth) + ']'.repeat(depth)) as unknown;
-      const on = bench({
+      const harness = createHarness({
         P: { Type: 'Pass', Parameters: { 'u.$': 'States.ArrayContains(States.Array($), $)' }, End: true },
       });
-      let refused: unknown;
+      let startError: unknown;
       try {
-        on.engine.start('m', 'e', deep);
+        harness.engine.start('m', 'e', deep);
       } catch (error) {
-        refused = error;
+        startError = error;
       }
-      await on.drain();
-      if (refused === undefined) expect(on.row().status).toBeOneOf(['succeeded', 'failed']);
-      else expect(refused).toBeInstanceOf(RangeError);
-      if (depth === 1_000) expect(on.row()).toMatchObject({ status: 'succeeded', output: '{"u":true}' });
+      await harness.drain();
+      if (startError === undefined) expect(harness.row().status).toBeOneOf(['succeeded', 'failed']);
+      else expect(startError).toBeInstanceOf(RangeError);
+      if (depth === 1_000) expect(harness.row()).toMatchObject({ status: 'succeeded', output: '{"u":true}' });
     },
   );
 });

@@ -1,12 +1,30 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import axe from 'axe-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
 import { launchBrowser } from './launch.ts';
 
-/** One browser for a file of tests; each page has a context of its own: no cookie goes from one to another. */
-export function aBrowser(): { open(options?: BrowserContextOptions): Promise<WatchedPage> } {
+/** Runs axe and returns serious and critical accessibility violations. */
+export async function findAccessibilityViolations(page: Page, scope: 'all' | 'contrast' = 'all'): Promise<string[]> {
+  const options: axe.RunOptions = {
+    resultTypes: ['violations'],
+    ...(scope === 'contrast' && { runOnly: ['color-contrast'] }),
+  };
+  await page.evaluate(axe.source);
+  const results = (await page.evaluate(`axe.run(document, ${JSON.stringify(options)})`)) as axe.AxeResults;
+  return results.violations
+    .filter(({ impact }) => impact === 'serious' || impact === 'critical')
+    .flatMap(({ id, help, nodes }) => nodes.map((node) => `${id}: ${help}: ${node.html.slice(0, 200)}`));
+}
+
+/** Returns `$SCREENSHOTS` or a new temporary directory. */
+export const getScreenshotDir = (): string =>
+  process.env.SCREENSHOTS ?? mkdtempSync(join(tmpdir(), 'mendgate-screens-'));
+
+/** Launches one browser per test file. Each page gets its own context, so cookies are not shared. */
+export function setUpBrowser(): { open(options?: BrowserContextOptions): Promise<MonitoredPage> } {
   let browser: Browser;
   beforeAll(async () => {
     browser = await launchBrowser();
@@ -19,15 +37,15 @@ export function aBrowser(): { open(options?: BrowserContextOptions): Promise<Wat
         reducedMotion: 'reduce',
         ...options,
       });
-      const view = watched(await context.newPage());
+      const view = monitorPage(await context.newPage());
       onTestFinished(async ({ task }) => {
-        // What a person would want to see first: how it looked, and what it said.
+        // On failure, save a screenshot and print the page's errors.
         if (task.result?.state === 'fail' && !view.page.isClosed()) {
           const path = join(mkdtempSync(join(tmpdir(), 'mendgate-failed-')), 'page.png');
           await view.page.screenshot({ path });
-          console.info(`${task.name}: ${view.page.url().split('#')[0]}, see ${path}`, view.complaints);
+          console.info(`${task.name}: ${view.page.url().split('#')[0]}, see ${path}`, view.errors);
         }
-        // An answer that was under way to a test's own handler ends with the page, and is nobody's mistake.
+        // Ignore errors from route handlers that are still running when the page closes.
         if (!view.page.isClosed()) await view.page.unrouteAll({ behavior: 'ignoreErrors' });
         await context.close();
       });
@@ -36,36 +54,47 @@ export function aBrowser(): { open(options?: BrowserContextOptions): Promise<Wat
   };
 }
 
-export interface WatchedPage {
+export interface MonitoredPage {
   readonly page: Page;
-  /** What the page complained of: crashes, refused policy, failed requests it did not expect. */
-  readonly complaints: string[];
-  /** Requests other than GET that left the page. */
-  readonly sent: { method: string; path: string }[];
+  /** Uncaught exceptions and console errors or warnings, including CSP violations and failed requests. */
+  readonly errors: string[];
+  /** Non-GET requests sent by the page. */
+  readonly writeRequests: { method: string; path: string }[];
 }
 
-export function watched(page: Page): WatchedPage {
-  // No test is about how long something takes: it is only for what never comes.
+function monitorPage(page: Page): MonitoredPage {
+  // The timeout only detects hangs. These tests do not measure speed.
   page.setDefaultTimeout(60_000);
-  const complaints: string[] = [];
-  const sent: WatchedPage['sent'] = [];
-  page.on('pageerror', (error) => complaints.push(`crash: ${error.message}`));
+  const errors: string[] = [];
+  const writeRequests: MonitoredPage['writeRequests'] = [];
+  page.on('pageerror', (error) => errors.push(`crash: ${error.message}`));
   page.on('console', (message) => {
-    if (message.type() === 'error' || message.type() === 'warning') complaints.push(message.text());
+    if (message.type() === 'error' || message.type() === 'warning') errors.push(message.text());
   });
   page.on('request', (request) => {
-    if (request.method() !== 'GET') sent.push({ method: request.method(), path: new URL(request.url()).pathname });
+    if (request.method() !== 'GET')
+      writeRequests.push({ method: request.method(), path: new URL(request.url()).pathname });
   });
-  return { page, complaints, sent };
+  return { page, errors, writeRequests };
 }
 
 export const phone: BrowserContextOptions = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 
-/** As behind a proxy that knows no WebSockets: the page polls. Before it is opened. */
-export const withoutLine = (page: Page): Promise<void> =>
+/** Simulates a proxy without WebSocket support, which forces polling. Call before navigating. */
+export const blockWebSocket = (page: Page): Promise<void> =>
   page.routeWebSocket(/\/live/, (socket) => void socket.close());
 
-/** The page said nothing that it should not; what a test itself caused is named by it. */
-export function expectNoComplaints({ complaints }: WatchedPage, ...expected: RegExp[]): void {
-  expect(complaints.filter((text) => !expected.some((pattern) => pattern.test(text)))).toEqual([]);
+/** Asserts that the page logged no errors other than the expected ones. */
+export function expectNoPageErrors({ errors }: MonitoredPage, ...expected: RegExp[]): void {
+  expect(errors.filter((text) => !expected.some((pattern) => pattern.test(text)))).toEqual([]);
+}
+
+/** Runs an operation with "Try it out" on the API docs page and returns the HTTP status shown. */
+export async function tryOperation(page: Page, method: 'get' | 'post', path: string): Promise<number> {
+  const operation = page.locator(`.opblock-${method}:has([data-path="${path}"])`);
+  await operation.locator('.opblock-summary-method').click();
+  await operation.getByRole('button', { name: 'Try it out' }).click();
+  await operation.getByRole('button', { name: 'Execute' }).click();
+  const status = await operation.locator('.live-responses-table tbody .response-col_status').textContent();
+  return Number.parseInt(status ?? '', 10);
 }

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { type Browser, chromium } from 'playwright-core';
 
-// First the one without a window to draw: it needs a third less of the processors for the same pages.
-const places = [
+// Prefer the headless shell, which uses about a third less CPU.
+const chromiumPaths = [
   process.env.CHROMIUM,
   '/usr/bin/chromium-headless-shell',
   '/usr/bin/chromium',
@@ -10,11 +10,13 @@ const places = [
   '/usr/bin/google-chrome',
 ];
 
-/** The browser of this machine. Throws with what to do when there is none. */
+/** Launches the locally installed Chromium. Throws if none is found. */
 export function launchBrowser(): Promise<Browser> {
-  const executablePath = places.find((path) => path !== undefined && existsSync(path));
+  const executablePath = chromiumPaths.find((path) => path !== undefined && existsSync(path));
   if (executablePath === undefined)
-    throw new Error('no Chromium here: `apt-get install -y chromium-headless-shell`, or name one in CHROMIUM');
-  // Its sandbox needs rights that containers do not have. Nothing but our own pages is opened.
+    throw new Error(
+      'Chromium not found. Run `apt-get install -y chromium-headless-shell` or set CHROMIUM to its path.',
+    );
+  // The sandbox needs privileges that containers lack. These tests load only local pages.
   return chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-dev-shm-usage'] });
 }

@@ -1,65 +1,69 @@
 import { expect, test } from 'vitest';
-import type { IncidentPage } from '../../src/contracts/api/incidents.ts';
-import { aBrowser, expectNoComplaints, withoutLine } from './browser.ts';
-import { enter, practiceHome } from './practice-home.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { blockWebSocket, expectNoPageErrors, setUpBrowser } from './browser.ts';
+import { signInToConsole, startDemoServer } from './demo-server.ts';
 
-const browser = aBrowser();
-const older = 'f'.repeat(64);
+const browser = setUpBrowser();
+const staleHash = 'f'.repeat(64);
 
-test('a decision from a page that shows an older plan decides nothing, says so, and shows the new one', async () => {
-  const home = await practiceHome();
-  const hold = await home.hold();
+test('rejects a decision on a stale plan and shows the new plan', async () => {
+  const server = await startDemoServer();
+  const approvalRequest = await server.waitForApprovalRequest();
   const view = await browser.open();
   const { page } = view;
-  await enter(page, home);
-  // The page as it stood before the plan was made anew: what it was told then, in place of what stands now.
-  let shownOld = true;
-  await page.route(`**/api/v1/incidents/${hold.incident}`, async (route) => {
+  await signInToConsole(page, server);
+  // Simulate a page that loaded before the plan was replaced.
+  let serveStalePlan = true;
+  await page.route(`**/api/v1/incidents/${approvalRequest.incident}`, async (route) => {
     const response = await route.fetch();
-    const told = (await response.json()) as IncidentPage;
-    if (shownOld) {
-      for (const one of [...told.holds, ...told.proposals]) one.planHash = older;
-      for (const { plan } of told.proposals) plan.title = 'An older plan';
+    const body = (await response.json()) as IncidentDetails;
+    if (serveStalePlan) {
+      for (const item of [...body.approvalRequests, ...body.proposals]) item.planHash = staleHash;
+      for (const { plan } of body.proposals) plan.title = 'An older plan';
     }
-    await route.fulfill({ response, json: told });
+    await route.fulfill({ response, json: body });
   });
-  await page.goto(`${home.address}/incidents/${hold.incident}`);
+  await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
   await page.getByRole('link', { name: 'An older plan' }).waitFor();
   await page.getByRole('button', { name: 'Approve' }).click();
   const dialog = page.getByRole('dialog', { name: 'Approve this plan?' });
-  const answered = page.waitForResponse((response) => response.url().endsWith('/decision'));
-  shownOld = false;
+  const decisionResponse = page.waitForResponse((response) => response.url().endsWith('/decision'));
+  serveStalePlan = false;
   await dialog.getByRole('button', { name: 'Approve' }).click();
-  expect((await answered).status()).toBe(412);
-  await dialog.getByText('The plan has changed while you looked').waitFor();
+  expect((await decisionResponse).status()).toBe(412);
+  await dialog.getByText('The plan has changed').waitFor();
   expect(await dialog.getByRole('button', { name: 'Approve' }).isDisabled()).toBe(true);
   await dialog.getByRole('button', { name: 'Cancel' }).click();
   await page.getByText('This is a new plan').waitFor();
-  await page.getByRole('link', { name: hold.plan.title }).waitFor();
-  expect(await home.hold()).toMatchObject({ status: 'pending', approvals: [], planHash: hold.planHash });
-  expectNoComplaints(view, /412/);
+  await page.getByRole('link', { name: approvalRequest.plan.title }).waitFor();
+  expect(await server.waitForApprovalRequest()).toMatchObject({
+    status: 'pending',
+    approvals: [],
+    planHash: approvalRequest.planHash,
+  });
+  expectNoPageErrors(view, /412/);
 });
 
-test('a plan that changes while the dialog is open cannot be sent at all', async () => {
-  const home = await practiceHome();
-  const hold = await home.hold();
+test('disables submission if the plan changes while the dialog is open', async () => {
+  const server = await startDemoServer();
+  const approvalRequest = await server.waitForApprovalRequest();
   const view = await browser.open();
   const { page } = view;
-  await withoutLine(page);
-  await enter(page, home);
+  await blockWebSocket(page);
+  await signInToConsole(page, server);
   let changed = false;
-  await page.route(`**/api/v1/incidents/${hold.incident}`, async (route) => {
+  await page.route(`**/api/v1/incidents/${approvalRequest.incident}`, async (route) => {
     const response = await route.fetch();
-    const told = (await response.json()) as IncidentPage;
-    if (changed) for (const one of [...told.holds, ...told.proposals]) one.planHash = older;
-    await route.fulfill({ response, json: told });
+    const body = (await response.json()) as IncidentDetails;
+    if (changed) for (const item of [...body.approvalRequests, ...body.proposals]) item.planHash = staleHash;
+    await route.fulfill({ response, json: body });
   });
-  await page.goto(`${home.address}/incidents/${hold.incident}`);
+  await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
   await page.getByRole('button', { name: 'Approve' }).click();
   const dialog = page.getByRole('dialog', { name: 'Approve this plan?' });
   await dialog.waitFor();
   changed = true;
-  await dialog.getByText('The plan has changed while you looked').waitFor();
+  await dialog.getByText('The plan has changed').waitFor();
   expect(await dialog.getByRole('button', { name: 'Approve' }).isDisabled()).toBe(true);
-  expect(view.sent.filter(({ path }) => path.endsWith('/decision'))).toEqual([]);
+  expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toEqual([]);
 });

@@ -1,26 +1,26 @@
-import { kubernetesClusters } from '../../src/adapters/kubernetes/clusters.ts';
-import { api, down, up } from '../../tools/k8s/kube.ts';
-import { clustersContract } from '../contract/clusters-contract.ts';
-import { contractWorkloads } from './contract-workloads.ts';
+import { createKubernetesClusters } from '../../src/adapters/kubernetes/clusters.ts';
+import { createKubeClient, startControlPlane, stopControlPlane } from '../../tools/k8s/kube.ts';
+import { clustersContract } from '../port-contracts/clusters-contract.ts';
+import { createContractFixtures } from './contract-workloads.ts';
 
-/** The very contract the practice cluster keeps, on a real control plane through the shipped adapter and its own grants. */
+/** Runs the same contract as the demo cluster, against a real control plane with the shipped RBAC rules. */
 clustersContract('clusters through a kubeconfig', async () => {
-  const plane = await up({ nodes: 2 });
-  const clusters = kubernetesClusters([
+  const controlPlane = await startControlPlane({ nodes: 2 });
+  const clusters = createKubernetesClusters([
     {
       kind: 'kubeconfig',
       id: 'real',
-      path: plane.kubeconfigs.mendgate,
+      path: controlPlane.kubeconfigs.mendgate,
       reader: 'reader',
-      rehearser: 'rehearser',
+      dryRun: 'dry-run',
       executor: 'executor',
     },
   ]);
   return {
-    ...contractWorkloads(api(plane.kubeconfigs.admin)),
+    ...createContractFixtures(createKubeClient(controlPlane.kubeconfigs.admin)),
     cluster: (identity) => clusters.open('real', identity),
     async close() {
-      await down({ dir: plane.dir });
+      await stopControlPlane({ dir: controlPlane.dir });
     },
   };
 });

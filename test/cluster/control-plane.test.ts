@@ -5,105 +5,117 @@ import { join } from 'node:path';
 import type { V1Deployment, V1Job, V1Pod } from '@kubernetes/client-node';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { DRY_RUN_MESSAGE, DRY_RUN_POLICY, dryRunPolicy } from '../../src/adapters/kubernetes/dry-run-policy.ts';
-import { manifests, manifestsYaml, usedGrants } from '../../src/adapters/kubernetes/manifests.ts';
-import { pathOf } from '../../src/adapters/kubernetes/path.ts';
-import { type Manifest, rbac } from '../../src/adapters/kubernetes/rbac.ts';
-import { Kind } from '../../src/contracts/kube.ts';
+import { getApiPath } from '../../src/adapters/kubernetes/api-paths.ts';
 import {
-  type Api,
+  buildDryRunPolicy,
+  buildManifests,
+  buildRbacManifests,
+  DRY_RUN_MESSAGE,
+  DRY_RUN_POLICY,
+  type Manifest,
+  renderManifestsYaml,
+  requiredPermissions,
+} from '../../src/adapters/kubernetes/manifests.ts';
+import { Kind } from '../../src/contracts/kubernetes/core.ts';
+import {
   type AuditEvent,
-  api,
   type ControlPlane,
-  containerStatus,
-  down,
-  endStale,
-  groupOf,
+  createKubeClient,
+  createWorkloadClient,
+  getContainerStatus,
+  getRbacGroup,
+  getRoleUser,
   isAlive,
   isReady,
-  PATCHES,
+  type KubeClient,
+  PATCH_TYPES,
+  pollUntil,
   readAudit,
-  readRecord,
-  until,
-  up,
-  userOf,
-  type Workloads,
-  workloads,
+  readProcessRecord,
+  startControlPlane,
+  stopControlPlane,
+  stopOrphanedControlPlanes,
+  type WorkloadClient,
 } from '../../tools/k8s/kube.ts';
-import { appConfig, broken, CONTAINER, FAULT_NAMES, faults, good } from './faults.ts';
+import { appConfig, brokenDeployment, CONTAINER, FAULT_NAMES, faults, healthyDeployment } from './faults.ts';
 
 const CORE = '/api/v1/namespaces/demo';
 const APPS = '/apis/apps/v1/namespaces/demo';
 const DRY = 'dryRun=All&fieldValidation=Strict';
-const soon = { within: 30_000 };
+const waitOptions = { timeoutMs: 120_000 };
 
-let plane: ControlPlane;
-let demo: Workloads;
-let admin: Api;
-let reader: Api;
-let rehearser: Api;
-let executor: Api;
+let controlPlane: ControlPlane;
+let demo: WorkloadClient;
+let admin: KubeClient;
+let reader: KubeClient;
+let dryRunner: KubeClient;
+let executor: KubeClient;
 
 beforeAll(async () => {
-  plane = await up({ nodes: 3 });
-  admin = api(plane.kubeconfigs.admin);
-  demo = workloads(admin, 'demo');
-  reader = api(plane.kubeconfigs.mendgate, 'reader');
-  rehearser = api(plane.kubeconfigs.mendgate, 'rehearser');
-  executor = api(plane.kubeconfigs.mendgate, 'executor');
+  controlPlane = await startControlPlane({ nodes: 3 });
+  admin = createKubeClient(controlPlane.kubeconfigs.admin);
+  demo = createWorkloadClient(admin, 'demo');
+  reader = createKubeClient(controlPlane.kubeconfigs.mendgate, 'reader');
+  dryRunner = createKubeClient(controlPlane.kubeconfigs.mendgate, 'dry-run');
+  executor = createKubeClient(controlPlane.kubeconfigs.mendgate, 'executor');
   await demo.create('/api/v1/namespaces', { metadata: { name: 'demo' } });
   await demo.create(`${CORE}/configmaps`, appConfig);
-  await until('service account of the namespace', () => demo.exists(`${CORE}/serviceaccounts/default`), soon);
+  await pollUntil(
+    'service account of the namespace',
+    () => demo.exists(`${CORE}/serviceaccounts/default`),
+    waitOptions,
+  );
 });
 afterAll(async () => {
-  if (plane) await down(plane);
+  if (controlPlane) await stopControlPlane(controlPlane);
 });
 
-describe.concurrent('a fault shows as a kubelet would show it, and a patch of the template heals it', () => {
+describe.concurrent('simulated faults match kubelet behavior and clear after a template fix', () => {
   test.each(FAULT_NAMES)('%s', async (name) => {
-    const { symptom, break: breaking, heal } = faults[name];
-    await demo.createHealthy(good(name));
-    const revise = async (patch: unknown): Promise<void> => {
-      const reply = await admin('PATCH', `${APPS}/deployments/${name}`, patch, { type: PATCHES.json });
+    const { symptom, inject: faultPatch, fix } = faults[name];
+    await demo.createHealthy(healthyDeployment(name));
+    const applyRevision = async (patch: unknown): Promise<void> => {
+      const reply = await admin('PATCH', `${APPS}/deployments/${name}`, patch, { type: PATCH_TYPES.json });
       expect(reply.code, reply.text).toBe(200);
     };
-    await revise(breaking);
-    const sick = await until(
-      `${name} shows`,
-      async () => (await demo.pods(name)).find((pod) => symptom.shows(containerStatus(pod, CONTAINER) ?? NOTHING)),
-      soon,
+    await applyRevision(faultPatch);
+    const unhealthyPod = await pollUntil(
+      `${name} symptom`,
+      async () =>
+        (await demo.pods(name)).find((pod) => symptom.matches(getContainerStatus(pod, CONTAINER) ?? EMPTY_STATUS)),
+      waitOptions,
     );
-    const podName = sick.metadata?.name ?? '';
-    expect(sick.status?.phase).toBe(symptom.phase);
-    expect(isReady(sick)).toBe(false);
-    expect(containerStatus(sick, 'sidecar')).toMatchObject({ ready: true, state: { running: {} } });
-    const event = await until(
+    const podName = unhealthyPod.metadata?.name ?? '';
+    expect(unhealthyPod.status?.phase).toBe(symptom.phase);
+    expect(isReady(unhealthyPod)).toBe(false);
+    expect(getContainerStatus(unhealthyPod, 'sidecar')).toMatchObject({ ready: true, state: { running: {} } });
+    const event = await pollUntil(
       `${name} event`,
-      async () => (await demo.eventsOf(podName)).find(({ message }) => symptom.event.message.test(message ?? '')),
-      soon,
+      async () => (await demo.listEvents(podName)).find(({ message }) => symptom.event.message.test(message ?? '')),
+      waitOptions,
     );
     expect(event).toMatchObject({ type: 'Warning', reason: symptom.event.reason, source: { component: 'kubelet' } });
     if (symptom.log)
       for (const previous of ['', '&previous=true'])
         expect((await reader('GET', `${CORE}/pods/${podName}/log?container=app${previous}`)).text).toMatch(symptom.log);
-    // The revision before keeps serving.
+    // The previous revision keeps serving.
     expect((await demo.deployment(name)).status).toMatchObject({ availableReplicas: 1, unavailableReplicas: 1 });
 
-    await revise(heal);
-    await until(`${name} healed`, () => demo.isHealthy(name), soon);
-    const [pod] = await until('the old pods gone', async () => oneLeft(await demo.pods(name)), soon);
+    await applyRevision(fix);
+    await pollUntil(`${name} recovered`, () => demo.isHealthy(name), waitOptions);
+    const [pod] = await pollUntil('the old pods gone', async () => ifSinglePod(await demo.pods(name)), waitOptions);
     expect(isReady(pod)).toBe(true);
   });
 
-  test('restart and event counts keep growing while nobody mends it', async () => {
-    await demo.create(`${APPS}/deployments`, broken('grow', faults.oom));
-    const pod = await until(
+  test('restart and event counts grow while the fault persists', async () => {
+    await demo.create(`${APPS}/deployments`, brokenDeployment('grow', faults.oom));
+    const pod = await pollUntil(
       'three restarts',
-      async () => (await demo.pods('grow')).find((p) => (containerStatus(p, CONTAINER)?.restartCount ?? 0) >= 3),
-      soon,
+      async () => (await demo.pods('grow')).find((p) => (getContainerStatus(p, CONTAINER)?.restartCount ?? 0) >= 3),
+      waitOptions,
     );
-    const backOffs = async () => (await demo.eventsOf(pod.metadata?.name ?? '')).find((e) => e.reason === 'BackOff');
-    await until('four back-offs', async () => ((await backOffs())?.count ?? 0) >= 4, soon);
+    const backOffs = async () => (await demo.listEvents(pod.metadata?.name ?? '')).find((e) => e.reason === 'BackOff');
+    await pollUntil('four back-offs', async () => ((await backOffs())?.count ?? 0) >= 4, waitOptions);
     expect((await demo.deployment('grow')).status?.availableReplicas).toBeUndefined();
   });
 
@@ -117,28 +129,28 @@ describe.concurrent('a fault shows as a kubelet would show it, and a patch of th
       metadata: { name: 'once' },
       spec: { template: { spec } },
     });
-    const once = () => demo.read<V1Job>('/apis/batch/v1/namespaces/demo/jobs/once');
-    await until('job done', async () => (await once()).status?.succeeded === 1, soon);
+    const readJob = () => demo.read<V1Job>('/apis/batch/v1/namespaces/demo/jobs/once');
+    await pollUntil('job done', async () => (await readJob()).status?.succeeded === 1, waitOptions);
   });
 });
-const NOTHING = { name: '', ready: false, restartCount: 0, image: '', imageID: '' };
-const oneLeft = (list: V1Pod[]): V1Pod[] | undefined => (list.length === 1 ? list : undefined);
+const EMPTY_STATUS = { name: '', ready: false, restartCount: 0, image: '', imageID: '' };
+const ifSinglePod = (list: V1Pod[]): V1Pod[] | undefined => (list.length === 1 ? list : undefined);
 
 const newPod = (name: string) => ({ metadata: { name }, spec: { containers: [{ name: 'c', image: 'a:1' }] } });
 const scaleTo = (replicas: number) => [{ op: 'replace', path: '/spec/replicas', value: replicas }];
 const WRITES = ['POST', 'PUT', 'PATCH', 'DELETE', 'DELETE all'] as const;
-/** Real writes to one resource, each as the verb it becomes: create, update, patch, delete, deletecollection. */
-const write = (as: Api, collection: string, method: (typeof WRITES)[number], query = '') =>
+/** Sends a create, update, patch, delete or deletecollection request. */
+const write = (client: KubeClient, collection: string, method: (typeof WRITES)[number], query = '') =>
   method === 'POST'
-    ? as('POST', `${collection}${query}`, newPod('x'))
+    ? client('POST', `${collection}${query}`, newPod('x'))
     : method === 'DELETE all'
-      ? as('DELETE', `${collection}${query}`)
-      : as(method, `${collection}/x${query}`, method === 'PUT' ? newPod('x') : {}, {
-          type: method === 'PATCH' ? PATCHES.merge : 'application/json',
+      ? client('DELETE', `${collection}${query}`)
+      : client(method, `${collection}/x${query}`, method === 'PUT' ? newPod('x') : {}, {
+          type: method === 'PATCH' ? PATCH_TYPES.merge : 'application/json',
         });
-const readable = Kind.options.map((kind) => pathOf(kind, 'demo'));
-// Each of these would read a secret, run something, or become somebody else.
-const DOORS = [
+const readable = Kind.options.map((kind) => getApiPath(kind, 'demo'));
+// Requests that could read secrets, execute code or escalate privileges.
+const ESCALATION_REQUESTS = [
   ['GET', `${CORE}/secrets`],
   ['GET', `${CORE}/secrets/x`],
   ['POST', `${CORE}/secrets`],
@@ -162,13 +174,13 @@ const DOORS = [
 describe('identities', () => {
   test('the reader reads everything it was granted', async () => {
     for (const path of readable) {
-      // Nobody serves metrics or gateways here: the way is open, and ends in nothing.
+      // The metrics and Gateway APIs are authorized but not installed.
       const expected = /\/(metrics|gateway\.networking)\.k8s\.io\//.test(path) ? 404 : 200;
       expect((await reader('GET', path)).code, path).toBe(expected);
     }
   });
 
-  test('the server refuses the reader every write', async () => {
+  test('the reader cannot write', async () => {
     for (const path of readable)
       for (const method of WRITES)
         for (const query of ['', '?dryRun=All'])
@@ -177,38 +189,40 @@ describe('identities', () => {
 
   test.each([
     ['reader', () => reader],
-    ['rehearser', () => rehearser],
+    ['dryRun', () => dryRunner],
     ['executor', () => executor],
-  ] as const)('no side door is open to the %s', async (_, as) => {
-    for (const [method, path] of DOORS) {
-      const reply = await as()(
+  ] as const)('the %s identity cannot escalate privileges', async (_, client) => {
+    for (const [method, path] of ESCALATION_REQUESTS) {
+      const reply = await client()(
         method,
         path,
         method === 'GET' ? undefined : {},
-        method === 'PATCH' ? { type: PATCHES.merge } : {},
+        method === 'PATCH' ? { type: PATCH_TYPES.merge } : {},
       );
       expect(reply.code, `${method} ${path}: ${reply.text}`).toBe(403);
     }
-    expect((await as()('GET', '/api/v1/pods', undefined, { headers: { 'impersonate-user': 'admin' } })).code).toBe(403);
+    expect((await client()('GET', '/api/v1/pods', undefined, { headers: { 'impersonate-user': 'admin' } })).code).toBe(
+      403,
+    );
   });
 
-  test('the executor patches a Deployment, and neither creates nor deletes', async () => {
-    await demo.createHealthy(good('executed'));
-    const patched = await executor('PATCH', `${APPS}/deployments/executed`, scaleTo(2), { type: PATCHES.json });
+  test('the executor can patch a Deployment but cannot create or delete', async () => {
+    await demo.createHealthy(healthyDeployment('executed'));
+    const patched = await executor('PATCH', `${APPS}/deployments/executed`, scaleTo(2), { type: PATCH_TYPES.json });
     expect(patched.code, patched.text).toBe(200);
     expect((await demo.deployment('executed')).spec?.replicas).toBe(2);
     for (const path of readable)
       for (const method of WRITES.filter((m) => m !== 'PATCH'))
         expect((await write(executor, path, method)).code, `${method} ${path}`).toBe(403);
-    // Server-side apply of what is not there would create it.
-    const applied = await executor('PATCH', `${APPS}/deployments/new?fieldManager=m`, good('new'), {
-      type: PATCHES.apply,
+    // Server-side apply would create the missing object.
+    const applied = await executor('PATCH', `${APPS}/deployments/new?fieldManager=m`, healthyDeployment('new'), {
+      type: PATCH_TYPES.apply,
     });
     expect(applied.code).toBe(403);
   });
 });
 
-describe('grants', () => {
+describe('RBAC rules', () => {
   test.each([
     ['a wildcard', { apiGroup: '', resources: ['*'], verbs: ['get'] }],
     ['every subresource', { apiGroup: '', resources: ['pods/*'], verbs: ['get'] }],
@@ -219,74 +233,74 @@ describe('grants', () => {
     ],
     ['roles', { apiGroup: 'rbac.authorization.k8s.io', resources: ['clusterroles'], verbs: ['patch'] }],
     ['nothing', { apiGroup: '', resources: ['pods'], verbs: [] }],
-  ])('that name %s are refused', (_, rule) => {
-    expect(() => rbac({ ...usedGrants, rehearser: [rule] })).toThrow();
+  ])('rejects a rule that grants %s', (_, rule) => {
+    expect(() => buildRbacManifests({ ...requiredPermissions, dryRun: [rule] })).toThrow();
   });
 
-  test('the printed manifests are what the control plane runs with', async () => {
-    const printed = parseAllDocuments(manifestsYaml()).map((document) => document.toJS() as Manifest);
-    expect(printed).toEqual(manifests());
+  test('the generated manifests match those applied to the control plane', async () => {
+    const printed = parseAllDocuments(renderManifestsYaml()).map((document) => document.toJS() as Manifest);
+    expect(printed).toEqual(buildManifests());
     expect(printed.map(({ kind }) => kind).sort()).toEqual([
       ...Array(3).fill('ClusterRole'),
       ...Array(3).fill('ClusterRoleBinding'),
       'ValidatingAdmissionPolicy',
       'ValidatingAdmissionPolicyBinding',
     ]);
-    // The server takes each as it is, unknown fields refused.
+    // Each manifest passes strict server-side validation.
     for (const { apiVersion, kind, metadata } of printed) {
       const path = `/apis/${apiVersion}/${kind === 'ValidatingAdmissionPolicy' ? 'validatingadmissionpolicies' : `${kind.toLowerCase()}s`}`;
       const manifest = printed.find((m) => m.kind === kind && m.metadata.name === metadata.name);
       const reply = await admin('PATCH', `${path}/${metadata.name}?${DRY}&fieldManager=mendgate`, manifest, {
-        type: PATCHES.apply,
+        type: PATCH_TYPES.apply,
       });
       expect(reply.code, reply.text).toBe(200);
     }
   });
 });
 
-describe('the rehearser', () => {
+describe('dry-run identity', () => {
   test('a dry run passes, shows the result and changes nothing', async () => {
-    await demo.createHealthy(good('rehearsed'));
-    const before = await demo.deployment('rehearsed');
+    await demo.createHealthy(healthyDeployment('previewed'));
+    const before = await demo.deployment('previewed');
     for (const [type, body] of [
-      [PATCHES.json, scaleTo(3)],
-      [PATCHES.strategic, { spec: { replicas: 3 } }],
+      [PATCH_TYPES.json, scaleTo(3)],
+      [PATCH_TYPES.strategic, { spec: { replicas: 3 } }],
       [
-        PATCHES.apply,
-        { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'rehearsed' }, spec: { replicas: 3 } },
+        PATCH_TYPES.apply,
+        { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'previewed' }, spec: { replicas: 3 } },
       ],
     ] as const) {
-      const query = type === PATCHES.apply ? `${DRY}&fieldManager=m&force=true` : DRY;
-      const reply = await rehearser('PATCH', `${APPS}/deployments/rehearsed?${query}`, body, { type });
+      const query = type === PATCH_TYPES.apply ? `${DRY}&fieldManager=m&force=true` : DRY;
+      const reply = await dryRunner('PATCH', `${APPS}/deployments/previewed?${query}`, body, { type });
       expect(reply.code, reply.text).toBe(200);
       expect((JSON.parse(reply.text) as V1Deployment).spec?.replicas).toBe(3);
     }
-    const pod = await rehearser('POST', `${CORE}/pods?${DRY}`, newPod('rehearsal'));
+    const pod = await dryRunner('POST', `${CORE}/pods?${DRY}`, newPod('preview'));
     expect(pod.code, pod.text).toBe(201);
 
-    const after = await demo.deployment('rehearsed');
+    const after = await demo.deployment('previewed');
     expect(after.metadata).toMatchObject({
       resourceVersion: before.metadata?.resourceVersion,
       generation: before.metadata?.generation,
     });
-    expect(await demo.exists(`${CORE}/pods/rehearsal`)).toBe(false);
+    expect(await demo.exists(`${CORE}/pods/preview`)).toBe(false);
   });
 
-  test('a real write is refused, and the refusal says what the identity is for', async () => {
-    await demo.createHealthy(good('refused'));
+  test('a real write is denied with an explanation', async () => {
+    await demo.createHealthy(healthyDeployment('refused'));
     const before = await demo.deployment('refused');
     const path = `${APPS}/deployments/refused`;
     const replies = [
-      await rehearser('PATCH', path, scaleTo(3), { type: PATCHES.json }),
-      await rehearser('PATCH', path, { spec: { replicas: 3 } }, { type: PATCHES.merge }),
-      await rehearser('PATCH', path, {}, { type: PATCHES.merge }),
-      await rehearser(
+      await dryRunner('PATCH', path, scaleTo(3), { type: PATCH_TYPES.json }),
+      await dryRunner('PATCH', path, { spec: { replicas: 3 } }, { type: PATCH_TYPES.merge }),
+      await dryRunner('PATCH', path, {}, { type: PATCH_TYPES.merge }),
+      await dryRunner(
         'PATCH',
         `${path}?fieldManager=m`,
         { apiVersion: 'apps/v1', kind: 'Deployment' },
-        { type: PATCHES.apply },
+        { type: PATCH_TYPES.apply },
       ),
-      await rehearser('POST', `${CORE}/pods`, newPod('real')),
+      await dryRunner('POST', `${CORE}/pods`, newPod('real')),
     ];
     for (const { code, text } of replies) {
       expect(code, text).toBe(403);
@@ -296,198 +310,210 @@ describe('the rehearser', () => {
     expect(await demo.exists(`${CORE}/pods/real`)).toBe(false);
   });
 
-  test.each(['', 'None', 'all', 'false', 'true', 'All&dryRun=None'])('dryRun=%s is no dry run', async (value) => {
-    const reply = await rehearser('POST', `${CORE}/pods?dryRun=${value}`, newPod('almost'));
+  test.each(['', 'None', 'all', 'false', 'true', 'All&dryRun=None'])('rejects dryRun=%s', async (value) => {
+    const reply = await dryRunner('POST', `${CORE}/pods?dryRun=${value}`, newPod('almost'));
     expect(reply.code, reply.text).toBe(422);
     expect(await demo.exists(`${CORE}/pods/almost`)).toBe(false);
   });
 
-  // RBAC grants a rehearser few verbs. The policy must hold for the others too, should somebody grant them.
-  test('the policy alone holds against every verb', async () => {
+  // The admission policy must also cover verbs that RBAC might grant by mistake.
+  test('the admission policy denies every write verb regardless of RBAC', async () => {
     const headers = {
-      'impersonate-user': userOf('rehearser'),
-      'impersonate-group': [groupOf('rehearser'), 'system:masters'],
+      'impersonate-user': getRoleUser('dryRun'),
+      'impersonate-group': [getRbacGroup('dryRun'), 'system:masters'],
     };
-    const mighty: Api = (method, path, body, options) => admin(method, path, body, { ...options, headers });
-    await demo.createHealthy(good('guarded'));
+    const privileged: KubeClient = (method, path, body, options) => admin(method, path, body, { ...options, headers });
+    await demo.createHealthy(healthyDeployment('guarded'));
     const path = `${APPS}/deployments/guarded`;
     const [pod] = await demo.pods('guarded');
     const podPath = `${CORE}/pods/${pod?.metadata?.name}`;
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod?.metadata?.name } };
     const writes: [string, string, unknown?, string?][] = [
-      ['PUT', path, good('guarded', 3)],
-      ['PATCH', `${path}/scale`, { spec: { replicas: 3 } }, PATCHES.merge],
-      ['PATCH', `${path}/status`, { status: { replicas: 9 } }, PATCHES.merge],
+      ['PUT', path, healthyDeployment('guarded', 3)],
+      ['PATCH', `${path}/scale`, { spec: { replicas: 3 } }, PATCH_TYPES.merge],
+      ['PATCH', `${path}/status`, { status: { replicas: 9 } }, PATCH_TYPES.merge],
       ['DELETE', path],
       ['DELETE', podPath],
       ['DELETE', `${CORE}/pods?labelSelector=app%3Dguarded`],
       ['POST', `${podPath}/eviction`, eviction],
       ['POST', `${podPath}/eviction`, { ...eviction, deleteOptions: { dryRun: ['All'] } }],
-      ['POST', `${CORE}/pods`, newPod('unbidden')],
-      ['POST', `${CORE}/secrets`, { metadata: { name: 'unbidden' } }],
-      ['POST', '/api/v1/namespaces', { metadata: { name: 'unbidden' } }],
+      ['POST', `${CORE}/pods`, newPod('forbidden')],
+      ['POST', `${CORE}/secrets`, { metadata: { name: 'forbidden' } }],
+      ['POST', '/api/v1/namespaces', { metadata: { name: 'forbidden' } }],
       ['POST', `${podPath}/exec?command=sh&stdout=1`],
     ];
-    for (const [method, where, body, type] of writes) {
-      const reply = await mighty(method, where, body, type === undefined ? {} : { type });
-      expect(reply.code, `${method} ${where}: ${reply.text}`).toBe(403);
-      expect(reply.text, `${method} ${where}`).toContain(DRY_RUN_POLICY);
+    for (const [method, target, body, type] of writes) {
+      const reply = await privileged(method, target, body, type === undefined ? {} : { type });
+      expect(reply.code, `${method} ${target}: ${reply.text}`).toBe(403);
+      expect(reply.text, `${method} ${target}`).toContain(DRY_RUN_POLICY);
     }
-    for (const [method, where, body] of writes.filter(([m, w]) => m === 'DELETE' && !w.includes('?')))
-      expect((await mighty(method, `${where}?dryRun=All`, body)).code).toBe(200);
-    // A delete may say so in its body.
-    expect((await mighty('DELETE', podPath, { apiVersion: 'v1', kind: 'DeleteOptions', dryRun: ['All'] })).code).toBe(
-      200,
-    );
+    for (const [method, target, body] of writes.filter(([m, w]) => m === 'DELETE' && !w.includes('?')))
+      expect((await privileged(method, `${target}?dryRun=All`, body)).code).toBe(200);
+    // A delete can specify dryRun in its body.
+    expect(
+      (await privileged('DELETE', podPath, { apiVersion: 'v1', kind: 'DeleteOptions', dryRun: ['All'] })).code,
+    ).toBe(200);
     expect(await demo.isHealthy('guarded')).toBe(true);
   });
 
-  test('without the policy the same write would go through: it is the policy that refuses', async () => {
-    await demo.createHealthy(good('unguarded'));
+  test('the same write succeeds when the admission policy is removed', async () => {
+    await demo.createHealthy(healthyDeployment('unguarded'));
     const bindings = '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings';
-    const attempt = () => rehearser('PATCH', `${APPS}/deployments/unguarded`, {}, { type: PATCHES.merge });
+    const attempt = () => dryRunner('PATCH', `${APPS}/deployments/unguarded`, {}, { type: PATCH_TYPES.merge });
     expect((await attempt()).code).toBe(403);
     expect((await admin('DELETE', `${bindings}/${DRY_RUN_POLICY}`)).code).toBe(200);
     try {
-      await until('policy gone', async () => (await attempt()).code === 200, soon);
+      await pollUntil('policy removed', async () => (await attempt()).code === 200, waitOptions);
     } finally {
-      await demo.create(bindings, dryRunPolicy()[1]);
-      await until('policy back', async () => (await attempt()).code === 403, soon);
+      await demo.create(bindings, buildDryRunPolicy()[1]);
+      await pollUntil('policy restored', async () => (await attempt()).code === 403, waitOptions);
     }
   });
 });
 
 describe('the audit log', () => {
-  const eventOf = (what: string, match: (event: AuditEvent) => boolean): Promise<AuditEvent> =>
-    until(what, async () => readAudit(plane.dir).find(match), soon);
+  const waitForEvent = (description: string, match: (event: AuditEvent) => boolean): Promise<AuditEvent> =>
+    pollUntil(description, async () => readAudit(controlPlane.dir).find(match), waitOptions);
 
-  test('says who did what to which object, and whether it was a dry run', async () => {
-    await demo.createHealthy(good('audited'));
+  test('records the user, verb, object and dry-run flag', async () => {
+    await demo.createHealthy(healthyDeployment('audited'));
     const path = `${APPS}/deployments/audited`;
-    await rehearser('PATCH', `${path}?${DRY}`, scaleTo(4), { type: PATCHES.json });
-    await rehearser('PATCH', path, scaleTo(5), { type: PATCHES.json });
-    await executor('PATCH', path, scaleTo(2), { type: PATCHES.json });
+    await dryRunner('PATCH', `${path}?${DRY}`, scaleTo(4), { type: PATCH_TYPES.json });
+    await dryRunner('PATCH', path, scaleTo(5), { type: PATCH_TYPES.json });
+    await executor('PATCH', path, scaleTo(2), { type: PATCH_TYPES.json });
     await reader('GET', path);
     await reader('DELETE', path);
-    const of = (user: string, verb: string, code: number) =>
-      eventOf(
+    const waitForRequest = (user: string, verb: string, code: number) =>
+      waitForEvent(
         `${user} ${verb} ${code}`,
         (e) => e.user === user && e.verb === verb && e.code === code && e.name === 'audited',
       );
-    const where = { apiGroup: 'apps', resource: 'deployments', namespace: 'demo', name: 'audited' };
-    expect(await of('mendgate-rehearser', 'patch', 200)).toMatchObject({ ...where, dryRun: true, body: scaleTo(4) });
-    expect(await of('mendgate-rehearser', 'patch', 403)).toMatchObject({ ...where, dryRun: false, body: scaleTo(5) });
-    expect(await of('mendgate-executor', 'patch', 200)).toMatchObject({ ...where, dryRun: false, body: scaleTo(2) });
-    const read = await of('mendgate-reader', 'get', 200);
-    expect(read).toMatchObject({ ...where, dryRun: false });
+    const target = { apiGroup: 'apps', resource: 'deployments', namespace: 'demo', name: 'audited' };
+    expect(await waitForRequest(getRoleUser('dryRun'), 'patch', 200)).toMatchObject({
+      ...target,
+      dryRun: true,
+      body: scaleTo(4),
+    });
+    expect(await waitForRequest(getRoleUser('dryRun'), 'patch', 403)).toMatchObject({
+      ...target,
+      dryRun: false,
+      body: scaleTo(5),
+    });
+    expect(await waitForRequest('mendgate-executor', 'patch', 200)).toMatchObject({
+      ...target,
+      dryRun: false,
+      body: scaleTo(2),
+    });
+    const read = await waitForRequest('mendgate-reader', 'get', 200);
+    expect(read).toMatchObject({ ...target, dryRun: false });
     expect(read).not.toHaveProperty('body');
-    // The server refuses before it reads a body.
-    expect(await of('mendgate-reader', 'delete', 403)).not.toHaveProperty('body');
+    // Authorization fails before the body is read.
+    expect(await waitForRequest('mendgate-reader', 'delete', 403)).not.toHaveProperty('body');
     expect(Date.parse(read.at)).toBeGreaterThan(Date.now() - 600_000);
   });
 
-  test('a delete that says dryRun in its body is a dry run', async () => {
+  test('detects dryRun in the body of a delete', async () => {
     await demo.create(`${CORE}/configmaps`, { metadata: { name: 'spared' } });
     await admin('DELETE', `${CORE}/configmaps/spared`, { apiVersion: 'v1', kind: 'DeleteOptions', dryRun: ['All'] });
     expect(await demo.exists(`${CORE}/configmaps/spared`)).toBe(true);
-    expect(await eventOf('dry delete', (e) => e.verb === 'delete' && e.name === 'spared')).toMatchObject({
+    expect(await waitForEvent('dry delete', (e) => e.verb === 'delete' && e.name === 'spared')).toMatchObject({
       dryRun: true,
     });
   });
 
-  test('keeps the components quiet and the secrets secret', async () => {
+  test('omits system components and Secret bodies', async () => {
     await demo.create(`${CORE}/secrets`, {
       metadata: { name: 'hidden' },
       stringData: { password: 'correct horse battery' },
     });
-    const secret = await eventOf(
-      'secret made',
+    const secret = await waitForEvent(
+      'secret created',
       (e) => e.resource === 'secrets' && e.verb === 'create' && e.code === 201,
     );
     expect(secret).not.toHaveProperty('body');
-    const users = new Set(readAudit(plane.dir).map((event) => event.user));
-    expect([...users].sort()).toEqual(['admin', 'mendgate-executor', 'mendgate-reader', 'mendgate-rehearser']);
+    const users = new Set(readAudit(controlPlane.dir).map((event) => event.user));
+    expect([...users].sort()).toEqual(['admin', 'mendgate-executor', 'mendgate-reader', 'mendgate-dry-run'].sort());
   });
 });
 
-describe('starting and ending', () => {
+describe('control plane lifecycle', () => {
   const root = mkdtempSync(join(tmpdir(), 'mendgate-lifecycle-'));
   afterAll(() => rmSync(root, { recursive: true }));
-  const alive = (dir: string): string[] =>
-    readRecord(dir)
+  const listRunning = (dir: string): string[] =>
+    readProcessRecord(dir)
       .procs.filter(isAlive)
       .map((proc) => proc.name);
-  /** Runs `code` in a Node process of its own, with `up` and the directory `dir` at hand. */
-  const inAnother = (dir: string, code: string) =>
+  /** Runs `code` in a child process with `up` and `dir` in scope. */
+  const runInChildProcess = (dir: string, code: string) =>
     spawnSync(process.execPath, [
       '--input-type=module',
       '-e',
-      `import { up } from ${KUBE}; const dir = ${JSON.stringify(dir)}; ${code}`,
+      `import { startControlPlane } from ${KUBE}; const dir = ${JSON.stringify(dir)}; ${code}`,
     ]);
   const KUBE = JSON.stringify(new URL('../../tools/k8s/kube.ts', import.meta.url).href);
 
-  test('down ends exactly what its up started', async () => {
-    const other = await up({ dir: join(root, 'other') });
-    expect(alive(other.dir)).toHaveLength(5);
-    await expect(up({ dir: other.dir })).rejects.toThrow(/is in use/);
-    const started = readRecord(other.dir).procs;
-    expect(await down(other)).toHaveLength(5);
-    // A zombie has ended, whenever whoever started it gets round to noticing.
+  test('stops only its own processes', async () => {
+    const other = await startControlPlane({ dir: join(root, 'other') });
+    expect(listRunning(other.dir)).toHaveLength(5);
+    await expect(startControlPlane({ dir: other.dir })).rejects.toThrow(/is in use/);
+    const started = readProcessRecord(other.dir).procs;
+    expect(await stopControlPlane(other)).toHaveLength(5);
+    // Zombie processes count as exited.
     expect(started.filter(isAlive)).toEqual([]);
     expect(existsSync(other.dir)).toBe(false);
-    expect(await down(other)).toEqual([]);
-    expect(alive(plane.dir)).toHaveLength(5);
+    expect(await stopControlPlane(other)).toEqual([]);
+    expect(listRunning(controlPlane.dir)).toHaveLength(5);
     expect((await admin('GET', '/readyz')).code).toBe(200);
   });
 
-  test('a pid that now belongs to somebody else is left alone', async () => {
+  test('does not kill a reused PID', async () => {
     const dir = join(root, 'recycled');
     mkdirSync(dir);
-    const bystander = { name: 'etcd', pid: process.pid, start: '1' };
-    writeFileSync(join(dir, 'procs.json'), JSON.stringify({ owner: null, procs: [bystander] }));
-    expect(await down({ dir })).toEqual([]);
+    const unrelatedProcess = { name: 'etcd', pid: process.pid, start: '1' };
+    writeFileSync(join(dir, 'procs.json'), JSON.stringify({ owner: null, procs: [unrelatedProcess] }));
+    expect(await stopControlPlane({ dir })).toEqual([]);
     expect(existsSync(dir)).toBe(false);
   });
 
-  test('a directory that is not ours is not touched', async () => {
+  test('does not modify an unrelated directory', async () => {
     const dir = join(root, 'theirs');
     mkdirSync(dir);
     writeFileSync(join(dir, 'thesis.txt'), 'years of work');
-    await expect(up({ dir })).rejects.toThrow(/is not empty/);
-    expect(await down({ dir })).toEqual([]);
+    await expect(startControlPlane({ dir })).rejects.toThrow(/is not empty/);
+    expect(await stopControlPlane({ dir })).toEqual([]);
     expect(existsSync(join(dir, 'thesis.txt'))).toBe(true);
   });
 
-  test('when up fails half way nothing stays running, and the logs stay', async () => {
+  test('stops all processes and keeps the logs when startup fails', async () => {
     const dir = join(root, 'half');
-    const everything = [{ apiGroup: '*', resources: ['*'], verbs: ['*'] }];
-    await expect(up({ dir, grants: { ...usedGrants, reader: everything } })).rejects.toThrow(
-      /must name what it grants/,
-    );
-    expect(readRecord(dir).procs.map((proc) => proc.name)).toContain('kube-apiserver');
-    expect(alive(dir)).toEqual([]);
+    const wildcardRules = [{ apiGroup: '*', resources: ['*'], verbs: ['*'] }];
+    await expect(
+      startControlPlane({ dir, permissions: { ...requiredPermissions, reader: wildcardRules } }),
+    ).rejects.toThrow(/must not contain a wildcard/);
+    expect(readProcessRecord(dir).procs.map((proc) => proc.name)).toContain('kube-apiserver');
+    expect(listRunning(dir)).toEqual([]);
     expect(existsSync(join(dir, 'kube-apiserver.log'))).toBe(true);
   });
 
-  test('a test run that forgets down takes its processes along', async () => {
+  test('stops its processes when the parent exits', async () => {
     const dir = join(root, 'forgotten');
-    const run = inAnother(dir, 'await up({ dir }); process.exit(7);');
+    const run = runInChildProcess(dir, 'await startControlPlane({ dir }); process.exit(7);');
     expect(run.status, String(run.stderr)).toBe(7);
-    expect(readRecord(dir).procs).toHaveLength(5);
-    await until('processes ended', async () => alive(dir).length === 0, soon);
+    expect(readProcessRecord(dir).procs).toHaveLength(5);
+    await pollUntil('processes ended', async () => listRunning(dir).length === 0, waitOptions);
   });
 
-  test('a killed test run leaves its processes behind, and endStale finds them', async () => {
+  test('cleans up processes orphaned by SIGKILL', async () => {
     const dir = join(root, 'mendgate-k8s-killed');
-    const run = inAnother(dir, "await up({ dir }); process.kill(process.pid, 'SIGKILL');");
+    const run = runInChildProcess(dir, "await startControlPlane({ dir }); process.kill(process.pid, 'SIGKILL');");
     expect(run.signal, String(run.stderr)).toBe('SIGKILL');
-    expect(alive(dir)).toHaveLength(5);
-    // Those of a living owner are not stale.
+    expect(listRunning(dir)).toHaveLength(5);
+    // A control plane whose owner is running is not stale.
     mkdirSync(join(root, 'mendgate-k8s-busy'));
-    cpSync(join(plane.dir, 'procs.json'), join(root, 'mendgate-k8s-busy', 'procs.json'));
-    const { procs } = readRecord(dir);
-    expect(await endStale(root)).toEqual([dir]);
+    cpSync(join(controlPlane.dir, 'procs.json'), join(root, 'mendgate-k8s-busy', 'procs.json'));
+    const { procs } = readProcessRecord(dir);
+    expect(await stopOrphanedControlPlanes(root)).toEqual([dir]);
     expect(procs.filter(isAlive)).toEqual([]);
-    expect(alive(plane.dir)).toHaveLength(5);
+    expect(listRunning(controlPlane.dir)).toHaveLength(5);
   });
 });

@@ -7,25 +7,25 @@ export type FaultName = (typeof FAULT_NAMES)[number];
 export type ClusterFault = {
   readonly name: FaultName;
   readonly title: string;
-  /** JSON Patch that turns a healthy Deployment made by `good` into a faulty one: a first or a second revision. */
-  readonly break: readonly Operation[];
-  /** JSON Patch that mends it by changing the template back. */
-  readonly heal: readonly Operation[];
+  /** JSON Patch that injects the fault into a `healthyDeployment`. */
+  readonly inject: readonly Operation[];
+  /** JSON Patch that reverts the fault. */
+  readonly fix: readonly Operation[];
   readonly symptom: Symptom;
 };
 export type Symptom = {
   readonly phase: 'Running' | 'Pending';
-  /** The status of container `app` when the fault is fully there. */
-  readonly shows: (status: V1ContainerStatus) => boolean;
+  /** Whether the `app` container's status shows the fault. */
+  readonly matches: (status: V1ContainerStatus) => boolean;
   readonly event: { readonly reason: string; readonly message: RegExp };
-  /** What the container's log says, the one before the restart too. */
+  /** Matches both the current and the previous container log. */
   readonly log?: RegExp;
 };
 
 export const CONTAINER = 'app';
-/** The real Deployment is played by stages that read these: whoever diagnoses must not be shown them. */
-export const KNOB_PREFIX = 'fault.sim/';
-const knobs = {
+/** These annotations drive the kwok stages and must be hidden from diagnosis. */
+export const SIMULATOR_ANNOTATION_PREFIX = 'fault.sim/';
+const simulatorAnnotations = {
   'fault.sim/container': CONTAINER,
   'fault.sim/needs-memory': '128Mi',
   'fault.sim/needs-env': 'DATABASE_URL',
@@ -34,11 +34,11 @@ const knobs = {
   'fault.sim/known-refs': 'configmap/app-config',
 };
 
-/** The ConfigMap that `good` refers to. The simulated kubelet does not look for it; a diagnoser would. */
+/** The ConfigMap that `healthyDeployment` references. The simulated kubelet ignores it, but diagnosis checks it. */
 export const appConfig: V1ConfigMap = { metadata: { name: 'app-config' }, data: { LOG_LEVEL: 'info' } };
 
-/** A Deployment whose pods become ready: the container `app`, which faults are about, and a sidecar that is always well. */
-export function good(name: string, replicas = 1): V1Deployment {
+/** Builds a Deployment with an `app` container, which faults target, and a sidecar that stays healthy. */
+export function healthyDeployment(name: string, replicas = 1): V1Deployment {
   const app = {
     name: CONTAINER,
     image: 'shop/app:1.4.2',
@@ -56,23 +56,23 @@ export function good(name: string, replicas = 1): V1Deployment {
       replicas,
       selector: { matchLabels: { app: name } },
       template: {
-        metadata: { labels: { app: name }, annotations: { ...knobs } },
+        metadata: { labels: { app: name }, annotations: { ...simulatorAnnotations } },
         spec: { containers: [app, { name: 'sidecar', image: 'shop/proxy:2' }] },
       },
     },
   };
 }
 
-/** The same, faulty from its first revision on. */
-export function broken(name: string, fault: ClusterFault, replicas = 1): V1Deployment {
-  const deployment = good(name, replicas);
-  const errors = applyPatch(deployment, structuredClone([...fault.break])).filter((error) => error !== null);
+/** Builds a Deployment whose first revision has the fault. */
+export function brokenDeployment(name: string, fault: ClusterFault, replicas = 1): V1Deployment {
+  const deployment = healthyDeployment(name, replicas);
+  const errors = applyPatch(deployment, structuredClone([...fault.inject])).filter((error) => error !== null);
   if (errors.length > 0) throw errors[0];
   return deployment;
 }
 
-const at = (field: string): string => `/spec/template/spec/containers/0/${field}`;
-const set = (field: string, value: unknown): Operation => ({ op: 'replace', path: at(field), value });
+const containerPath = (field: string): string => `/spec/template/spec/containers/0/${field}`;
+const set = (field: string, value: unknown): Operation => ({ op: 'replace', path: containerPath(field), value });
 const backOff = { reason: 'BackOff', message: /^Back-off restarting failed container app in pod / };
 const crashedWith = (reason: string, exitCode: number) => (status: V1ContainerStatus) =>
   status.state?.waiting?.reason === 'CrashLoopBackOff' &&
@@ -83,37 +83,37 @@ const crashedWith = (reason: string, exitCode: number) => (status: V1ContainerSt
 export const faults: { readonly [N in FaultName]: ClusterFault } = {
   oom: {
     name: 'oom',
-    title: 'memory limit below what the container needs',
-    break: [set('resources/limits/memory', '64Mi')],
-    heal: [set('resources/limits/memory', '256Mi')],
-    symptom: { phase: 'Running', shows: crashedWith('OOMKilled', 137), event: backOff, log: /cache: 80% loaded/ },
+    title: 'the memory limit is too low',
+    inject: [set('resources/limits/memory', '64Mi')],
+    fix: [set('resources/limits/memory', '256Mi')],
+    symptom: { phase: 'Running', matches: crashedWith('OOMKilled', 137), event: backOff, log: /cache: 80% loaded/ },
   },
   exit1: {
     name: 'exit1',
     title: 'a required environment variable is not set',
-    break: [{ op: 'remove', path: at('env') }],
-    heal: [{ op: 'add', path: at('env'), value: [{ name: 'DATABASE_URL', value: 'postgres://db' }] }],
-    symptom: { phase: 'Running', shows: crashedWith('Error', 1), event: backOff, log: /exiting with status 1/ },
+    inject: [{ op: 'remove', path: containerPath('env') }],
+    fix: [{ op: 'add', path: containerPath('env'), value: [{ name: 'DATABASE_URL', value: 'postgres://db' }] }],
+    symptom: { phase: 'Running', matches: crashedWith('Error', 1), event: backOff, log: /exiting with status 1/ },
   },
   pull: {
     name: 'pull',
     title: 'the image does not exist',
-    break: [set('image', 'shop/app:9')],
-    heal: [set('image', 'shop/app:1.4.2')],
+    inject: [set('image', 'shop/app:9')],
+    fix: [set('image', 'shop/app:1.4.2')],
     symptom: {
       phase: 'Pending',
-      shows: (status) => status.state?.waiting?.reason === 'ImagePullBackOff' && status.restartCount === 0,
+      matches: (status) => status.state?.waiting?.reason === 'ImagePullBackOff' && status.restartCount === 0,
       event: { reason: 'Failed', message: /^Failed to pull image "shop\/app:9": .*not found$/ },
     },
   },
   config: {
     name: 'config',
     title: 'a referenced ConfigMap does not exist',
-    break: [set('envFrom/0/configMapRef/name', 'nope')],
-    heal: [set('envFrom/0/configMapRef/name', 'app-config')],
+    inject: [set('envFrom/0/configMapRef/name', 'nope')],
+    fix: [set('envFrom/0/configMapRef/name', 'app-config')],
     symptom: {
       phase: 'Pending',
-      shows: ({ state }) =>
+      matches: ({ state }) =>
         state?.waiting?.reason === 'CreateContainerConfigError' &&
         state.waiting.message === 'configmap "nope" not found',
       event: { reason: 'Failed', message: /^Error: configmap "nope" not found$/ },
@@ -121,12 +121,12 @@ export const faults: { readonly [N in FaultName]: ClusterFault } = {
   },
   probe: {
     name: 'probe',
-    title: 'the readiness probe aims at a port nobody listens on',
-    break: [set('readinessProbe/httpGet/port', 9090)],
-    heal: [set('readinessProbe/httpGet/port', 'http')],
+    title: 'the readiness probe uses the wrong port',
+    inject: [set('readinessProbe/httpGet/port', 9090)],
+    fix: [set('readinessProbe/httpGet/port', 'http')],
     symptom: {
       phase: 'Running',
-      shows: (status) =>
+      matches: (status) =>
         status.state?.running !== undefined && status.started === true && !status.ready && status.restartCount === 0,
       event: {
         reason: 'Unhealthy',

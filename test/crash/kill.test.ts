@@ -1,37 +1,37 @@
 import { expect, test } from 'vitest';
-import { quickRules } from '../process/quick-rules.ts';
-import { seeded } from '../simulation/random.ts';
-import { type Ending, tellStory } from './story.ts';
+import { writeFastConfig } from '../process/fast-config.ts';
+import { createSeededRandom } from '../simulation/random.ts';
+import { type DemoResult, runDemo } from './run-demo.ts';
 
-/** `npm run test:crash` kills 50 times, `npm test` 5; another seed with CRASH_SEED. */
+/** `npm run test:crash` uses 50 kills and `npm test` uses 5. Set CRASH_SEED for different timings. */
 const kills = Number(process.env.CRASH_KILLS ?? 5);
 const seed = Number(process.env.CRASH_SEED ?? 1);
-const atOnce = 5;
+const concurrency = 5;
 
-test(`kill -9 at ${kills} random points of the practice story: one effect, one closed incident, a whole chain`, {
+test(`recovers with one patch and a valid audit log after SIGKILL at ${kills} random points`, {
   timeout: 60_000 + kills * 60_000,
 }, async () => {
-  const rules = quickRules();
-  const undisturbed = await tellStory(rules, undefined);
-  expect(undisturbed).toMatchObject({ incidents: [{ status: 'recovered' }], applied: 1, auditExit: 0 });
+  const config = writeFastConfig();
+  const baseline = await runDemo(config, undefined);
+  expect(baseline).toMatchObject({ incidents: [{ status: 'recovered' }], applied: 1, auditExit: 0 });
 
-  // Points all over the story as long as it took undisturbed, the start of the process included.
-  const random = seeded(seed);
-  const points = Array.from({ length: kills }, () => random.next() * undisturbed.tookMs);
-  const endings: Ending[] = [];
-  const teller = async () => {
+  // Spread the kills over the duration of the baseline run, including startup.
+  const random = createSeededRandom(seed);
+  const points = Array.from({ length: kills }, () => random.next() * baseline.durationMs);
+  const results: DemoResult[] = [];
+  const worker = async () => {
     for (let point = points.pop(); point !== undefined; point = points.pop())
-      endings.push(await tellStory(rules, point));
+      results.push(await runDemo(config, point));
   };
-  // Most of a story is waiting: several at once, each in a directory of its own.
-  await Promise.all(Array.from({ length: Math.min(kills, atOnce) }, teller));
-  expect(endings).toHaveLength(kills);
-  const wrong = endings.filter(
-    (ending) =>
-      ending.incidents.length !== 1 ||
-      ending.incidents[0]?.status !== 'recovered' ||
-      ending.applied !== 1 ||
-      ending.auditExit !== 0,
+  // Runs are mostly idle, so run several at once in separate directories.
+  await Promise.all(Array.from({ length: Math.min(kills, concurrency) }, worker));
+  expect(results).toHaveLength(kills);
+  const failures = results.filter(
+    (result) =>
+      result.incidents.length !== 1 ||
+      result.incidents[0]?.status !== 'recovered' ||
+      result.applied !== 1 ||
+      result.auditExit !== 0,
   );
-  expect(wrong).toEqual([]);
+  expect(failures).toEqual([]);
 });

@@ -1,14 +1,14 @@
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Fault } from '../../src/contracts/fault.ts';
-import { clusters } from '../../src/runtime/aws/clusters.ts';
-import { environmentOf } from '../../src/runtime/aws/environment.ts';
-import { account } from '../adapters/aws/account.ts';
-import { kubeconfig, serve } from '../adapters/kubernetes/canned-server.ts';
+import { MendgateError } from '../../src/contracts/common/errors.ts';
+import { clusters } from '../../src/runtime/aws/ports/clusters.ts';
+import { createEnvironmentReader } from '../../src/runtime/aws/ports/factory.ts';
+import { startFakeAws } from '../adapters/eks/fake-aws.ts';
+import { startFakeServer, writeKubeconfig } from '../adapters/kubernetes/fake-api-server.ts';
 
 const roles = 'arn:aws:iam::111122223333:role/mendgate-us-east-1-';
-const told = (text: unknown) =>
+const createClusters = (text: unknown) =>
   clusters(
-    environmentOf({
+    createEnvironmentReader({
       CLUSTERS: typeof text === 'string' ? text : JSON.stringify(text),
       CLUSTER_ROLES: roles,
       SECRETS_PREFIX: 'mendgate',
@@ -16,64 +16,66 @@ const told = (text: unknown) =>
   );
 afterEach(() => vi.unstubAllEnvs());
 
-/** What a function finds in its environment: an AWS on this machine. */
-async function aws() {
+/** Starts fake AWS services and points the environment at them. */
+async function startFakeAccount() {
   const cluster = { endpoint: 'https://127.0.0.1:9', authority: 'none' };
-  const here = await account({ roles: [`${roles}executor`], clusters: { prod: cluster, prod_us: cluster } });
-  onTestFinished(() => here.close());
-  vi.stubEnv('AWS_ENDPOINT_URL', here.endpoint);
+  const fakeAws = await startFakeAws({ roles: [`${roles}executor`], clusters: { prod: cluster, prod_us: cluster } });
+  onTestFinished(() => fakeAws.close());
+  vi.stubEnv('AWS_ENDPOINT_URL', fakeAws.endpoint);
   vi.stubEnv('AWS_REGION', 'eu-central-1');
   vi.stubEnv('AWS_ACCESS_KEY_ID', 'function');
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'function');
-  return here;
+  return fakeAws;
 }
-const faultOf = async (work: Promise<unknown>): Promise<Fault> => {
-  const thrown = await work.catch((error: unknown) => error);
-  if (thrown instanceof Fault) return thrown;
-  throw new Error('no fault');
+const captureError = async (work: Promise<unknown>): Promise<MendgateError> => {
+  const result = await work.catch((error: unknown) => error);
+  if (result instanceof MendgateError) return result;
+  throw new Error('Expected a MendgateError');
 };
 
-test('a cluster in EKS is entered by the role of the identity, named as the stack names it', async () => {
-  const here = await aws();
-  const open = told([
+test("assumes the identity's role to access an EKS cluster", async () => {
+  const fakeAws = await startFakeAccount();
+  const provider = createClusters([
     { kind: 'eks', id: 'prod' },
     { kind: 'eks', id: 'us', name: 'prod_us', region: 'us-west-2' },
   ]);
-  const on = { session: 'proposal-1', approver: 'ada' };
-  const near = await open.open('prod', 'executor', on);
-  const far = await open.open('us', 'executor', on);
-  expect(here.assumed()).toMatchObject([
+  const caller = { session: 'proposal-1', approver: 'ada' };
+  const sameRegion = await provider.open('prod', 'executor', caller);
+  const otherRegion = await provider.open('us', 'executor', caller);
+  expect(fakeAws.assumed()).toMatchObject([
     { role: `${roles}executor`, name: 'proposal-1', source: 'ada' },
     { role: `${roles}executor`, name: 'proposal-1', source: 'ada' },
   ]);
-  expect([near.practice, far.practice]).toEqual([false, false]);
-  const refused = await faultOf(near.list('Pod'));
-  expect([refused.word, refused.hint]).toEqual([
+  expect([sameRegion.demo, otherRegion.demo]).toEqual([false, false]);
+  const listError = await captureError(sameRegion.list('Pod'));
+  expect([listError.code, listError.hint]).toEqual([
     'Unavailable',
     expect.stringContaining('EKS cluster prod in eu-central-1'),
   ]);
-  expect((await faultOf(far.list('Pod'))).hint).toContain('EKS cluster prod_us in us-west-2');
-  expect((await faultOf(open.open('prod', 'reader', on))).word, 'no such role in this account').toBe('Forbidden');
+  expect((await captureError(otherRegion.list('Pod'))).hint).toContain('EKS cluster prod_us in us-west-2');
+  expect((await captureError(provider.open('prod', 'reader', caller))).code, 'no such role in this account').toBe(
+    'Forbidden',
+  );
 });
 
-test('a kubeconfig is read from its file, or from the secret of the identity', async () => {
-  await aws();
-  const { port } = await serve(() => ({ body: { items: [] } }));
-  const path = await kubeconfig({ server: `http://127.0.0.1:${port}`, user: { token: 't' } });
-  const open = told([
+test("reads a kubeconfig from a file or from the identity's secret", async () => {
+  await startFakeAccount();
+  const { port } = await startFakeServer(() => ({ body: { items: [] } }));
+  const path = await writeKubeconfig({ server: `http://127.0.0.1:${port}`, user: { token: 't' } });
+  const provider = createClusters([
     { kind: 'kubeconfig', id: 'emulated', path, reader: 'main' },
     { kind: 'kubeconfig', id: 'metal', secret: 'cluster.metal', reader: 'main', executor: 'main' },
   ]);
-  expect(await (await open.open('emulated', 'reader')).list('Pod')).toEqual([]);
-  const fault = await faultOf(open.open('metal', 'executor'));
-  expect([fault.word, fault.message]).toEqual([
+  expect(await (await provider.open('emulated', 'reader')).list('Pod')).toEqual([]);
+  const error = await captureError(provider.open('metal', 'executor'));
+  expect([error.code, error.message]).toEqual([
     'Unavailable',
     expect.stringContaining('secret mendgate/cluster.metal.executor'),
   ]);
 });
 
-describe('a deployment that says something else is not served', () => {
+describe('rejects an invalid CLUSTERS variable', () => {
   test.each(['{', '{}', '[{"kind":"eks"}]', '[{"kind":"gke","id":"a"}]'])('%s', async (text) => {
-    expect(() => told(text)).toThrow(expect.objectContaining({ word: 'Impossible' }));
+    expect(() => createClusters(text)).toThrow(expect.objectContaining({ code: 'Unprocessable' }));
   });
 });

@@ -1,103 +1,109 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { tenantLog } from '../../src/contracts/log.ts';
-import { partitionOf, prefixes } from '../../src/core/ledger/keys.ts';
-import { loadAll } from '../../src/core/ledger/load.ts';
-import { shapes } from '../../src/core/ledger/shapes.ts';
-import { me } from '../../src/core/routes/me.ts';
-import { receiveWebhook } from '../../src/core/routes/receive-webhook.ts';
-import { addHook } from '../../src/core/steps/add-hook.ts';
-import { addPerson } from '../../src/core/steps/add-person.ts';
-import { operatorHandler } from '../../src/runtime/aws/operator-handler.ts';
-import { routeHandler } from '../../src/runtime/aws/route-handler.ts';
-import { dynoxideMissing } from '../contract/records-dynoxide.ts';
-import { type AwsHome, awsHome, eventBytes, issuer, tenant } from './aws-home.ts';
-import { httpEvent } from './events.ts';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
+import { receiveWebhookHandlers } from '../../src/core/routes/receive-webhook.ts';
+import { currentUserHandlers } from '../../src/core/routes/users.ts';
+import { addUserStep } from '../../src/core/steps/add-user.ts';
+import { addWebhookStep } from '../../src/core/steps/add-webhook.ts';
+import { incidentPartition, prefixes } from '../../src/core/store/keys.ts';
+import { loadItems } from '../../src/core/store/read.ts';
+import { schemas } from '../../src/core/store/schemas.ts';
+import { createRouteHandler } from '../../src/runtime/aws/handlers/http.ts';
+import { createOperatorHandler } from '../../src/runtime/aws/handlers/steps.ts';
+import { dynoxideSkipReason } from '../port-contracts/support/dynoxide.ts';
+import { captureLogs, httpEvent } from './helpers.ts';
+import { createTestDeployment, issuer, readEventFixture, type TestDeployment, tenant } from './test-deployment.ts';
 
 const variables = { MENDGATE_TENANT: tenant };
 
-describe.skipIf(dynoxideMissing !== undefined)(
-  dynoxideMissing ?? 'what whoever holds the account invokes by name',
-  () => {
-    let home: AwsHome;
-    const lines: string[] = [];
-    beforeAll(async () => {
-      home = await awsHome();
-    });
-    afterAll(() => home.close());
-    beforeEach(() => {
-      vi.spyOn(console, 'error').mockImplementation((line) => void lines.push(String(line)));
-    });
-    const person = (payload: unknown) => operatorHandler(addPerson, home.opens, variables)(payload);
-    const hook = (payload: unknown) => operatorHandler(addHook, home.opens, variables)(payload);
-    const log = async () =>
-      (await loadAll(home.records, shapes.log, partitionOf(tenant, tenantLog), prefixes.log)).map(({ value }) => value);
+describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'operator functions', () => {
+  let deployment: TestDeployment;
+  const lines: string[] = [];
+  beforeAll(async () => {
+    deployment = await createTestDeployment();
+  });
+  afterAll(() => deployment.close());
+  beforeEach(() => {
+    captureLogs(lines);
+  });
+  const invokeCreateUser = (payload: unknown) =>
+    createOperatorHandler(addUserStep, deployment.factories, variables)(payload);
+  const invokeCreateWebhook = (payload: unknown) =>
+    createOperatorHandler(addWebhookStep, deployment.factories, variables)(payload);
+  const readAuditLog = async () =>
+    (await loadItems(deployment.store, schemas.log, incidentPartition(tenant, tenantLogId), prefixes.log)).map(
+      ({ value }) => value,
+    );
 
-    test('the first owner is invited, and is the owner with their first sign-in', async () => {
-      const answer = await person({ id: 'ada', name: 'Ada', mail: 'ada@example.com', roles: ['owner'] });
-      expect(answer).toEqual({ id: 'ada', roles: ['owner'], signIn: 'invited', invitedUntil: expect.any(String) });
-      const claims = { iss: issuer, sub: '5f0a', email: 'ada@example.com', email_verified: 'true' };
-      const event = httpEvent({ routeKey: 'GET /api/v1/me', claims });
-      expect(JSON.parse((await routeHandler(me, home.opens)(event)).body)).toMatchObject({
-        id: 'ada',
-        roles: ['owner'],
-      });
-      expect((await log())[0]).toMatchObject({
-        event: 'user_added',
-        about: 'ada',
-        actor: { kind: 'system', id: 'add-person' },
-      });
+  test('invites the first owner, who gets the role on first sign-in', async () => {
+    const response = await invokeCreateUser({ id: 'ada', name: 'Ada', email: 'ada@example.com', roles: ['owner'] });
+    expect(response).toEqual({ id: 'ada', roles: ['owner'], signIn: 'invited', invitedUntil: expect.any(String) });
+    const claims = { iss: issuer, sub: '5f0a', email: 'ada@example.com', email_verified: 'true' };
+    const event = httpEvent({ routeKey: 'GET /api/v1/me', claims });
+    expect(
+      JSON.parse((await createRouteHandler([currentUserHandlers], deployment.factories)(event)).body),
+    ).toMatchObject({
+      id: 'ada',
+      roles: ['owner'],
     });
+    expect((await readAuditLog())[0]).toMatchObject({
+      event: 'user_added',
+      subject: 'ada',
+      actor: { kind: 'system', id: 'add-user' },
+    });
+  });
 
-    test('the first hook takes alarms by the headers of the answer', async () => {
-      const asked = { id: 'am', source: 'alertmanager', auth: { kind: 'bearer' }, cluster: 'production' };
-      const { path, headers, secret } = (await hook(asked)) as {
-        path: string;
-        headers: Record<string, string>;
-        secret: string;
-      };
-      expect(path).toBe('/hooks/alertmanager/am');
-      const event = httpEvent({
-        routeKey: 'POST /hooks/{source}/{hook}',
-        params: { source: 'alertmanager', hook: 'am' },
-        headers: { ...headers, 'content-type': 'application/json' },
-        body: eventBytes('alertmanager/minimal.json'),
-      });
-      expect((await routeHandler(receiveWebhook, home.opens)(event)).statusCode).toBe(202);
-      expect(JSON.stringify(await log())).not.toContain(secret);
-      expect(lines.join()).not.toContain(secret);
-      await expect(hook(asked)).rejects.toMatchObject({ name: 'Conflict' });
-      expect(lines.join()).toContain('add-hook');
+  test('creates a webhook that accepts alerts with the returned headers', async () => {
+    const request = { id: 'am', source: 'alertmanager', auth: { kind: 'bearer' }, cluster: 'production' };
+    const { path, headers, secret } = (await invokeCreateWebhook(request)) as {
+      path: string;
+      headers: Record<string, string>;
+      secret: string;
+    };
+    expect(path).toBe('/webhooks/alertmanager/am');
+    const event = httpEvent({
+      routeKey: 'POST /webhooks/{source}/{webhook}',
+      params: { source: 'alertmanager', webhook: 'am' },
+      headers: { ...headers, 'content-type': 'application/json' },
+      body: readEventFixture('alertmanager/minimal.json'),
     });
+    expect((await createRouteHandler([receiveWebhookHandlers], deployment.factories)(event)).statusCode).toBe(202);
+    expect(JSON.stringify(await readAuditLog())).not.toContain(secret);
+    expect(lines.join()).not.toContain(secret);
+    await expect(invokeCreateWebhook(request)).rejects.toMatchObject({ name: 'Conflict' });
+    expect(lines.join()).toContain('add-webhook');
+  });
 
-    test.each<[string, unknown, string, RegExp]>([
-      ['nothing', undefined, 'Malformed', /^id: /],
-      ['text', '{"id":"ada"}', 'Malformed', /expected object/],
-      [
-        'an id that is none',
-        { id: 'Ada!', name: 'A', roles: ['owner'], subject: 's' },
-        'Malformed',
-        /^id: .*Correct the payload/,
-      ],
-      ['another tenant', { id: 'a', name: 'A', roles: ['owner'], subject: 's', tenant: 'x' }, 'Malformed', /tenant/],
-      ['neither subject nor mail', { id: 'a', name: 'A', roles: ['owner'] }, 'Malformed', /neither.*Name the subject/],
-      [
-        'an id that is taken',
-        { id: 'ada', name: 'A', roles: ['owner'], subject: 's' },
-        'Conflict',
-        /ada already.*Choose/,
-      ],
-    ])('%s: its message says what to do, and nothing is kept', async (_, payload, name, says) => {
-      const before = (await log()).length;
-      await expect(person(payload)).rejects.toMatchObject({ name, message: expect.stringMatching(says) });
-      expect((await log()).length).toBe(before);
+  test.each<[string, unknown, string, RegExp]>([
+    ['an empty payload', undefined, 'InvalidInput', /^id: /],
+    ['text', '{"id":"ada"}', 'InvalidInput', /expected object/],
+    [
+      'an invalid ID',
+      { id: 'Ada!', name: 'A', roles: ['owner'], subject: 's' },
+      'InvalidInput',
+      /^id: .*Correct the payload/,
+    ],
+    ['another tenant', { id: 'a', name: 'A', roles: ['owner'], subject: 's', tenant: 'x' }, 'InvalidInput', /tenant/],
+    [
+      'a missing subject and email',
+      { id: 'a', name: 'A', roles: ['owner'] },
+      'InvalidInput',
+      /either subject or email.*Provide the OIDC subject/,
+    ],
+    ['a duplicate ID', { id: 'ada', name: 'A', roles: ['owner'], subject: 's' }, 'Conflict', /ada already.*Choose/],
+  ])('rejects %s with a hint and stores nothing', async (_, payload, name, expectedMessage) => {
+    const before = (await readAuditLog()).length;
+    await expect(invokeCreateUser(payload)).rejects.toMatchObject({
+      name,
+      message: expect.stringMatching(expectedMessage),
     });
+    expect((await readAuditLog()).length).toBe(before);
+  });
 
-    test('a deployment that was told too little says so', async () => {
-      const forgotten = operatorHandler(addPerson, home.opens, {});
-      await expect(forgotten({})).rejects.toMatchObject({
-        name: 'Impossible',
-        message: expect.stringContaining('MENDGATE_TENANT'),
-      });
+  test('reports a missing environment variable', async () => {
+    const unconfigured = createOperatorHandler(addUserStep, deployment.factories, {});
+    await expect(unconfigured({})).rejects.toMatchObject({
+      name: 'Unprocessable',
+      message: expect.stringContaining('MENDGATE_TENANT'),
     });
-  },
-);
+  });
+});

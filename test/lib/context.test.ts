@@ -1,63 +1,73 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { DeployContext, readContext, WrongContext } from '../../lib/context.ts';
-import { read } from '../architecture/tree.ts';
+import { DeployContext, InvalidContextError, readContext } from '../../lib/context.ts';
+import { readText } from '../architecture/source-files.ts';
 
-const told = (values: Readonly<Record<string, unknown>>) =>
+const parseContext = (values: Readonly<Record<string, unknown>>) =>
   readContext(Object.fromEntries(Object.entries(values).map(([name, value]) => [`mendgate:${name}`, value])));
 
-test('nothing said is one deployment with a user pool, kept when the stack goes', () => {
+test('applies defaults and ignores unrelated keys', () => {
   expect(readContext({ '@aws-cdk/core:anything': true, 'aws:cdk:x': 1 })).toEqual({
     stack: 'mendgate',
-    tenant: 'home',
+    tenant: 'default',
     clusters: [],
     removal: 'retain',
     start: 'alias',
-    houseRules: '/opt/house-rules',
-    liveLog: 'off',
+    defaultConfig: '/opt/default-config',
+    webSocketLogs: 'off',
   });
 });
 
-test('clusters come as JSON from a shell and as they are from cdk.json', () => {
+test('accepts clusters as a JSON string or an array', () => {
   const clusters = [{ kind: 'eks', id: 'prod-eu', region: 'eu-central-1' }];
-  expect(told({ clusters: JSON.stringify(clusters) }).clusters).toEqual(clusters);
-  expect(told({ clusters }).clusters).toEqual(clusters);
+  expect(parseContext({ clusters: JSON.stringify(clusters) }).clusters).toEqual(clusters);
+  expect(parseContext({ clusters }).clusters).toEqual(clusters);
 });
 
-test('letters are sent as an identity that is there, or below its domain', () => {
-  for (const mailIdentity of ['ops@mail.example.com', 'mail.example.com', 'Example.com', undefined])
-    expect(told({ mailFrom: 'ops@mail.example.com', ...(mailIdentity && { mailIdentity }) }).mailIdentity).toBe(
-      mailIdentity,
-    );
+test('accepts a sender that matches the SES identity or its domain', () => {
+  for (const emailIdentity of ['ops@mail.example.com', 'mail.example.com', 'Example.com', undefined])
+    expect(
+      parseContext({ emailFrom: 'ops@mail.example.com', ...(emailIdentity && { emailIdentity }) }).emailIdentity,
+    ).toBe(emailIdentity);
 });
 
-describe('what does not fit is refused by its name', () => {
+describe('invalid context', () => {
   test.each<[Record<string, unknown>, RegExp]>([
-    [{ stack: '1st' }, /mendgate:stack: a letter/],
+    [{ stack: '1st' }, /mendgate:stack: must be a letter/],
     [{ stack: 'x'.repeat(33) }, /mendgate:stack/],
-    [{ tenant: 'Acme Corp' }, /mendgate:tenant: lower-case/],
+    [{ tenant: 'Acme Corp' }, /mendgate:tenant: must be 1 to 63 lowercase/],
     [{ tenant: 'a#b' }, /mendgate:tenant/],
     [{ tenant: 7 }, /mendgate:tenant/],
-    [{ clusters: '[{' }, /mendgate:clusters: not JSON/],
+    [{ clusters: '[{' }, /mendgate:clusters: invalid JSON/],
     [{ clusters: '{}' }, /mendgate:clusters/],
     [{ clusters: [{ kind: 'gke', id: 'a' }] }, /mendgate:clusters\[0\]\.kind/],
     [{ clusters: [{ kind: 'eks', id: 'a', regio: 'x' }] }, /mendgate:clusters\[0\].*regio/],
     [{ clusters: [{ kind: 'eks', id: 'a', region: 'Frankfurt' }] }, /mendgate:clusters\[0\]\.region/],
-    [{ clusters: [{ kind: 'eks', id: 'a.b' }] }, /mendgate:clusters\[0\]\.name: EKS takes no such name/],
+    [
+      { clusters: [{ kind: 'eks', id: 'a.b' }] },
+      /mendgate:clusters\[0\]\.name: the id is not a valid EKS cluster name/,
+    ],
     [{ clusters: [{ kind: 'kubeconfig', id: 'a', path: 'here', reader: 'r' }] }, /clusters\[0\]\.path/],
     [
-      { clusters: [{ kind: 'kubeconfig', id: 'a', secret: 'hook.a', reader: 'r' }] },
-      /clusters\[0\]\.secret: cluster\. and/,
+      { clusters: [{ kind: 'kubeconfig', id: 'a', secret: 'webhook.a', reader: 'r' }] },
+      /clusters\[0\]\.secret: must have the form cluster\./,
     ],
     [{ clusters: [{ kind: 'kubeconfig', id: 'a', secret: 'cluster.*', reader: 'r' }] }, /clusters\[0\]\.secret/],
-    [{ clusters: [{ kind: 'kubeconfig', id: 'a', reader: 'r' }] }, /clusters\[0\]\.path: a kubeconfig comes from/],
+    [
+      { clusters: [{ kind: 'kubeconfig', id: 'a', reader: 'r' }] },
+      /clusters\[0\]\.path: specify exactly one of path and secret/,
+    ],
     [
       { clusters: [{ kind: 'kubeconfig', id: 'a', path: '/a', secret: 'cluster.a', reader: 'r' }] },
-      /clusters\[0\]\.path: a kubeconfig comes from/,
+      /clusters\[0\]\.path: specify exactly one of path and secret/,
     ],
     [
       {
-        clusters: Array.from({ length: 50 }, (_, at) => ({ kind: 'eks', id: `cluster-${at}`, region: 'eu-central-1' })),
+        clusters: Array.from({ length: 50 }, (_, index) => ({
+          kind: 'eks',
+          id: `cluster-${index}`,
+          region: 'eu-central-1',
+        })),
       },
       /mendgate:clusters: \d+ characters, .* second stack/,
     ],
@@ -68,53 +78,59 @@ describe('what does not fit is refused by its name', () => {
           { kind: 'eks', id: 'a' },
         ],
       },
-      /clusters\[1\]\.id: a is named twice/,
+      /clusters\[1\]\.id: duplicate cluster ID a/,
     ],
     [{ issuer: 'https://login.example.com' }, /mendgate:audience: .*together/],
     [{ audience: 'mendgate' }, /mendgate:issuer: .*together/],
-    [{ issuer: 'http://login.example.com', audience: 'a' }, /mendgate:issuer: an https/],
+    [{ issuer: 'http://login.example.com', audience: 'a' }, /mendgate:issuer: must be an HTTPS/],
     [{ issuer: 'login.example.com', audience: 'a' }, /mendgate:issuer/],
-    [{ operator: 'nobody' }, /mendgate:operator/],
+    [{ operator: 'nonexistent' }, /mendgate:operator/],
     [{ owner: 'ada' }, /mendgate:owner/],
-    [{ owner: 'ada@example.com', issuer: 'https://login.example.com', audience: 'a' }, /mendgate:owner: .*add-person/],
-    [{ mailFrom: 'example.com' }, /mendgate:mailFrom/],
-    [{ mailIdentity: 'example.com' }, /mendgate:mailFrom: .*domain/],
-    [{ mailFrom: 'a@example.com', mailIdentity: 'example' }, /mendgate:mailIdentity: an address or a domain/],
-    [{ mailFrom: 'a@example.com', mailIdentity: 'b@example.com' }, /mendgate:mailIdentity/],
-    [{ mailFrom: 'a@notexample.com', mailIdentity: 'example.com' }, /mendgate:mailIdentity/],
+    [{ owner: 'ada@example.com', issuer: 'https://login.example.com', audience: 'a' }, /mendgate:owner: .*create-user/],
+    [{ emailFrom: 'example.com' }, /mendgate:emailFrom/],
+    [{ emailIdentity: 'example.com' }, /mendgate:emailFrom: .*domain/],
+    [
+      { emailFrom: 'a@example.com', emailIdentity: 'example' },
+      /mendgate:emailIdentity: must be an email address or a domain/,
+    ],
+    [{ emailFrom: 'a@example.com', emailIdentity: 'b@example.com' }, /mendgate:emailIdentity/],
+    [{ emailFrom: 'a@notexample.com', emailIdentity: 'example.com' }, /mendgate:emailIdentity/],
     [{ removal: 'delete' }, /mendgate:removal/],
     [{ start: 'now' }, /mendgate:start/],
-    [{ liveLog: 'yes' }, /mendgate:liveLog/],
-    [{ liveEndpoint: 'http://127.0.0.1:4566/live' }, /mendgate:liveEndpoint: an address with \{api\} in it/],
-    [{ liveEndpoint: 'http://127.0.0.1:4566/{api}/live/' }, /mendgate:liveEndpoint/],
-    [{ cluster: 'a' }, /mendgate:cluster is not known: the names are .*mendgate:clusters/],
-    [{ constructor: 'a' }, /mendgate:constructor is not known/],
-  ])('%j', (values, says) => {
-    expect(() => told(values)).toThrow(WrongContext);
-    expect(() => told(values)).toThrow(says);
-    expect(() => told(values)).toThrow(/docs\/operate\.md/);
+    [{ webSocketLogs: 'yes' }, /mendgate:webSocketLogs/],
+    [
+      { webSocketEndpoint: 'http://127.0.0.1:4566/live' },
+      /mendgate:webSocketEndpoint: must be a URL that contains \{api\}/,
+    ],
+    [{ webSocketEndpoint: 'http://127.0.0.1:4566/{api}/live/' }, /mendgate:webSocketEndpoint/],
+    [{ cluster: 'a' }, /mendgate:cluster is unknown; valid keys: .*mendgate:clusters/],
+    [{ constructor: 'a' }, /mendgate:constructor is unknown/],
+  ])('%j', (values, expectedMessage) => {
+    expect(() => parseContext(values)).toThrow(InvalidContextError);
+    expect(() => parseContext(values)).toThrow(expectedMessage);
+    expect(() => parseContext(values)).toThrow(/docs\/guides\/deploy-aws\.md/);
   });
 
-  test('all of it at once', () => {
-    expect(() => told({ tenant: '!', removal: '?' })).toThrow(/mendgate:tenant[\s\S]*mendgate:removal/);
+  test('reports all problems together', () => {
+    expect(() => parseContext({ tenant: '!', removal: '?' })).toThrow(/mendgate:tenant[\s\S]*mendgate:removal/);
   });
 });
 
-test('whatever is said, only WrongContext comes out', () => {
+test('throws only InvalidContextError for arbitrary input', () => {
   const names = fc.oneof(fc.constantFrom(...Object.keys(DeployContext.shape)), fc.string({ maxLength: 12 }));
   fc.assert(
     fc.property(fc.dictionary(names, fc.oneof(fc.anything(), fc.json(), fc.string())), (values) => {
       try {
-        expect(told(values).stack).toMatch(/^[A-Za-z]/);
-      } catch (thrown) {
-        if (!(thrown instanceof WrongContext)) throw thrown;
+        expect(parseContext(values).stack).toMatch(/^[A-Za-z]/);
+      } catch (error) {
+        if (!(error instanceof InvalidContextError)) throw error;
       }
     }),
     { numRuns: 500 },
   );
 });
 
-test('the manual has a row for every name', () => {
-  const manual = read('docs/operate.md');
-  expect(Object.keys(DeployContext.shape).filter((name) => !manual.includes(`| \`mendgate:${name}\` |`))).toEqual([]);
+test('every context key is documented', () => {
+  const guide = readText('docs/guides/deploy-aws.md');
+  expect(Object.keys(DeployContext.shape).filter((name) => !guide.includes(`| \`mendgate:${name}\` |`))).toEqual([]);
 });

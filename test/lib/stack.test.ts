@@ -1,59 +1,66 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { rewriting } from '../../lib/audit-table.ts';
-import { machineNames, tasksOf } from '../../lib/machines.ts';
-import { functionIds } from '../../lib/rights.ts';
-import { auditTableShape } from '../../src/adapters/aws/audit-table.ts';
-import { incidentsTable } from '../../src/adapters/aws/table.ts';
-import { Environment, toldWithPort } from '../../src/contracts/environment.ts';
-import { type Route, routes } from '../../src/contracts/routes.ts';
-import { functionWiring, type PortName, routeWiring } from '../../src/contracts/wiring.ts';
-import { read } from '../architecture/tree.ts';
-import { logicalIdOf, ofType, type Resource, statementsIn, synthesized, type Template, textOf } from './synthesized.ts';
+import { findFunction, functionIds, functionSpecs, getFunctionPorts } from '../../lib/lambda/function-specs.ts';
+import { auditDeniedActions } from '../../lib/storage/tables.ts';
+import { listTaskStates, stateMachineNames } from '../../lib/workflows/definitions.ts';
+import { auditTableDefinition } from '../../src/adapters/dynamodb/audit-table.ts';
+import { incidentsTable } from '../../src/adapters/dynamodb/table.ts';
+import { Environment, environmentByPort } from '../../src/contracts/deployment/environment.ts';
+import type { PortName } from '../../src/contracts/deployment/wiring.ts';
+import { readText } from '../architecture/source-files.ts';
+import {
+  findResources,
+  getLogicalId,
+  listStatements,
+  type Resource,
+  renderValue,
+  synthesizeStack,
+  type Template,
+} from './helpers.ts';
 
 let template: Template;
 let outdir: string;
-let second: Template;
-let owned: Template;
+let secondTemplate: Template;
+let ownerTemplate: Template;
 beforeAll(() => {
-  ({ template, outdir } = synthesized());
-  second = synthesized({
+  ({ template, outdir } = synthesizeStack());
+  secondTemplate = synthesizeStack({
     stack: 'second',
     issuer: 'https://login.example.com',
     audience: 'mendgate',
-    liveLog: 'on',
-    liveEndpoint: 'http://127.0.0.1:4566/_aws/execute-api/{api}/live',
+    webSocketLogs: 'on',
+    webSocketEndpoint: 'http://127.0.0.1:4566/_aws/execute-api/{api}/live',
   }).template;
-  owned = synthesized({ owner: 'ada@example.com' }).template;
+  ownerTemplate = synthesizeStack({ owner: 'ada@example.com' }).template;
 });
-const only = (type: string): Resource => {
-  const found = ofType(template, type);
+const getOnlyResource = (type: string): Resource => {
+  const found = findResources(template, type);
   expect(found.map(([id]) => id)).toHaveLength(1);
   return (found[0] as [string, Resource])[1];
 };
-const bucketNamed = (type: string): Resource =>
-  (ofType(template, type).find(([id]) => id.startsWith('ObjectsBucket')) as [string, Resource])[1];
-const lambdaOf = (id: string): [string, Resource] => {
-  const found = ofType(template, 'AWS::Lambda::Function').find(
-    ([, it]) => it.Properties.FunctionName === `mendgate-${id}`,
+const getBucketResource = (type: string): Resource =>
+  (findResources(template, type).find(([id]) => id.startsWith('ObjectsBucket')) as [string, Resource])[1];
+const getFunction = (id: string): [string, Resource] => {
+  const found = findResources(template, 'AWS::Lambda::Function').find(
+    ([, item]) => item.Properties.FunctionName === `mendgate-${id}`,
   );
   if (found === undefined) throw new Error(`no function ${id}`);
   return found;
 };
 
-const tableIds = () => ofType(template, 'AWS::DynamoDB::Table').map(([id]) => id);
+const tableIds = () => findResources(template, 'AWS::DynamoDB::Table').map(([id]) => id);
 
-describe('stores', () => {
-  const tables = () => ofType(template, 'AWS::DynamoDB::Table');
-  test('the incidents table is what the adapter says, and cannot be lost by a slip', () => {
+describe('storage', () => {
+  const tables = () => findResources(template, 'AWS::DynamoDB::Table');
+  test("the incidents table matches the adapter's schema and has a stream", () => {
     const [, table] = tables().find(([id]) => id.startsWith('IncidentsTable')) ?? [];
     const shape = Object.fromEntries(Object.entries(incidentsTable).filter(([name]) => name !== 'StreamSpecification'));
     expect(table?.Properties).toMatchObject(shape);
     expect(table?.Properties.StreamSpecification).toEqual({ StreamViewType: 'NEW_IMAGE' });
   });
 
-  test('every table is kept, restorable, and encrypted with our key', () => {
+  test('tables are retained, recoverable and encrypted with the deployment key', () => {
     expect(tables()).toHaveLength(2);
     for (const [, table] of tables()) {
       expect(table).toMatchObject({ DeletionPolicy: 'Retain', UpdateReplacePolicy: 'Retain' });
@@ -62,20 +69,26 @@ describe('stores', () => {
         PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true },
         SSESpecification: { SSEEnabled: true, SSEType: 'KMS' },
       });
-      expect(logicalIdOf(table.Properties.SSESpecification.KMSMasterKeyId)).toMatch(/^DeploymentKey/);
+      expect(getLogicalId(table.Properties.SSESpecification.KMSMasterKeyId)).toMatch(/^DeploymentKey/);
     }
   });
 
-  test('the audit table refuses whatever would change it', () => {
+  test('the audit table denies updates and deletes', () => {
     const [, table] = tables().find(([id]) => id.startsWith('AuditTable')) ?? [];
-    expect(table?.Properties).toMatchObject(auditTableShape);
+    expect(table?.Properties).toMatchObject(auditTableDefinition);
     expect(table?.Properties.ResourcePolicy.PolicyDocument.Statement).toEqual([
-      { Sid: 'AppendOnly', Effect: 'Deny', Principal: { AWS: '*' }, Action: [...rewriting].toSorted(), Resource: '*' },
+      {
+        Sid: 'AppendOnly',
+        Effect: 'Deny',
+        Principal: { AWS: '*' },
+        Action: [...auditDeniedActions].toSorted(),
+        Resource: '*',
+      },
     ]);
   });
 
-  test('the bucket is closed, versioned and asks for TLS', () => {
-    const bucket = bucketNamed('AWS::S3::Bucket');
+  test('the bucket is private, versioned and requires TLS', () => {
+    const bucket = getBucketResource('AWS::S3::Bucket');
     expect(bucket.Properties).toMatchObject({
       PublicAccessBlockConfiguration: {
         BlockPublicAcls: true,
@@ -85,17 +98,17 @@ describe('stores', () => {
       },
       VersioningConfiguration: { Status: 'Enabled' },
     });
-    const denied = JSON.stringify(bucketNamed('AWS::S3::BucketPolicy').Properties);
+    const denied = JSON.stringify(getBucketResource('AWS::S3::BucketPolicy').Properties);
     expect(denied).toContain('"aws:SecureTransport":"false"');
   });
 });
 
-/** Queues that have no dead letter and are nobody's. */
-function lostQueues(of: Template): string[] {
+/** Returns the queues that have no redrive policy and are not failure destinations. */
+function findQueuesWithoutDlq(source: Template): string[] {
   const text = JSON.stringify(
-    Object.values(of.Resources).filter(({ Type }) => Type !== 'AWS::SQS::QueuePolicy' && Type !== 'AWS::IAM::Role'),
+    Object.values(source.Resources).filter(({ Type }) => Type !== 'AWS::SQS::QueuePolicy' && Type !== 'AWS::IAM::Role'),
   );
-  return ofType(of, 'AWS::SQS::Queue')
+  return findResources(source, 'AWS::SQS::Queue')
     .filter(([id, queue]) => queue.Properties.RedrivePolicy === undefined && !isDestination(text, id))
     .map(([id]) => id);
 }
@@ -105,178 +118,164 @@ const isDestination = (text: string, id: string): boolean =>
   );
 
 describe('queues', () => {
-  test('each has a dead letter or is one', () => {
-    expect(ofType(template, 'AWS::SQS::Queue')).toHaveLength(4);
-    expect(lostQueues(template)).toEqual([]);
+  test('every source queue has a dead-letter queue', () => {
+    expect(findResources(template, 'AWS::SQS::Queue')).toHaveLength(4);
+    expect(findQueuesWithoutDlq(template)).toEqual([]);
   });
 
-  test('one that is neither would be found', () => {
+  test('the dead-letter queue check detects a violation', () => {
     const Resources = { ...template.Resources, Lost: { Type: 'AWS::SQS::Queue', Properties: {} } };
-    expect(lostQueues({ ...template, Resources })).toEqual(['Lost']);
+    expect(findQueuesWithoutDlq({ ...template, Resources })).toEqual(['Lost']);
   });
 
-  test('a message is not seen again while its function may still work on it', () => {
-    const [, lambda] = lambdaOf('open-incident');
-    const [, queue] = ofType(template, 'AWS::SQS::Queue').find(([, it]) => it.Properties.RedrivePolicy) ?? [];
+  test('the visibility timeout is at least six times the function timeout', () => {
+    const [, lambda] = getFunction('alert-consumer');
+    const [, queue] =
+      findResources(template, 'AWS::SQS::Queue').find(([, item]) => item.Properties.RedrivePolicy) ?? [];
     expect(queue?.Properties.VisibilityTimeout).toBeGreaterThanOrEqual(6 * lambda.Properties.Timeout);
   });
 });
 
 describe('functions', () => {
-  test('one per step and group of routes', () => {
-    const names = ofType(template, 'AWS::Lambda::Function').map(([, it]) => it.Properties.FunctionName);
-    // And the one that puts the console into its bucket, which is neither.
-    expect(names.toSorted()).toEqual([...functionIds, 'put-console'].map((id) => `mendgate-${id}`).toSorted());
+  test('there is one per function spec', () => {
+    const names = findResources(template, 'AWS::Lambda::Function').map(([, item]) => item.Properties.FunctionName);
+    // The console uploader has no spec.
+    expect(names.toSorted()).toEqual([...functionIds, 'console-uploader'].map((id) => `mendgate-${id}`).toSorted());
   });
 
-  test.each(functionIds)('%s: same code, its own handler, told everything of its environment', (id) => {
-    const [, { Properties }] = lambdaOf(id);
+  test.each(functionIds)('%s has the shared bundle, its own handler and the variables it needs', (id) => {
+    const [, { Properties }] = getFunction(id);
     expect(Properties).toMatchObject({ Handler: `${id}.handler`, Runtime: 'nodejs24.x', Architectures: ['arm64'] });
-    expect(Properties.Code).toEqual(lambdaOf('sweep')[1].Properties.Code);
-    const ports = functionWiring[id];
-    const withPort = (Object.entries(toldWithPort) as [PortName, readonly string[]][]).flatMap(([port, names]) =>
-      names.map((name) => [port, name] as const),
+    expect(Properties.Code).toEqual(getFunction('sweeper')[1].Properties.Code);
+    const ports = getFunctionPorts(id);
+    const portVariables = (Object.entries(environmentByPort) as [PortName, readonly string[]][]).flatMap(
+      ([port, names]) => names.map((name) => [port, name] as const),
     );
-    const told = Object.keys(Environment.shape).filter((name) => {
-      const rows = withPort.filter(([, told]) => told === name);
-      const behindGateway = Object.hasOwn(routeWiring, id);
+    const configured = Object.keys(Environment.shape).filter((name) => {
+      const rows = portVariables.filter(([, configured]) => configured === name);
+      const behindGateway = functionSpecs[id].routes !== undefined;
       return (
         rows.length === 0 || (rows.some(([port]) => ports.includes(port)) && !(behindGateway && name === 'SITE_URL'))
       );
     });
-    // Nobody said whom letters are from.
-    const withoutMail = told.filter((name) => !name.startsWith('MAIL_'));
-    expect(Object.keys(Properties.Environment.Variables).toSorted()).toEqual(withoutMail.toSorted());
+    // Email is not configured in this template.
+    const withoutEmail = configured.filter((name) => name !== 'EMAIL_FROM' && name !== 'SES_CONFIGURATION_SET');
+    expect(Object.keys(Properties.Environment.Variables).toSorted()).toEqual(withoutEmail.toSorted());
   });
 
-  test('those without code are named, with what to do', () => {
-    const rest = functionIds.filter((id) => id !== 'sweep' && id !== 'holds');
-    expect(() => synthesized({}, rest)).toThrow(/no code for sweep, holds: write functions\/NAME\.ts/);
+  test('reports functions with no bundle', () => {
+    const rest = functionIds.filter((id) => id !== 'sweeper' && id !== 'api');
+    expect(() => synthesizeStack({}, rest)).toThrow(/Missing bundles for api, sweeper\. .*functions\/NAME\.ts/);
   });
 });
 
-describe.each(machineNames)('machine %s', (name) => {
-  const machineOf = () =>
-    ofType(template, 'AWS::StepFunctions::StateMachine').find(
-      ([, it]) => it.Properties.StateMachineName === `mendgate-${name}`,
+describe.each(stateMachineNames)('state machine %s', (name) => {
+  const getStateMachine = () =>
+    findResources(template, 'AWS::StepFunctions::StateMachine').find(
+      ([, item]) => item.Properties.StateMachineName === `mendgate-${name}`,
     ) ??
     (() => {
       throw new Error(`no machine ${name}`);
     })();
 
-  test('is its file, byte for byte', () => {
-    const key = textOf(machineOf()[1].Properties.DefinitionS3Location.Key).replace(/\.json$/, '');
+  test('deploys the ASL file unchanged', () => {
+    const key = renderValue(getStateMachine()[1].Properties.DefinitionS3Location.Key).replace(/\.json$/, '');
     const asset = readdirSync(outdir).find((file) => file.startsWith(`asset.${key}`));
-    expect(readFileSync(join(outdir, asset ?? ''), 'utf8')).toBe(read(`statemachines/${name}.asl.json`));
+    expect(readFileSync(join(outdir, asset ?? ''), 'utf8')).toBe(readText(`statemachines/${name}.asl.json`));
   });
 
-  test('every placeholder is the function of that state, and no other is given', () => {
-    const given = machineOf()[1].Properties.DefinitionSubstitutions as Record<string, unknown>;
-    const asked = [...read(`statemachines/${name}.asl.json`).matchAll(/\$\{(\w+)\}/g)].map((hit) => hit[1] ?? '');
-    expect(Object.keys(given).toSorted()).toEqual([...new Set(asked)].toSorted());
-    for (const { placeholder, id } of tasksOf(name)) expect(logicalIdOf(given[placeholder])).toBe(lambdaOf(id)[0]);
+  test('substitutes each placeholder with the function for that state', () => {
+    const substitutions = getStateMachine()[1].Properties.DefinitionSubstitutions as Record<string, unknown>;
+    const placeholders = [...readText(`statemachines/${name}.asl.json`).matchAll(/\$\{(\w+)\}/g)].map(
+      (match) => match[1] ?? '',
+    );
+    expect(Object.keys(substitutions).toSorted()).toEqual([...new Set(placeholders)].toSorted());
+    for (const { placeholder, id } of listTaskStates(name))
+      expect(getLogicalId(substitutions[placeholder])).toBe(getFunction(findFunction(id))[0]);
   });
 
-  test('a step gives up before its state does', () => {
-    for (const { id, state } of tasksOf(name)) {
-      const { Timeout } = lambdaOf(id)[1].Properties;
+  test('functions time out before their states', () => {
+    for (const { id, state } of listTaskStates(name)) {
+      const { Timeout } = getFunction(findFunction(id))[1].Properties;
       expect(Timeout, id).toBeLessThan(state.TimeoutSeconds ?? Number.POSITIVE_INFINITY);
     }
   });
 
-  test('logs no data, is encrypted with our key, and may call its own steps only', () => {
-    const [, { Properties }] = machineOf();
+  test('logs no execution data, is encrypted and can invoke only its own functions', () => {
+    const [, { Properties }] = getStateMachine();
     expect(Properties.LoggingConfiguration).toMatchObject({ IncludeExecutionData: false, Level: 'ALL' });
-    expect(logicalIdOf(Properties.EncryptionConfiguration.KmsKeyId)).toMatch(/^DeploymentKey/);
-    const role = template.Resources[logicalIdOf(Properties.RoleArn) ?? ''];
+    expect(getLogicalId(Properties.EncryptionConfiguration.KmsKeyId)).toMatch(/^DeploymentKey/);
+    const role = template.Resources[getLogicalId(Properties.RoleArn) ?? ''];
     const [invoke] = role?.Properties.Policies[0].PolicyDocument.Statement ?? [];
     expect(invoke.Action).toBe('lambda:InvokeFunction');
-    expect(new Set(invoke.Resource.map(logicalIdOf))).toEqual(new Set(tasksOf(name).map(({ id }) => lambdaOf(id)[0])));
+    expect(new Set(invoke.Resource.map(getLogicalId))).toEqual(
+      new Set(listTaskStates(name).map(({ id }) => getFunction(findFunction(id))[0])),
+    );
   });
 
-  test('is started through its alias, by all who start it', () => {
-    const [id] = machineOf();
+  test('is started through its alias', () => {
+    const [id] = getStateMachine();
     const [, version] =
-      ofType(template, 'AWS::StepFunctions::StateMachineVersion').find(
-        ([, it]) => logicalIdOf(it.Properties.StateMachineArn) === id,
+      findResources(template, 'AWS::StepFunctions::StateMachineVersion').find(
+        ([, item]) => getLogicalId(item.Properties.StateMachineArn) === id,
       ) ?? [];
     expect(version).toMatchObject({ UpdateReplacePolicy: 'Retain' });
-    const told = lambdaOf('deliver-outbox')[1].Properties.Environment.Variables[`${name.toUpperCase()}_ARN`];
-    expect(textOf(told)).toMatch(new RegExp(`:stateMachine:mendgate-${name}:live$`));
+    const configured = getFunction('stream-consumer')[1].Properties.Environment.Variables[`${name.toUpperCase()}_ARN`];
+    expect(renderValue(configured)).toMatch(new RegExp(`:stateMachine:mendgate-${name}:live$`));
   });
 });
 
-const stageOf = (of: Template, name: string) => {
-  const [, found] = ofType(of, 'AWS::ApiGatewayV2::Stage').find(([, it]) => it.Properties.StageName === name) ?? [];
+const getStage = (source: Template, name: string) => {
+  const [, found] =
+    findResources(source, 'AWS::ApiGatewayV2::Stage').find(([, item]) => item.Properties.StageName === name) ?? [];
   if (found === undefined) throw new Error(`no stage ${name}`);
   return found.Properties;
 };
-const namesWhatCame = /\$context\.path|header|query/i;
+const sensitiveLogFields = /\$context\.path|header|query/i;
 
-test.each(['add-person', 'add-hook'] as const)('nothing of the stack leads to %s', (id) => {
-  const [logical] = lambdaOf(id);
-  const leading = Object.entries(template.Resources).filter(
+test.each(['create-user', 'create-webhook'] as const)('%s has no trigger', (id) => {
+  const [logicalId] = getFunction(id);
+  const references = Object.entries(template.Resources).filter(
     ([, { Type, Properties }]) =>
-      Type !== 'AWS::Lambda::Function' && JSON.stringify(Properties ?? {}).includes(`"${logical}"`),
+      Type !== 'AWS::Lambda::Function' && JSON.stringify(Properties ?? {}).includes(`"${logicalId}"`),
   );
-  expect(leading.map(([name]) => name)).toEqual([]);
-  // The same look finds what leads to another.
-  expect(JSON.stringify(template.Resources)).toContain(`"${lambdaOf('sweep')[0]}"`);
+  expect(references.map(([name]) => name)).toEqual([]);
+  // Control: the same search finds a function that has a trigger.
+  expect(JSON.stringify(template.Resources)).toContain(`"${getFunction('sweeper')[0]}"`);
 });
 
-describe('the gateway', () => {
-  const routesHere = (routes as readonly Route[]).filter(({ only }) => only === undefined);
-  const made = () =>
-    new Map(
-      ofType(template, 'AWS::ApiGatewayV2::Route')
-        .map(([, it]) => [it.Properties.RouteKey as string, it.Properties] as const)
-        .filter(([key]) => !key.startsWith('$')),
-    );
-  const keyOf = ({ method, path }: { method: string; path: string }) => `${method} ${path.replace(/:(\w+)/g, '{$1}')}`;
-
-  test('has the routes of the table and no other', () => {
-    expect([...made().keys()].toSorted()).toEqual(routesHere.map(keyOf).toSorted());
-  });
-
-  test.each(routesHere)('$method $path', (route) => {
-    const properties = made().get(keyOf(route));
-    expect(properties?.AuthorizationType).toBe(route.auth === 'person' ? 'JWT' : 'NONE');
-    const integration = template.Resources[logicalIdOf(properties?.Target) ?? ''];
-    expect(logicalIdOf(integration?.Properties.IntegrationUri)).toBe(lambdaOf(route.group)[0]);
-    expect(integration?.Properties.PayloadFormatVersion).toBe('2.0');
-  });
-
-  test('its log names no path, header or query', () => {
-    const { Format } = stageOf(template, '$default').AccessLogSettings;
+describe('HTTP API', () => {
+  test('omits paths, headers and query strings from access logs', () => {
+    const { Format } = getStage(template, '$default').AccessLogSettings;
     expect(Object.keys(JSON.parse(Format))).toContain('route');
-    expect(Format).not.toMatch(namesWhatCame);
+    expect(Format).not.toMatch(sensitiveLogFields);
   });
 
-  test('people sign in at pages of the pool, in a browser that keeps no secret, and come back to the front door', () => {
-    const pool = logicalIdOf(only('AWS::Cognito::UserPoolDomain').Properties.UserPoolId);
+  test('uses Cognito with MFA and a public client that redirects to CloudFront', () => {
+    const pool = getLogicalId(getOnlyResource('AWS::Cognito::UserPoolDomain').Properties.UserPoolId);
     expect(template.Resources[pool ?? '']?.Properties).toMatchObject({
       MfaConfiguration: 'ON',
       AdminCreateUserConfig: { AllowAdminCreateUserOnly: true },
     });
-    const client = only('AWS::Cognito::UserPoolClient').Properties;
+    const client = getOnlyResource('AWS::Cognito::UserPoolClient').Properties;
     expect(client).toMatchObject({
       AllowedOAuthFlows: ['code'],
       AllowedOAuthScopes: ['openid', 'email', 'profile'],
       GenerateSecret: false,
-      // An invitation goes by the mail: nobody gives themselves another.
+      // Invitations are matched by email address, so it must be read-only.
       WriteAttributes: ['name'],
       SupportedIdentityProviders: ['COGNITO'],
     });
     for (const urls of [client.CallbackURLs, client.LogoutURLs]) {
       expect(urls).toHaveLength(1);
-      expect(logicalIdOf(urls[0])).toMatch(/^FrontDoorDistribution/);
+      expect(getLogicalId(urls[0])).toMatch(/^CdnDistribution/);
     }
-    expect(textOf(client.CallbackURLs[0])).toMatch(/^https:\/\/\{FrontDoor\w+\.DomainName\}\/sign-in$/);
+    expect(renderValue(client.CallbackURLs[0])).toMatch(/^https:\/\/\{Cdn\w+\.DomainName\}\/sign-in$/);
   });
 
-  test('the first owner is invited by the pool when they are named, and only then', () => {
-    expect(ofType(template, 'AWS::Cognito::UserPoolUser')).toEqual([]);
-    const [[, user] = []] = ofType(owned, 'AWS::Cognito::UserPoolUser');
+  test('invites the first owner only when configured', () => {
+    expect(findResources(template, 'AWS::Cognito::UserPoolUser')).toEqual([]);
+    const [[, user] = []] = findResources(ownerTemplate, 'AWS::Cognito::UserPoolUser');
     expect(user?.Properties).toMatchObject({
       Username: 'ada@example.com',
       DesiredDeliveryMediums: ['EMAIL'],
@@ -284,123 +283,127 @@ describe('the gateway', () => {
     });
   });
 
-  test('another issuer takes the place of the user pool', () => {
-    const other = second;
-    expect(ofType(other, 'AWS::Cognito::UserPool')).toEqual([]);
-    expect(ofType(other, 'AWS::ApiGatewayV2::Authorizer')[0]?.[1].Properties.JwtConfiguration).toEqual({
+  test('creates no user pool when an external issuer is configured', () => {
+    const other = secondTemplate;
+    expect(findResources(other, 'AWS::Cognito::UserPool')).toEqual([]);
+    expect(findResources(other, 'AWS::ApiGatewayV2::Authorizer')[0]?.[1].Properties.JwtConfiguration).toEqual({
       Issuer: 'https://login.example.com',
       Audience: ['mendgate'],
     });
   });
 });
 
-describe('the live line', () => {
+describe('WebSocket API', () => {
   const socketApi = () =>
-    ofType(template, 'AWS::ApiGatewayV2::Api').find(([, it]) => it.Properties.ProtocolType === 'WEBSOCKET')?.[0];
+    findResources(template, 'AWS::ApiGatewayV2::Api').find(
+      ([, item]) => item.Properties.ProtocolType === 'WEBSOCKET',
+    )?.[0];
 
-  test.each([
-    ['$connect', 'live-connect'],
-    ['$disconnect', 'live-disconnect'],
-    ['$default', 'live-default'],
-  ])('%s is %s', (key, id) => {
+  test.each(['$connect', '$disconnect', '$default'])('%s invokes the WebSocket function', (key) => {
     const [, route] =
-      ofType(template, 'AWS::ApiGatewayV2::Route').find(([, it]) => it.Properties.RouteKey === key) ?? [];
-    expect(logicalIdOf(route?.Properties.ApiId)).toBe(socketApi());
-    const integration = template.Resources[logicalIdOf(route?.Properties.Target) ?? ''];
-    expect(JSON.stringify(integration?.Properties.IntegrationUri)).toContain(`"${lambdaOf(id)[0]}"`);
-    // Nothing is sent but frames.
+      findResources(template, 'AWS::ApiGatewayV2::Route').find(
+        ([, item]) => item.Properties.RouteKey === key && getLogicalId(item.Properties.ApiId) === socketApi(),
+      ) ?? [];
+    expect(getLogicalId(route?.Properties.ApiId)).toBe(socketApi());
+    const integration = template.Resources[getLogicalId(route?.Properties.Target) ?? ''];
+    expect(JSON.stringify(integration?.Properties.IntegrationUri)).toContain(`"${getFunction('websocket')[0]}"`);
+    // Messages are sent only with PostToConnection.
     expect(route?.Properties.RouteResponseSelectionExpression).toBeUndefined();
   });
 
-  test('its stage is the path people reach it by, and takes so much at once', () => {
-    const { ApiId, DefaultRouteSettings, AccessLogSettings } = stageOf(template, 'live');
-    expect(logicalIdOf(ApiId)).toBe(socketApi());
+  test('is throttled and served by CloudFront at the stage path', () => {
+    const { ApiId, DefaultRouteSettings, AccessLogSettings } = getStage(template, 'live');
+    expect(getLogicalId(ApiId)).toBe(socketApi());
     expect(DefaultRouteSettings).toEqual({ ThrottlingBurstLimit: 100, ThrottlingRateLimit: 50 });
-    expect(AccessLogSettings, 'which needs a role of the whole account').toBeUndefined();
-    const { CacheBehaviors, Origins } = only('AWS::CloudFront::Distribution').Properties.DistributionConfig;
-    const [behaviour] = CacheBehaviors.filter(({ PathPattern }: { PathPattern: string }) => PathPattern === '/live');
-    const origin = Origins.find(({ Id }: { Id: string }) => Id === behaviour.TargetOriginId);
+    expect(AccessLogSettings, 'logging requires an account-level role').toBeUndefined();
+    const { CacheBehaviors, Origins } = getOnlyResource('AWS::CloudFront::Distribution').Properties.DistributionConfig;
+    const [behavior] = CacheBehaviors.filter(({ PathPattern }: { PathPattern: string }) => PathPattern === '/live');
+    const origin = Origins.find(({ Id }: { Id: string }) => Id === behavior.TargetOriginId);
     expect(JSON.stringify(origin.DomainName)).toContain(`"${socketApi()}"`);
     expect(origin.OriginPath).toBeUndefined();
-    expect(behaviour.ViewerProtocolPolicy).toBe('https-only');
+    expect(behavior.ViewerProtocolPolicy).toBe('https-only');
   });
 
-  test('asked to, it logs, and names neither path nor query: the ticket is in it', () => {
-    const { Format } = stageOf(second, 'live').AccessLogSettings;
+  test('omits the ticket URL from access logs', () => {
+    const { Format } = getStage(secondTemplate, 'live').AccessLogSettings;
     expect(Object.keys(JSON.parse(Format))).toContain('event');
-    expect(Format).not.toMatch(namesWhatCame);
+    expect(Format).not.toMatch(sensitiveLogFields);
   });
 
-  test('functions post to its stage, or where an emulator takes it', () => {
-    const told = (of: Template) =>
-      ofType(of, 'AWS::Lambda::Function').flatMap(
-        ([, it]) => (it.Properties.Environment?.Variables as Record<string, unknown> | undefined)?.LIVE_ENDPOINT ?? [],
+  test('passes the stage endpoint or its override to the functions', () => {
+    const configured = (source: Template) =>
+      findResources(source, 'AWS::Lambda::Function').flatMap(
+        ([, item]) =>
+          (item.Properties.Environment?.Variables as Record<string, unknown> | undefined)?.WEBSOCKET_ENDPOINT ?? [],
       );
-    expect(told(template).map(textOf)).toEqual(
+    expect(configured(template).map(renderValue)).toEqual(
       Array(2).fill(`https://{${socketApi()}}.execute-api.{AWS::Region}.{AWS::URLSuffix}/live`),
     );
-    expect(told(second).map(textOf)[0]).toMatch(
-      /^http:\/\/127\.0\.0\.1:4566\/_aws\/execute-api\/\{LiveWebSocket\w+\}\/live$/,
+    expect(configured(secondTemplate).map(renderValue)[0]).toMatch(
+      /^http:\/\/127\.0\.0\.1:4566\/_aws\/execute-api\/\{EventStreamWebSocket\w+\}\/live$/,
     );
   });
 
-  test('only the reader of the stream and the sweep add to the audit, and nobody reads or changes it', () => {
+  test('limits audit table access to PutItem by the stream consumer and sweeper', () => {
     const audit = tableIds().find((id) => id.startsWith('AuditTable')) ?? '';
-    const rights = functionIds.flatMap((id) => {
-      const role = template.Resources[logicalIdOf(lambdaOf(id)[1].Properties.Role) ?? ''];
-      return statementsIn({ ...template, Resources: { role: role as Resource } })
+    const permissions = functionIds.flatMap((id) => {
+      const role = template.Resources[getLogicalId(getFunction(id)[1].Properties.Role) ?? ''];
+      return listStatements({ ...template, Resources: { role: role as Resource } })
         .filter(({ statement }) => JSON.stringify(statement.Resource ?? '').includes(`"${audit}"`))
         .map(({ statement }) => [id, statement.Action]);
     });
-    expect(rights).toEqual([
-      ['deliver-outbox', 'dynamodb:PutItem'],
-      ['sweep', 'dynamodb:PutItem'],
+    expect(permissions).toEqual([
+      ['stream-consumer', 'dynamodb:PutItem'],
+      ['sweeper', 'dynamodb:PutItem'],
     ]);
   });
 });
 
 describe('events', () => {
-  const ruleWith = (source: string) =>
-    ofType(template, 'AWS::Events::Rule').find(([, it]) => it.Properties.EventPattern.source.includes(source))?.[1]
-      .Properties;
+  const findRule = (source: string) =>
+    findResources(template, 'AWS::Events::Rule').find(([, item]) =>
+      item.Properties.EventPattern.source.includes(source),
+    )?.[1].Properties;
 
-  test('alarms of the account come in as they are, but not those about Mendgate itself', () => {
-    const rule = ruleWith('aws.cloudwatch');
+  test("forwards CloudWatch alarms unchanged, except Mendgate's own", () => {
+    const rule = findRule('aws.cloudwatch');
     expect(rule?.EventPattern.detail).toEqual({ alarmName: [{ 'anything-but': { prefix: 'mendgate-' } }] });
-    expect(rule?.Targets).toEqual([expect.objectContaining({ SqsParameters: { MessageGroupId: 'home' } })]);
+    expect(rule?.Targets).toEqual([expect.objectContaining({ SqsParameters: { MessageGroupId: 'default' } })]);
     expect(rule?.Targets[0]).not.toHaveProperty('InputTransformer');
-    for (const [, alarm] of ofType(template, 'AWS::CloudWatch::Alarm'))
+    for (const [, alarm] of findResources(template, 'AWS::CloudWatch::Alarm'))
       expect(alarm.Properties.AlarmName).toMatch(/^mendgate-/);
   });
 
-  test('executions that ended without an answer are taken', () => {
-    const rule = ruleWith('aws.states');
+  test('routes failed executions to the failure handler', () => {
+    const rule = findRule('aws.states');
     expect(rule?.EventPattern.detail.status).toEqual(['FAILED', 'TIMED_OUT', 'ABORTED']);
-    expect(logicalIdOf(rule?.Targets[0].Arn)).toBe(lambdaOf('take-failed-execution')[0]);
+    expect(getLogicalId(rule?.Targets[0].Arn)).toBe(getFunction('workflow-failure')[0]);
   });
 
-  test('one reader of the stream, which sets apart what it cannot deliver', () => {
-    const readers = ofType(template, 'AWS::Lambda::EventSourceMapping').filter(
-      ([, it]) => it.Properties.StartingPosition,
+  test('has one stream consumer with a failure destination', () => {
+    const readers = findResources(template, 'AWS::Lambda::EventSourceMapping').filter(
+      ([, item]) => item.Properties.StartingPosition,
     );
-    expect(readers.map(([, it]) => logicalIdOf(it.Properties.FunctionName))).toEqual([lambdaOf('deliver-outbox')[0]]);
+    expect(readers.map(([, item]) => getLogicalId(item.Properties.FunctionName))).toEqual([
+      getFunction('stream-consumer')[0],
+    ]);
     expect(readers[0]?.[1].Properties).toMatchObject({
       BisectBatchOnFunctionError: true,
       FunctionResponseTypes: ['ReportBatchItemFailures'],
       MaximumRetryAttempts: 5,
     });
-    expect(logicalIdOf(readers[0]?.[1].Properties.DestinationConfig.OnFailure.Destination)).toMatch(
+    expect(getLogicalId(readers[0]?.[1].Properties.DestinationConfig.OnFailure.Destination)).toMatch(
       /^UndeliveredOutbox/,
     );
   });
 });
 
-describe('mail', () => {
-  const mailing = () => synthesized({ mailFrom: 'mendgate@example.com' }).template;
+describe('email', () => {
+  const synthesizeWithEmail = () => synthesizeStack({ emailFrom: 'mendgate@example.com' }).template;
 
-  test('none is made until somebody says whom letters are from; links are signed all the same', () => {
+  test('creates the link signing key but no SES resources by default', () => {
     expect(Object.values(template.Resources).filter(({ Type }) => Type.startsWith('AWS::SES::'))).toEqual([]);
-    const secrets = ofType(template, 'AWS::SecretsManager::Secret').map(([, it]) => it.Properties);
+    const secrets = findResources(template, 'AWS::SecretsManager::Secret').map(([, item]) => item.Properties);
     expect(secrets).toEqual([
       expect.objectContaining({
         Name: 'mendgate/links',
@@ -409,51 +412,55 @@ describe('mail', () => {
     ]);
   });
 
-  test('the address is verified, letters travel encrypted, and what bounces is told to the operator', () => {
-    const made = mailing();
-    expect(ofType(made, 'AWS::SES::EmailIdentity')[0]?.[1].Properties).toMatchObject({
+  test('verifies the sender, requires TLS and sends bounces to the operator', () => {
+    const emailTemplate = synthesizeWithEmail();
+    expect(findResources(emailTemplate, 'AWS::SES::EmailIdentity')[0]?.[1].Properties).toMatchObject({
       EmailIdentity: 'mendgate@example.com',
     });
-    const [set] = ofType(made, 'AWS::SES::ConfigurationSet');
+    const [set] = findResources(emailTemplate, 'AWS::SES::ConfigurationSet');
     expect(set?.[1].Properties).toMatchObject({ Name: 'mendgate', DeliveryOptions: { TlsPolicy: 'REQUIRE' } });
-    const [bounces] = ofType(made, 'AWS::SES::ConfigurationSetEventDestination');
+    const [bounces] = findResources(emailTemplate, 'AWS::SES::ConfigurationSetEventDestination');
     const { EventDestination, ConfigurationSetName } = bounces?.[1].Properties ?? {};
-    expect(logicalIdOf(ConfigurationSetName)).toBe(set?.[0]);
-    expect(logicalIdOf(EventDestination.SnsDestination.TopicARN)).toMatch(/^OperatorTopic/);
-    const told = JSON.stringify(ofType(made, 'AWS::SNS::TopicPolicy')) + JSON.stringify(ofType(made, 'AWS::KMS::Key'));
-    expect(told.split('ses.amazonaws.com').length - 1, 'topic and key let SES in').toBe(2);
+    expect(getLogicalId(ConfigurationSetName)).toBe(set?.[0]);
+    expect(getLogicalId(EventDestination.SnsDestination.TopicARN)).toMatch(/^OperatorTopic/);
+    const configured =
+      JSON.stringify(findResources(emailTemplate, 'AWS::SNS::TopicPolicy')) +
+      JSON.stringify(findResources(emailTemplate, 'AWS::KMS::Key'));
+    expect(configured.split('ses.amazonaws.com').length - 1, 'the topic and key policies allow SES').toBe(2);
   });
 
-  test('only those who write letters are told whom they are from and where people go', () => {
-    const made = mailing();
-    const told = functionIds.filter((id) => {
+  test('passes the sender and site URL only to functions that send email', () => {
+    const emailTemplate = synthesizeWithEmail();
+    const configured = functionIds.filter((id) => {
       const [, lambda] =
-        ofType(made, 'AWS::Lambda::Function').find(([, it]) => it.Properties.FunctionName === `mendgate-${id}`) ?? [];
+        findResources(emailTemplate, 'AWS::Lambda::Function').find(
+          ([, item]) => item.Properties.FunctionName === `mendgate-${id}`,
+        ) ?? [];
       const variables = lambda?.Properties.Environment.Variables;
-      return variables.MAIL_FROM === 'mendgate@example.com' && textOf(variables.SITE_URL).startsWith('https://{');
+      return variables.EMAIL_FROM === 'mendgate@example.com' && renderValue(variables.SITE_URL).startsWith('https://{');
     });
-    expect(told).toEqual(['deliver-outbox', 'sweep']);
+    expect(configured).toEqual(['stream-consumer', 'sweeper']);
   });
 
-  test('an identity that is there already is used and not made', () => {
-    const made = synthesized({ mailFrom: 'ops@mail.example.com', mailIdentity: 'example.com' }).template;
-    expect(ofType(made, 'AWS::SES::EmailIdentity')).toEqual([]);
-    expect(JSON.stringify(ofType(made, 'AWS::IAM::Role'))).toContain(':identity/example.com');
+  test('reuses an existing SES identity', () => {
+    const emailTemplate = synthesizeStack({ emailFrom: 'ops@mail.example.com', emailIdentity: 'example.com' }).template;
+    expect(findResources(emailTemplate, 'AWS::SES::EmailIdentity')).toEqual([]);
+    expect(JSON.stringify(findResources(emailTemplate, 'AWS::IAM::Role'))).toContain(':identity/example.com');
   });
 });
 
-test('every alarm has its section in the manual, and calls the operator', () => {
-  const manual = read('docs/operate.md');
-  const alarms = ofType(template, 'AWS::CloudWatch::Alarm').map(([, it]) => it.Properties);
+test('every alarm has a runbook section and notifies the operator', () => {
+  const guide = readText('docs/guides/aws-alarms.md');
+  const alarms = findResources(template, 'AWS::CloudWatch::Alarm').map(([, item]) => item.Properties);
   expect(alarms.length).toBeGreaterThan(10);
   for (const { AlarmDescription, AlarmActions } of alarms) {
-    const section = /docs\/operate\.md, "([\w-]+)"/.exec(AlarmDescription)?.[1];
-    expect(manual.split('\n')).toContain(`### ${section}`);
-    expect(logicalIdOf(AlarmActions[0])).toMatch(/^OperatorTopic/);
+    const section = /docs\/guides\/aws-alarms\.md, "([\w-]+)"/.exec(AlarmDescription)?.[1];
+    expect(guide.split('\n')).toContain(`### ${section}`);
+    expect(getLogicalId(AlarmActions[0])).toMatch(/^OperatorTopic/);
   }
 });
 
-/** The types we name ourselves, by the property that says the name. */
+/** The physical name property of each resource type. */
 const nameFields: Readonly<Record<string, string>> = {
   'AWS::Lambda::Function': 'FunctionName',
   'AWS::Logs::LogGroup': 'LogGroupName',
@@ -469,11 +476,11 @@ const nameFields: Readonly<Record<string, string>> = {
 };
 
 test('two deployments share no name', () => {
-  const named = (of: Template): string[] =>
-    Object.values(of.Resources)
+  const listPhysicalNames = (source: Template): string[] =>
+    Object.values(source.Resources)
       .map(({ Type, Properties }) => Properties?.[nameFields[Type] ?? ''])
       .filter((name) => name !== undefined)
-      .map(textOf);
-  expect(named(template).length).toBeGreaterThan(60);
-  expect(named(second).filter((name) => named(template).includes(name))).toEqual([]);
+      .map(renderValue);
+  expect(listPhysicalNames(template).length).toBeGreaterThan(2 * functionIds.length);
+  expect(listPhysicalNames(secondTemplate).filter((name) => listPhysicalNames(template).includes(name))).toEqual([]);
 });

@@ -4,89 +4,91 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 import { expect, test } from 'vitest';
-import type { Outcome, Story, simulate } from './simulate.ts';
+import type { SimulationOptions, SimulationResult, simulate } from './simulate.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const houseRules = join(root, 'layers', 'house-rules');
+const defaultConfig = join(root, 'layers', 'default-config');
 
-/** One way to break a promise in the code itself; the simulation must notice each within its seeds. */
+/** A deliberate bug that the simulation must detect. */
 interface Mutant {
   name: string;
   file: string;
-  /** The text that is there, and what stands in its place. */
+  /** The source text to replace. */
   from: string;
   to: string;
-  story: Omit<Story, 'houseRules'>;
+  simulation: Omit<SimulationOptions, 'defaultConfig'>;
 }
-const helps = { scenario: 'practice-memory', answer: 'approved', crashes: 8 } as const;
+const successfulFix = { scenario: 'demo-memory', decision: 'approved', crashes: 8 } as const;
 const mutants: Mutant[] = [
   {
-    name: 'the write comes before the intent',
-    file: 'src/core/incident/carry-out.ts',
-    from: '  if (standing === undefined) {\n',
-    to: '  if (standing === undefined) {\n    await write(cluster, effect, direction, `mendgate-${proposal.id}`);\n',
-    story: helps,
+    name: 'the patch is applied before the intent is stored',
+    file: 'src/core/execution/operations.ts',
+    from: '  if (existing === undefined) {\n',
+    to: '  if (existing === undefined) {\n    await applyOperation(cluster, operation, direction, `mendgate-${proposal.id}`, false);\n',
+    simulation: successfulFix,
   },
   {
-    name: 'nobody asks the object whether the write already happened',
-    file: 'src/core/actions/effect.ts',
-    from: 'export function alreadyDone(',
-    to: 'export function alreadyDone() { return false; }\nfunction _alreadyDone(',
-    story: helps,
+    name: 'a retry does not check whether the patch was applied',
+    file: 'src/core/planning/operation.ts',
+    from: 'export function isOperationApplied(',
+    to: 'export function isOperationApplied() { return false; }\nfunction _isOperationApplied(',
+    simulation: successfulFix,
   },
   {
-    name: 'the callback is trusted instead of Settle hold',
+    name: 'the workflow trusts the callback instead of reading the decision',
     file: 'statemachines/remediation.asl.json',
-    from: '"Next": "Settle hold",',
+    from: '"Next": "Read decision",',
     to: '"Next": "Wait for window",',
-    story: { scenario: 'practice-memory', answer: 'rejected', crashes: 2 },
+    simulation: { scenario: 'demo-memory', decision: 'rejected', crashes: 2 },
   },
   {
-    name: 'an entry is done with before it is announced',
+    name: 'an event is acknowledged before it is published',
     file: 'src/runtime/local/worker.ts',
     from: '  const { item } = change;\n',
     to: '  const { item } = change;\n  changes.acknowledge(change.seq);\n',
-    story: helps,
+    simulation: successfulFix,
   },
   {
-    name: 'a letter is noted before it is sent',
-    file: 'src/core/incident/post-letter.ts',
-    from: '  const answer = await ports.mail.send(',
-    to: '  await note(records, hold, user.id, { askedAt: now });\n  const answer = await ports.mail.send(',
-    story: { scenario: 'practice-memory', answer: 'silence', crashes: 8 },
+    name: 'an email is recorded before it is sent',
+    file: 'src/core/notifications/send.ts',
+    from: '  const result = await ports.email.send(',
+    to: '  await recordNotification(store, approvalRequest, user.id, { requestSentAt: now });\n  const result = await ports.email.send(',
+    simulation: { scenario: 'demo-memory', decision: 'none', crashes: 8 },
   },
   {
-    name: 'a letter that was not taken is not tried again',
-    file: 'src/core/incident/tell-people.ts',
-    from: '  throw posted;',
-    to: '  return finish(ports, row, rev, []);',
-    story: { scenario: 'practice-memory', answer: 'silence', crashes: 1, mailFails: 0.5 },
+    name: 'a failed email is not retried',
+    file: 'src/core/notifications/dispatch.ts',
+    from: '  throw result;',
+    to: '  return completeRow(ports, row, rev, []);',
+    simulation: { scenario: 'demo-memory', decision: 'none', crashes: 1, emailFailureRate: 0.5 },
   },
   {
-    name: 'whoever got a letter gets it again each time the question is put',
-    file: 'src/core/incident/letters-due.ts',
-    from: '!wasAsked(of(user))',
-    to: 'wasAsked(of(user)) || true',
-    story: { scenario: 'practice-memory', answer: 'approved', mendedElsewhere: true, crashes: 0 },
+    name: 'emails are resent each time the request is renewed',
+    file: 'src/core/notifications/recipients.ts',
+    from: '!wasRequestSent(findNotification(user))',
+    to: 'wasRequestSent(findNotification(user)) || true',
+    simulation: { scenario: 'demo-memory', decision: 'approved', fixedExternally: true, crashes: 0 },
   },
 ];
 
 test.for(mutants)('mutant: $name', async (mutant) => {
   const mutated = await bundleWith(mutant);
-  const caught: Outcome[] = [];
+  const caught: SimulationResult[] = [];
   for (let seed = 1; seed <= 40 && caught.length === 0; seed++) {
-    const outcome = await mutated(seed, { ...mutant.story, houseRules });
-    if (outcome.broken.length > 0) caught.push(outcome);
+    const outcome = await mutated(seed, { ...mutant.simulation, defaultConfig });
+    if (outcome.violations.length > 0) caught.push(outcome);
   }
-  expect(caught.length, 'the simulation did not notice this mutant in 40 seeds').toBeGreaterThan(0);
+  expect(caught.length, 'the simulation did not detect this mutant in 40 seeds').toBeGreaterThan(0);
+  // A replacement that uses an outdated identifier fails for the wrong reason.
+  expect(caught[0]?.violations.join('\n')).not.toMatch(/is not defined|is not a function/);
 });
 
-/** The simulation bundled over a source tree in which this one text is replaced. */
+/** Bundles the simulation with the mutation applied. */
 async function bundleWith({ file, from, to, name }: Mutant): Promise<typeof simulate> {
   const target = join(root, file);
   const source = readFileSync(target, 'utf8');
-  // A mutant whose place has moved would pass unnoticed: it must be found again first.
-  expect(source.split(from).length - 1, `${file} has the text that "${name}" replaces exactly once`).toBe(1);
+  // Fail if a refactoring has changed the text that the mutant replaces.
+  expect(source.split(from).length - 1, `${file} contains the text that "${name}" replaces exactly once`).toBe(1);
   const plugin: Plugin = {
     name: 'mutate',
     setup(builder) {

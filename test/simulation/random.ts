@@ -1,4 +1,4 @@
-/** A small seeded generator (mulberry32): the same seed makes the same choices on every machine. */
+/** A deterministic pseudorandom number generator (mulberry32). */
 export interface Random {
   next(): number;
   below(n: number): number;
@@ -6,7 +6,7 @@ export interface Random {
   pick<T>(items: readonly T[]): T;
 }
 
-export function seeded(seed: number): Random {
+export function createSeededRandom(seed: number): Random {
   let state = seed >>> 0;
   const next = (): number => {
     state = (state + 0x6d2b79f5) >>> 0;
@@ -20,7 +20,7 @@ export function seeded(seed: number): Random {
     chance: (p) => next() < p,
     pick<T>(items: readonly T[]): T {
       const item = items[Math.floor(next() * items.length)];
-      if (item === undefined) throw new Error('nothing to pick from');
+      if (item === undefined) throw new Error('cannot pick from an empty list');
       return item;
     },
   };

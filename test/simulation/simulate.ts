@@ -1,126 +1,124 @@
-import { openDatabase } from '../../src/adapters/local/database.ts';
-import { readHouseRules } from '../../src/adapters/local/house-rules.ts';
-import { sqliteRecords } from '../../src/adapters/local/records.ts';
-import { aesSealer } from '../../src/adapters/local/sealer.ts';
-import { openPractice } from '../../src/adapters/practice/index.ts';
-import { Fault } from '../../src/contracts/fault.ts';
-import type { Incident } from '../../src/contracts/incident.ts';
-import { instantOf, millisOf, plusSeconds } from '../../src/contracts/instant.ts';
-import type { LogEntry } from '../../src/contracts/log.ts';
-import type { User } from '../../src/contracts/user.ts';
-import { hookHeaders } from '../../src/core/access/hook-headers.ts';
-import { holdName, waitingHolds } from '../../src/core/incident/find-hold.ts';
-import { verifyChain } from '../../src/core/ledger/chain.ts';
-import { derivedId } from '../../src/core/ledger/digest.ts';
-import { keys, lists, partitionOf, prefixes } from '../../src/core/ledger/keys.ts';
-import { loadAll } from '../../src/core/ledger/load.ts';
-import { create, readAs, shapes } from '../../src/core/ledger/shapes.ts';
-import type { Cluster, Letter, Ports, Records, Secrets } from '../../src/core/ports.ts';
-import { routeGroups } from '../../src/core/routes/catalogue.ts';
-import type { Request, Response } from '../../src/core/routes/route.ts';
-import { admitHook, homeTenant } from '../../src/runtime/local/first-people.ts';
-import { composeHome, type Home } from '../../src/runtime/local/home.ts';
-import { firstHooks } from '../../src/runtime/local/hooks.ts';
-import { type Power, power } from './power.ts';
-import { seeded } from './random.ts';
-import { watcher } from './watcher.ts';
+import { createAesEncryptor } from '../../src/adapters/crypto/aes-encryptor.ts';
+import { openDemoCluster } from '../../src/adapters/demo/index.ts';
+import { readDefaultConfig } from '../../src/adapters/filesystem/default-config.ts';
+import { openDatabase } from '../../src/adapters/sqlite/database.ts';
+import { createSqliteStore } from '../../src/adapters/sqlite/store.ts';
+import type { User } from '../../src/contracts/auth/user.ts';
+import { MendgateError } from '../../src/contracts/common/errors.ts';
+import { addSeconds, toInstant, toMillis } from '../../src/contracts/common/time.ts';
+import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
+import type { Incident } from '../../src/contracts/incidents/incident.ts';
+import { formatApprovalName, listPendingApprovals } from '../../src/core/approvals/requests.ts';
+import { buildWebhookHeaders } from '../../src/core/auth/webhooks.ts';
+import type { Cluster, EmailMessage, Ports, Secrets, Store } from '../../src/core/ports.ts';
+import type { ApiRequest, ApiResponse } from '../../src/core/routes/handler.ts';
+import { routeGroups } from '../../src/core/routes/registry.ts';
+import { verifyChain } from '../../src/core/store/audit-chain.ts';
+import { deriveId } from '../../src/core/store/hash.ts';
+import { incidentPartition, indexes, keys, prefixes } from '../../src/core/store/keys.ts';
+import { loadItems } from '../../src/core/store/read.ts';
+import { createItem, parseItem, schemas } from '../../src/core/store/schemas.ts';
+import { defaultTenant, getDefaultWebhooks, upsertWebhook } from '../../src/runtime/local/bootstrap.ts';
+import { composeServer, type ServerComponents } from '../../src/runtime/local/compose.ts';
+import { type CrashInjector, createCrashInjector } from './crash-injector.ts';
+import { createSeededRandom } from './random.ts';
+import { createSubscriber } from './subscriber.ts';
 
-/** What a run of one seed came to; `broken` names the promises that did not hold. */
-export interface Outcome {
+/** The result of one seed. `violations` lists the invariants that failed. */
+export interface SimulationResult {
   seed: number;
-  broken: string[];
+  violations: string[];
   crashes: number;
   choices: number;
   status: string | undefined;
   appliedWrites: number;
 }
-export interface Story {
-  scenario: 'practice-memory' | 'practice-leak';
-  /** What the person says once asked. */
-  answer: 'approved' | 'rejected' | 'silence';
-  /** Somebody else mends it while the plan waits, and the alarm resolves. */
-  mendedElsewhere?: boolean;
+export interface SimulationOptions {
+  scenario: 'demo-memory' | 'demo-leak';
+  /** The approver's decision. */
+  decision: 'approved' | 'rejected' | 'none';
+  /** The workload is fixed manually and the alert resolves while approval is pending. */
+  fixedExternally?: boolean;
   crashes: number;
-  /** How often a letter is not taken at once. */
-  mailFails?: number;
-  houseRules: string;
+  /** The probability that sending an email fails. */
+  emailFailureRate?: number;
+  defaultConfig: string;
 }
 
-const choicesAtMost = 6000;
-const begin = '2026-03-01T08:00:00.000Z';
-const person: User = {
+const maxChoices = 6000;
+const startTime = '2026-03-01T08:00:00.000Z';
+const approver: User = {
   id: 'ada',
-  tenant: homeTenant,
+  tenant: defaultTenant,
   roles: ['approver'],
   name: 'Ada',
-  mail: 'ada@example.com',
+  email: 'ada@example.com',
 };
-/** Is asked as well and never answers. */
-const colleague: User = { ...person, id: 'bob', name: 'Bob', mail: 'bob@example.com' };
+/** A second approver who never responds. */
+const idleApprover: User = { ...approver, id: 'bob', name: 'Bob', email: 'bob@example.com' };
 const secret = 'a-secret-of-the-simulation';
 const secrets: Secrets = { read: async () => [secret] };
 
 /**
- * One incident from alarm to end under one seed: the order of everything that could happen next, repeats, late deliveries,
- * stray wake-ups and cut power are drawn from it. Same seed, same run.
+ * Simulates one incident from alert to end. The seed determines event order, duplicate and late deliveries, stray
+ * callbacks and crashes.
  */
-export async function simulate(seed: number, story: Story): Promise<Outcome> {
-  const random = seeded(seed);
-  let now = begin;
+export async function simulate(seed: number, config: SimulationOptions): Promise<SimulationResult> {
+  const random = createSeededRandom(seed);
+  let now = startTime;
   const clock = { now: () => now };
   const database = openDatabase(':memory:');
-  const practice = openPractice({ path: ':memory:', clock });
-  practice.seed(story.scenario);
-  now = plusSeconds(now, 60);
-  const alarm = new TextEncoder().encode(JSON.stringify(practice.alarmFor(story.scenario, now)));
-  const { rules } = readHouseRules(story.houseRules, story.houseRules);
+  const demo = openDemoCluster({ path: ':memory:', clock });
+  demo.seed(config.scenario);
+  now = addSeconds(now, 60);
+  const alertBody = new TextEncoder().encode(JSON.stringify(demo.buildAlert(config.scenario, now)));
+  const { config: defaultConfig } = readDefaultConfig(config.defaultConfig, config.defaultConfig);
   const tokens: string[] = [];
-  const broken = new Set<string>();
-  const complaints: string[] = [];
-  const letters: Letter[] = [];
+  const violations = new Set<string>();
+  const errors: string[] = [];
+  const emails: EmailMessage[] = [];
   let crashes = 0;
 
-  // The store as it is committed, looked at from outside: no power line runs through it.
-  const records: Records = sqliteRecords(database);
-  const somebody = watcher({ records, clock, person, seed });
+  // Direct access to committed data, bypassing crash injection.
+  const store: Store = createSqliteStore(database);
+  const subscriber = createSubscriber({ store, clock, user: approver, seed });
   let patches = 0;
-  const counted = (cluster: Cluster): Cluster => ({
+  const withPatchCounter = (cluster: Cluster): Cluster => ({
     ...cluster,
-    patch(...asked) {
+    patch(...args) {
       patches += 1;
-      return cluster.patch(...asked);
+      return cluster.patch(...args);
     },
   });
-  const incarnate = (): { home: Home; supply: Power } => {
-    const supply = power();
-    const home = composeHome({
-      tenant: homeTenant,
+  const startServer = (): { server: ServerComponents; injector: CrashInjector } => {
+    const injector = createCrashInjector();
+    const server = composeServer({
+      tenant: defaultTenant,
       database,
       clock,
-      clusters: { open: async (_id, identity) => counted(practice.cluster(identity)) },
-      sealer: aesSealer(new Uint8Array(32).fill(7)),
+      clusters: { open: async (_id, identity) => withPatchCounter(demo.cluster(identity)) },
+      encryptor: createAesEncryptor(new Uint8Array(32).fill(7)),
       secrets,
-      vault: { put: async () => undefined },
+      secretWriter: { put: async () => undefined },
       site: {
-        facts: () => ({
-          home: 'local',
+        getConfig: () => ({
+          mode: 'local',
           url: 'https://mendgate.test',
-          practice: true,
+          demo: true,
           signIn: { kind: 'link' },
-          live: '/live',
+          webSocketPath: '/live',
         }),
       },
-      live: somebody.live,
-      mail: {
-        async send(letter) {
-          // A server that is gone now and then: who runs it does not know when.
-          if (story.mailFails !== undefined && random.chance(story.mailFails))
-            throw new Fault('Unavailable', 'no mail server in this seed', 'It comes back.');
-          letters.push(letter);
+      websockets: subscriber.websockets,
+      email: {
+        async send(email) {
+          if (config.emailFailureRate !== undefined && random.chance(config.emailFailureRate))
+            throw new MendgateError('Unavailable', 'mail server unavailable', 'Injected by the simulation.');
+          emails.push(email);
           return 'sent';
         },
       },
-      rules,
+      config: defaultConfig,
       ids: {
         next: () => `01KSEED000${String(seed).padStart(6, '0')}${String(++serial).padStart(10, '0')}`,
         secret: () => `secret-${seed}-${++serial}`,
@@ -131,99 +129,100 @@ export async function simulate(seed: number, story: Story): Promise<Outcome> {
         return token;
       },
       random: random.next,
-      around: supply.around,
-      announce: () => undefined,
-      complain: (what, thrown) => void complaints.push(`${what}: ${thrown instanceof Error ? thrown.message : thrown}`),
+      wrapPorts: injector.wrapPorts,
+      onLogEntry: () => undefined,
+      onError: (what, thrown) => void errors.push(`${what}: ${thrown instanceof Error ? thrown.message : thrown}`),
     });
-    return { home, supply };
+    return { server, injector };
   };
   let serial = 0;
-  let { home, supply } = incarnate();
-  for (const hook of firstHooks('practice')) await admitHook(records, hook);
-  for (const user of [person, colleague])
-    await records.write([create(shapes.user, keys.user(homeTenant, user.id), user)]);
+  let { server, injector } = startServer();
+  for (const webhook of getDefaultWebhooks('demo')) await upsertWebhook(store, webhook);
+  for (const user of [approver, idleApprover])
+    await store.write([createItem(schemas.user, keys.user(defaultTenant, user.id), user)]);
 
-  /** Runs one piece of work until it settles in microtasks or the power fails; a handle that stays open is a defect. */
+  /** Runs a unit of work until it settles or crashes. It must need only microtasks. */
   const drain = async (work: () => Promise<unknown>): Promise<void> => {
     let settled = false;
     work().then(
       () => (settled = true),
       () => (settled = true),
     );
-    for (let turn = 0; turn < 20_000 && !settled && !supply.dead; turn++) await Promise.resolve();
-    if (!settled && !supply.dead) broken.add('a unit of work did not settle in microtasks');
-    if (supply.dead) {
+    for (let turn = 0; turn < 20_000 && !settled && !injector.crashed; turn++) await Promise.resolve();
+    if (!settled && !injector.crashed) violations.add('a unit of work did not settle in microtasks');
+    if (injector.crashed) {
       crashes += 1;
-      ({ home, supply } = incarnate());
+      ({ server, injector } = startServer());
     }
   };
-  const ask = async (route: string, request: Partial<Request>): Promise<Response> => {
+  const callRoute = async (route: string, request: Partial<ApiRequest>): Promise<ApiResponse> => {
     for (const group of routeGroups) {
       const handler = (
-        group.handle as Record<string, ((ports: Ports, request: Request) => Promise<Response>) | undefined>
+        group.handle as Record<string, ((ports: Ports, request: ApiRequest) => Promise<ApiResponse>) | undefined>
       )[route];
       if (handler)
-        return handler(home.ports, { params: {}, query: {}, headers: {}, body: new Uint8Array(), ...request });
+        return handler(server.ports, { params: {}, query: {}, headers: {}, body: new Uint8Array(), ...request });
     }
     throw new Error(`no route ${route}`);
   };
   const post = () =>
-    ask('receive-webhook', {
-      params: { source: 'alertmanager', hook: 'alertmanager' },
-      headers: { 'content-type': 'application/json', ...hookHeaders({ auth: { kind: 'bearer' } }, secret) },
-      body: alarm,
+    callRoute('receive-webhook', {
+      params: { source: 'alertmanager', webhook: 'alertmanager' },
+      headers: { 'content-type': 'application/json', ...buildWebhookHeaders({ auth: { kind: 'bearer' } }, secret) },
+      body: alertBody,
     });
-  const decideOn = async () => {
-    const [hold] = await waitingHolds(records, homeTenant);
-    if (hold === undefined || story.answer === 'silence') return;
-    await ask('decide-hold', {
-      params: { hold: holdName(hold) },
+  const submitDecision = async () => {
+    const [approvalRequest] = await listPendingApprovals(store, defaultTenant);
+    if (approvalRequest === undefined || config.decision === 'none') return;
+    await callRoute('submit-decision', {
+      params: { approvalRequest: formatApprovalName(approvalRequest) },
       headers: { 'content-type': 'application/json' },
-      body: new TextEncoder().encode(JSON.stringify({ verdict: story.answer, planHash: hold.planHash })),
-      person,
+      body: new TextEncoder().encode(JSON.stringify({ verdict: config.decision, planHash: approvalRequest.planHash })),
+      user: approver,
     });
   };
 
   const postResolved = () =>
-    ask('receive-webhook', {
-      params: { source: 'alertmanager', hook: 'alertmanager' },
-      headers: { 'content-type': 'application/json', ...hookHeaders({ auth: { kind: 'bearer' } }, secret) },
-      body: resolvedAlarm(alarm, now),
+    callRoute('receive-webhook', {
+      params: { source: 'alertmanager', webhook: 'alertmanager' },
+      headers: { 'content-type': 'application/json', ...buildWebhookHeaders({ auth: { kind: 'bearer' } }, secret) },
+      body: buildResolvedAlert(alertBody, now),
     });
 
-  // Most choices change neither: what was read is looked at again only when its revisions are others.
-  const incidentNow = whenOther(
-    () => database.all('SELECT pk, rev FROM records WHERE list = ? ORDER BY ord', lists.incidents(homeTenant)),
-    () => theIncident(records, broken),
+  // Most choices do not change these records, so reload them only when their revisions change.
+  const getCurrentIncident = memoizeByKey(
+    () =>
+      database.all('SELECT pk, rev FROM records WHERE list = ? ORDER BY sort_order', indexes.incidents(defaultTenant)),
+    () => getOnlyIncident(store, violations),
   );
-  const checkNow = whenOther(
+  const checkNow = memoizeByKey(
     () => [patches, database.all("SELECT pk, rev FROM records WHERE sk = 'LOGHEAD'")],
-    () => checkAlways(records, practice, broken),
+    () => checkInvariants(store, demo, violations),
   );
 
   let posts = 1 + random.below(3);
   let resolvesAt: string | undefined;
-  let resolved = story.mendedElsewhere !== true;
+  let resolved = config.fixedExternally !== true;
   let choices = 0;
-  for (; choices < choicesAtMost; choices++) {
-    await somebody.watch();
-    const incident = await incidentNow();
-    if (posts === 0 && incident && isEnded(incident) && (await quiet(home, records, incident))) break;
-    if (crashes < story.crashes && random.chance(0.12))
-      supply.cutAt(1 + random.below(3), random.chance(0.5) ? 'before' : 'after');
-    const options: (() => Promise<unknown>)[] = home.worker.due().map((unit) => unit.run);
-    // A sender posts until it hears 202: when the power fails before, it posts again.
-    // Once the incident has ended an alarm that still fires is a new one: that is another story.
+  for (; choices < maxChoices; choices++) {
+    await subscriber.ensureConnected();
+    const incident = await getCurrentIncident();
+    if (posts === 0 && incident && isEnded(incident) && (await isIdle(server, store, incident))) break;
+    if (crashes < config.crashes && random.chance(0.12))
+      injector.crashAt(1 + random.below(3), random.chance(0.5) ? 'before' : 'after');
+    const options: (() => Promise<unknown>)[] = server.worker.due().map((unit) => unit.run);
+    // A sender retries until it gets a 202. Stop once the incident has ended, because another alert would open a new
+    // one.
     if (incident && isEnded(incident)) posts = 0;
     if (posts > 0)
       options.push(async () => {
         await post();
         posts -= 1;
       });
-    if (random.chance(0.3)) options.push(decideOn);
-    if (!resolved && resolvesAt === undefined && (await waitingHolds(records, homeTenant)).length > 0) {
-      await mendElsewhere(practice);
-      resolvesAt = plusSeconds(now, 90);
+    if (random.chance(0.3)) options.push(submitDecision);
+    if (!resolved && resolvesAt === undefined && (await listPendingApprovals(store, defaultTenant)).length > 0) {
+      await fixExternally(demo);
+      resolvesAt = addSeconds(now, 90);
     }
     if (!resolved && resolvesAt !== undefined && posts === 0) {
       if (now >= resolvesAt)
@@ -236,158 +235,171 @@ export async function simulate(seed: number, story: Story): Promise<Outcome> {
         continue;
       }
     }
-    // Stray wake-ups: a callback delivered twice, late, or by somebody who found a token.
+    // Inject a duplicate, late or forged callback.
     const stray = tokens.length > 0 && random.chance(0.1) ? random.pick(tokens) : undefined;
-    if (stray !== undefined) options.push(() => home.ports.workflows.succeed(stray, { verdict: 'approved' }));
+    if (stray !== undefined) options.push(() => server.ports.workflows.succeed(stray, { verdict: 'approved' }));
     if (options.length === 0) {
-      const wake = home.worker.nextWake();
-      now = wake === undefined || wake <= now ? plusSeconds(now, 1) : instantOf(millisOf(wake));
+      const wake = server.worker.nextWake();
+      now = wake === undefined || wake <= now ? addSeconds(now, 1) : toInstant(toMillis(wake));
       continue;
     }
     await drain(random.pick(options));
     await checkNow();
-    if (random.chance(0.3)) now = plusSeconds(now, random.next() * 2);
+    if (random.chance(0.3)) now = addSeconds(now, random.next() * 2);
   }
-  await checkAtEnd(records, practice, story, broken, complaints, choices >= choicesAtMost);
-  await checkLetters({ records, letters, crashes, broken, patient: story.mailFails === undefined });
-  const end = await theIncident(records, broken);
-  if (end !== undefined) for (const says of somebody.wrongAbout(await logOf(records, end.id))) broken.add(says);
-  const appliedWrites = applied(practice).length;
+  await checkAtEnd(store, demo, config, violations, errors, choices >= maxChoices);
+  await checkEmails({ store, emails, crashes, violations, isEmailReliable: config.emailFailureRate === undefined });
+  const end = await getOnlyIncident(store, violations);
+  if (end !== undefined)
+    for (const message of subscriber.findViolations(await loadAuditLog(store, end.id))) violations.add(message);
+  const appliedWrites = listAppliedPatches(demo).length;
   // Hundreds of seeds run in one process.
   database.close();
-  practice.close();
-  return { seed, broken: [...broken], crashes, choices, status: end?.status, appliedWrites };
+  demo.close();
+  return { seed, violations: [...violations], crashes, choices, status: end?.status, appliedWrites };
 }
 
-/** What `read` answers, read again only when `glance` sees something else than the last time. */
-function whenOther<T>(glance: () => unknown, read: () => Promise<T>): () => Promise<T> {
+/** Caches the result of `read` until `getKey` returns a different value. */
+function memoizeByKey<T>(getKey: () => unknown, read: () => Promise<T>): () => Promise<T> {
   let last: { seen: string; answer: Promise<T> } | undefined;
   return () => {
-    const seen = JSON.stringify(glance());
+    const seen = JSON.stringify(getKey());
     if (last?.seen !== seen) last = { seen, answer: read() };
     return last.answer;
   };
 }
 
-type Practice = ReturnType<typeof openPractice>;
-/** Our own effects: somebody else's writes bear another name. */
-const applied = (practice: Practice) =>
-  practice.calls().filter((call) => call.outcome === 'applied' && call.manager.startsWith('mendgate-'));
+type Demo = ReturnType<typeof openDemoCluster>;
+/** Lists Mendgate's own patches, identified by field manager. */
+const listAppliedPatches = (demo: Demo) =>
+  demo.calls().filter((call) => call.outcome === 'applied' && call.manager.startsWith('mendgate-'));
 
-/** What a colleague with kubectl would do while our plan waits. */
-async function mendElsewhere(practice: Practice): Promise<void> {
+/** Fixes the workload as a user would with kubectl. */
+async function fixExternally(demo: Demo): Promise<void> {
   const ref = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
   const op = {
     op: 'replace',
     path: '/spec/template/spec/containers/0/resources/limits/memory',
     value: '512Mi',
   } as const;
-  await practice.cluster('executor').patch(ref, [op], { dryRun: false, manager: 'kubectl' });
+  await demo.cluster('executor').patch(ref, [op], { dryRun: false, manager: 'kubectl' });
 }
 
-/** The same alarm as its sender tells of its end. */
-function resolvedAlarm(alarm: Uint8Array, now: string): Uint8Array {
-  const payload = JSON.parse(new TextDecoder().decode(alarm)) as { alerts: object[] };
+/** Builds the resolved notification for an alert. */
+function buildResolvedAlert(alertBody: Uint8Array, now: string): Uint8Array {
+  const payload = JSON.parse(new TextDecoder().decode(alertBody)) as { alerts: object[] };
   const alerts = payload.alerts.map((alert) => ({ ...alert, status: 'resolved', endsAt: now }));
   return new TextEncoder().encode(JSON.stringify({ ...payload, status: 'resolved', alerts }));
 }
 const isEnded = (incident: Incident): boolean => ['recovered', 'escalated', 'closed'].includes(incident.status);
 
-async function theIncident(records: Records, broken: Set<string>): Promise<Incident | undefined> {
-  const { items } = await records.browse({ list: lists.incidents(homeTenant) });
-  if (items.length > 1) broken.add(`one alarm opened ${items.length} incidents`);
-  return items[0] && readAs(shapes.incident, items[0]).value;
+async function getOnlyIncident(store: Store, violations: Set<string>): Promise<Incident | undefined> {
+  const { items } = await store.queryIndex({ list: indexes.incidents(defaultTenant) });
+  if (items.length > 1) violations.add(`one alert opened ${items.length} incidents`);
+  return items[0] && parseItem(schemas.incident, items[0]).value;
 }
 
-const logOf = async (records: Records, incident: string): Promise<LogEntry[]> =>
-  (await loadAll(records, shapes.log, partitionOf(homeTenant, incident), prefixes.log)).map(({ value }) => value);
+const loadAuditLog = async (store: Store, incident: string): Promise<AuditEntry[]> =>
+  (await loadItems(store, schemas.log, incidentPartition(defaultTenant, incident), prefixes.log)).map(
+    ({ value }) => value,
+  );
 
-/** Nothing is due, nothing waits in the outbox: whatever still comes are timers of the sweep. */
-async function quiet(home: Home, records: Records, incident: Incident): Promise<boolean> {
-  const rows = await loadAll(records, shapes.outbox, partitionOf(homeTenant, incident.id), prefixes.outbox);
-  return rows.length === 0 && home.worker.due().every((unit) => unit.name === 'sweep');
+/** Whether the outbox is empty and only the sweep is due. */
+async function isIdle(server: ServerComponents, store: Store, incident: Incident): Promise<boolean> {
+  const rows = await loadItems(store, schemas.outbox, incidentPartition(defaultTenant, incident.id), prefixes.outbox);
+  return rows.length === 0 && server.worker.due().every((unit) => unit.name === 'sweep');
 }
 
-/** What must hold at every moment, crash or not. */
-async function checkAlways(records: Records, practice: Practice, broken: Set<string>): Promise<void> {
-  const writes = applied(practice);
+/** Checks the invariants that apply after every step, including crashes. */
+async function checkInvariants(store: Store, demo: Demo, violations: Set<string>): Promise<void> {
+  const writes = listAppliedPatches(demo);
   if (writes.length === 0) return;
-  const incident = await theIncident(records, broken);
-  const log = incident ? await logOf(records, incident.id) : [];
-  const intents = log.filter((entry) => entry.event === 'effect_intended').length;
-  if (writes.length > intents) broken.add('an effect was written before its intent');
+  const incident = await getOnlyIncident(store, violations);
+  const log = incident ? await loadAuditLog(store, incident.id) : [];
+  const intents = log.filter((entry) => entry.event === 'operation_started').length;
+  if (writes.length > intents) violations.add('an operation was applied before its intent was stored');
   if (!log.some((entry) => entry.event === 'decision_made' && entry.detail.verdict === 'approved'))
-    broken.add('something ran without a yes');
+    violations.add('an operation was applied without approval');
 }
 
 async function checkAtEnd(
-  records: Records,
-  practice: Practice,
-  story: Story,
-  broken: Set<string>,
-  complaints: readonly string[],
+  store: Store,
+  demo: Demo,
+  config: SimulationOptions,
+  violations: Set<string>,
+  errors: readonly string[],
   exhausted: boolean,
 ): Promise<void> {
-  const incident = await theIncident(records, broken);
+  const incident = await getOnlyIncident(store, violations);
   if (incident === undefined) {
-    broken.add('the alarm was lost: there is no incident');
+    violations.add('the alert was lost: there is no incident');
     return;
   }
   if (exhausted)
-    broken.add(
-      `the incident never came to rest: ${incident.status}: ${incident.reason}; last complaints: ${complaints.slice(-3).join(' | ')}`,
+    violations.add(
+      `the incident did not finish: ${incident.status}: ${incident.reason}; last errors: ${errors.slice(-3).join(' | ')}`,
     );
-  const log = await logOf(records, incident.id);
+  const log = await loadAuditLog(store, incident.id);
   const chain = verifyChain(log);
-  if (!chain.ok) broken.add(`the chain is broken at ${chain.at}: ${chain.says}`);
-  const rows = await loadAll(records, shapes.outbox, partitionOf(homeTenant, incident.id), prefixes.outbox);
-  if (rows.length > 0) broken.add('an outbox row was never finished');
-  const writes = applied(practice).length;
-  const expected = expectation(story);
-  if (writes !== expected.writes) broken.add(`${writes} effects in the cluster's own log, expected ${expected.writes}`);
+  if (!chain.ok) violations.add(`the chain is broken at ${chain.at}: ${chain.message}`);
+  const rows = await loadItems(store, schemas.outbox, incidentPartition(defaultTenant, incident.id), prefixes.outbox);
+  if (rows.length > 0) violations.add('an outbox row was never delivered');
+  const writes = listAppliedPatches(demo).length;
+  const expected = getExpectedResult(config);
+  if (writes !== expected.writes) violations.add(`the cluster received ${writes} patches, expected ${expected.writes}`);
   if (incident.status !== expected.status)
-    broken.add(`the incident ended ${incident.status} (${incident.reason}), expected ${expected.status}`);
+    violations.add(`the incident ended ${incident.status} (${incident.reason}), expected ${expected.status}`);
   const closings = log.filter((entry) => entry.event === 'remediation_closed').length;
-  if (closings !== 1) broken.add(`the remediation was closed ${closings} times`);
+  if (closings !== 1) violations.add(`the remediation was closed ${closings} times`);
 }
 
-/** Nobody's letter is lost, whatever failed; one is repeated only when something failed. */
-async function checkLetters(parts: {
-  records: Records;
-  letters: readonly Letter[];
+/** Checks that no email is lost and that duplicates occur only after a crash. */
+async function checkEmails(parts: {
+  store: Store;
+  emails: readonly EmailMessage[];
   crashes: number;
-  broken: Set<string>;
-  /** Where mail works: that something has ended is told only so often. */
-  patient: boolean;
+  violations: Set<string>;
+  /** Outcome emails have limited retries, so they are required only if sending never fails. */
+  isEmailReliable: boolean;
 }): Promise<void> {
-  const { records, letters, crashes, broken, patient } = parts;
-  const incident = await theIncident(records, broken);
+  const { store, emails, crashes, violations, isEmailReliable } = parts;
+  const incident = await getOnlyIncident(store, violations);
   if (incident === undefined) return;
-  const pk = partitionOf(homeTenant, incident.id);
-  for (const { value: hold } of await loadAll(records, shapes.hold, pk, prefixes.hold)) {
-    const notices = await loadAll(records, shapes.notice, pk, prefixes.notice(hold.id));
-    for (const user of [person, colleague]) {
-      const notice = notices.find(({ value }) => value.user === user.id)?.value;
-      const [ask, ended] = ['ask', 'ended'].map(
-        (kind) => letters.filter(({ id }) => id === derivedId(hold.id, hold.planHash, user.id, kind)).length,
+  const pk = incidentPartition(defaultTenant, incident.id);
+  for (const { value: approvalRequest } of await loadItems(
+    store,
+    schemas.approvalRequest,
+    pk,
+    prefixes.approvalRequest,
+  )) {
+    const notifications = await loadItems(store, schemas.notification, pk, prefixes.notification(approvalRequest.id));
+    for (const user of [approver, idleApprover]) {
+      const notification = notifications.find(({ value }) => value.user === user.id)?.value;
+      const [requestEmails, outcomeEmails] = ['request', 'ended'].map(
+        (kind) =>
+          emails.filter(({ id }) => id === deriveId(approvalRequest.id, approvalRequest.planHash, user.id, kind))
+            .length,
       );
-      // Somebody may answer before the letter is written: then it says nothing that is still true.
-      if (notice?.askedAt !== undefined && !ask) broken.add(`${user.id} is noted as asked and got no letter`);
-      if (notice?.toldAt !== undefined && !ended) broken.add(`${user.id} is noted as told and got no letter`);
-      if (hold.status === 'expired' && !ask) broken.add(`${user.id} was never asked, and it expired`);
-      if (patient && notice?.askedAt !== undefined && user === colleague && !ended)
-        broken.add(`${user.id} was asked and not told that it ended`);
-      for (const sent of [ask, ended])
+      // No request email is sent if the decision comes first.
+      if (notification?.requestSentAt !== undefined && !requestEmails)
+        violations.add(`the request email to ${user.id} was recorded but not sent`);
+      if (notification?.outcomeSentAt !== undefined && !outcomeEmails)
+        violations.add(`the outcome email to ${user.id} was recorded but not sent`);
+      if (approvalRequest.status === 'expired' && !requestEmails)
+        violations.add(`the request expired without an email to ${user.id}`);
+      if (isEmailReliable && notification?.requestSentAt !== undefined && user === idleApprover && !outcomeEmails)
+        violations.add(`${user.id} got the request email but no outcome email`);
+      for (const sent of [requestEmails, outcomeEmails])
         if ((sent ?? 0) > 1 + crashes)
-          broken.add(`${user.id} got the same letter ${sent} times over ${crashes} crashes`);
+          violations.add(`${user.id} got the same email ${sent} times with ${crashes} crashes`);
     }
   }
 }
 
-function expectation(story: Story): { writes: number; status: Incident['status'] } {
-  // Not watched, so not called recovered.
-  if (story.mendedElsewhere) return { writes: 0, status: 'closed' };
-  if (story.answer === 'rejected') return { writes: 0, status: 'closed' };
-  if (story.answer === 'silence') return { writes: 0, status: 'escalated' };
-  return story.scenario === 'practice-memory' ? { writes: 1, status: 'recovered' } : { writes: 2, status: 'escalated' };
+function getExpectedResult(config: SimulationOptions): { writes: number; status: Incident['status'] } {
+  // Recovery was not verified, so the incident is only closed.
+  if (config.fixedExternally) return { writes: 0, status: 'closed' };
+  if (config.decision === 'rejected') return { writes: 0, status: 'closed' };
+  if (config.decision === 'none') return { writes: 0, status: 'escalated' };
+  return config.scenario === 'demo-memory' ? { writes: 1, status: 'recovered' } : { writes: 2, status: 'escalated' };
 }

@@ -1,37 +1,38 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { type Outcome, type Story, simulate } from './simulate.ts';
+import { type SimulationOptions, type SimulationResult, simulate } from './simulate.ts';
 
-const houseRules = fileURLToPath(new URL('../../layers/house-rules', import.meta.url));
-const stories: Record<string, Omit<Story, 'houseRules'>> = {
-  'a plan that helps': { scenario: 'practice-memory', answer: 'approved', crashes: 6 },
-  'a plan that does not help': { scenario: 'practice-leak', answer: 'approved', crashes: 6 },
-  'a no': { scenario: 'practice-memory', answer: 'rejected', crashes: 4 },
-  'somebody else mends it while the plan waits': {
-    scenario: 'practice-memory',
-    answer: 'silence',
-    mendedElsewhere: true,
+const defaultConfig = fileURLToPath(new URL('../../layers/default-config', import.meta.url));
+const simulations: Record<string, Omit<SimulationOptions, 'defaultConfig'>> = {
+  'a plan that succeeds': { scenario: 'demo-memory', decision: 'approved', crashes: 6 },
+  'a plan that is rolled back': { scenario: 'demo-leak', decision: 'approved', crashes: 6 },
+  'a rejection': { scenario: 'demo-memory', decision: 'rejected', crashes: 4 },
+  'a manual fix while approval is pending': {
+    scenario: 'demo-memory',
+    decision: 'none',
+    fixedExternally: true,
     crashes: 4,
   },
-  'nobody answers': { scenario: 'practice-memory', answer: 'silence', crashes: 4 },
-  'a mail server that is often gone': { scenario: 'practice-memory', answer: 'silence', crashes: 3, mailFails: 0.5 },
+  'an expired request': { scenario: 'demo-memory', decision: 'none', crashes: 4 },
+  'an unreliable mail server': { scenario: 'demo-memory', decision: 'none', crashes: 3, emailFailureRate: 0.5 },
 };
-/** 100 seeds over the five stories; more with SEEDS=n. The two in which something is written get the most. */
-const seedsOf = (name: string): number =>
+/** Distributes about 100 seeds (override with SEEDS=n), favoring the simulations that execute a plan. */
+const getSeedCount = (name: string): number =>
   Math.ceil(Number(process.env.SEEDS ?? 100) * (name.startsWith('a plan') ? 0.26 : 0.12));
 
-describe('one alarm, every order of events, power cuts between any two writes', () => {
-  for (const [name, story] of Object.entries(stories))
-    test(`${name}: ${seedsOf(name)} seeds`, { timeout: 120_000 }, async () => {
-      const outcomes: Outcome[] = [];
-      for (let seed = 1; seed <= seedsOf(name); seed++) outcomes.push(await simulate(seed, { ...story, houseRules }));
-      expect(outcomes.filter((outcome) => outcome.broken.length > 0)).toEqual([]);
-      // Seeds that never lost power would prove nothing about crashes.
+describe('one alert with random event order and crashes', () => {
+  for (const [name, config] of Object.entries(simulations))
+    test(`${name}: ${getSeedCount(name)} seeds`, { timeout: 120_000 }, async () => {
+      const outcomes: SimulationResult[] = [];
+      for (let seed = 1; seed <= getSeedCount(name); seed++)
+        outcomes.push(await simulate(seed, { ...config, defaultConfig }));
+      expect(outcomes.filter((outcome) => outcome.violations.length > 0)).toEqual([]);
+      // Make sure that crashes were actually injected.
       expect(outcomes.reduce((sum, outcome) => sum + outcome.crashes, 0)).toBeGreaterThan(outcomes.length);
     });
 
-  test('the same seed is the same run', async () => {
-    const story: Story = { scenario: 'practice-memory', answer: 'approved', crashes: 6, houseRules };
-    expect(await simulate(4, story)).toEqual(await simulate(4, story));
+  test('is deterministic for a seed', async () => {
+    const config: SimulationOptions = { scenario: 'demo-memory', decision: 'approved', crashes: 6, defaultConfig };
+    expect(await simulate(4, config)).toEqual(await simulate(4, config));
   });
 });

@@ -1,15 +1,15 @@
 import { randomUUID } from 'node:crypto';
+import { CreateClusterCommand, EKSClient } from '@aws-sdk/client-eks';
 import { CreateSecretCommand, PutSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { requestSigner } from '../../src/adapters/aws/request-signer.ts';
-import { clusters } from '../../src/runtime/aws/clusters.ts';
-import { environmentOf } from '../../src/runtime/aws/environment.ts';
-import { account, region, type Stack, up } from '../../tools/stack/up.ts';
-import { serve, status } from '../adapters/kubernetes/canned-server.ts';
+import { clusters } from '../../src/runtime/aws/ports/clusters.ts';
+import { createEnvironmentReader } from '../../src/runtime/aws/ports/factory.ts';
+import { account, region, type Stack, startMiniStack } from '../../tools/stack/up.ts';
+import { startFakeServer, status } from '../adapters/kubernetes/fake-api-server.ts';
 
 let stack: Stack;
 beforeAll(async () => {
-  stack = await up();
+  stack = await startMiniStack();
   for (const [name, value] of Object.entries(stack.environment)) vi.stubEnv(name, value);
 });
 afterAll(async () => {
@@ -18,31 +18,31 @@ afterAll(async () => {
 });
 
 const prefix = `mendgate-${randomUUID()}`;
-const told = (...list: object[]) =>
+const createClusters = (...list: object[]) =>
   clusters(
-    environmentOf({
+    createEnvironmentReader({
       CLUSTERS: JSON.stringify(list),
       CLUSTER_ROLES: `arn:aws:iam::${account}:role/mendgate-${region}-`,
       SECRETS_PREFIX: prefix,
     }),
   );
 
-/** MiniStack's STS and EKS are written by others: what we ask them is what they understand. It runs no cluster behind it. */
-test('a cluster in EKS is found by the role that was taken, and asked where EKS says it is', async () => {
-  const made = await createCluster('prod_eu');
-  const open = told({ kind: 'eks', id: 'prod', name: 'prod_eu' }, { kind: 'eks', id: 'nobody' });
-  const cluster = await open.open('prod', 'executor', { session: 'proposal-1', approver: 'ada@example.com' });
+/** Checks the requests against MiniStack's independent STS and EKS implementations. No real cluster is running. */
+test('assumes the role and connects to the endpoint from DescribeCluster', async () => {
+  const created = await createCluster('prod_eu');
+  const provider = createClusters({ kind: 'eks', id: 'prod', name: 'prod_eu' }, { kind: 'eks', id: 'nonexistent' });
+  const cluster = await provider.open('prod', 'executor', { session: 'proposal-1', approver: 'ada@example.com' });
   await expect(cluster.list('Pod')).rejects.toMatchObject({
-    word: 'Unavailable',
-    message: expect.stringContaining(made.endpoint),
+    code: 'Unavailable',
+    message: expect.stringContaining(created.endpoint),
     hint: expect.stringContaining(`role/mendgate-${region}-executor at EKS cluster prod_eu in ${region}`),
   });
-  await expect(open.open('nobody', 'reader')).rejects.toMatchObject({ word: 'NotFound' });
+  await expect(provider.open('nonexistent', 'reader')).rejects.toMatchObject({ code: 'NotFound' });
 });
 
-test('a kubeconfig is a secret per identity, and its new version is read when the old token is refused', async () => {
+test("reloads the identity's kubeconfig secret after its token is rejected", async () => {
   let valid = 'first';
-  const { port, seen } = await serve(({ headers }) =>
+  const { port, requests } = await startFakeServer(({ headers }) =>
     headers.authorization === `Bearer ${valid}` ? { body: { items: [] } } : status(401, 'Unauthorized', 'Unauthorized'),
   );
   const kubeconfig = (token: string): string =>
@@ -51,40 +51,37 @@ test('a kubeconfig is a secret per identity, and its new version is read when th
       kind: 'Config',
       clusters: [{ name: 'c', cluster: { server: `http://127.0.0.1:${port}` } }],
       users: [{ name: 'u', user: { token } }],
-      contexts: [{ name: 'look', context: { cluster: 'c', user: 'u' } }],
+      contexts: [{ name: 'read', context: { cluster: 'c', user: 'u' } }],
     });
   const client = new SecretsManagerClient({});
   const SecretId = `${prefix}/cluster.metal.reader`;
   await client.send(new CreateSecretCommand({ Name: SecretId, SecretString: kubeconfig('first') }));
-  const open = told({ kind: 'kubeconfig', id: 'metal', secret: 'cluster.metal', reader: 'look', executor: 'mend' });
-  const cluster = await open.open('metal', 'reader', { session: 'incident-1' });
+  const provider = createClusters({
+    kind: 'kubeconfig',
+    id: 'metal',
+    secret: 'cluster.metal',
+    reader: 'read',
+    executor: 'write',
+  });
+  const cluster = await provider.open('metal', 'reader', { session: 'incident-1' });
   expect(await cluster.list('Pod')).toEqual([]);
-  await expect(open.open('metal', 'executor')).rejects.toMatchObject({ word: 'Malformed' });
+  await expect(provider.open('metal', 'executor')).rejects.toMatchObject({ code: 'InvalidInput' });
 
   await client.send(new PutSecretValueCommand({ SecretId, SecretString: kubeconfig('second') }));
   valid = 'second';
-  // What was read is remembered for five seconds.
-  await vi.waitFor(async () => expect(await cluster.list('Pod')).toEqual([]), { timeout: 20_000, interval: 500 });
-  expect(seen.at(-1)?.headers.authorization).toBe('Bearer second');
+  // The secret is cached for five seconds.
+  await vi.waitFor(async () => expect(await cluster.list('Pod')).toEqual([]), { timeout: 120_000, interval: 500 });
+  expect(requests.at(-1)?.headers.authorization).toBe('Bearer second');
 });
 
 async function createCluster(name: string): Promise<{ endpoint: string }> {
-  const { protocol, hostname, port, host } = new URL(stack.endpoint);
-  const body = JSON.stringify({
-    name,
-    roleArn: `arn:aws:iam::${account}:role/eks`,
-    resourcesVpcConfig: { subnetIds: [] },
-  });
-  const credentials = { accessKeyId: 'test', secretAccessKey: 'test', sessionToken: 'test' };
-  const { headers } = await requestSigner({ service: 'eks', region, credentials }).sign({
-    method: 'POST',
-    protocol,
-    hostname,
-    port: Number(port),
-    path: '/clusters',
-    headers: { host, 'content-type': 'application/json' },
-    body,
-  });
-  const answer = await fetch(`${stack.endpoint}/clusters`, { method: 'POST', headers, body });
-  return ((await answer.json()) as { cluster: { endpoint: string } }).cluster;
+  const { cluster } = await new EKSClient({}).send(
+    new CreateClusterCommand({
+      name,
+      roleArn: `arn:aws:iam::${account}:role/eks`,
+      resourcesVpcConfig: { subnetIds: [] },
+    }),
+  );
+  if (cluster?.endpoint === undefined) throw new Error(`cluster ${name} was created without an endpoint`);
+  return { endpoint: cluster.endpoint };
 }

@@ -3,10 +3,12 @@ import { join } from 'node:path';
 import react from '@vitejs/plugin-react';
 import type { InlineConfig, Plugin } from 'vite';
 
+/** Absolute path of the repository root. */
 export const root = join(import.meta.dirname, '..', '..');
+/** Output directory of the console build. */
 export const consoleDist = join(root, 'dist', 'console');
 
-/** Design tokens by name, from the components themselves: their names carry a hash that differs from release to release. */
+/** Cloudscape design tokens, read from the package because its CSS variable names change between releases. */
 const tokens = new Map(
   [
     ...readFileSync(
@@ -16,22 +18,26 @@ const tokens = new Map(
   ].map(([, name = '', value = '']) => [name, value]),
 );
 
-/** `var(--token-color-text-body-default)` in our style sheets is the design token of that name; an unknown one stops the build. */
-export function withTokens(css: string): string {
+/**
+ * Replaces references such as `var(--token-color-text-body-default)` with the Cloudscape design token.
+ *
+ * @throws Error if a token does not exist.
+ */
+function resolveDesignTokens(css: string): string {
   return css.replace(/var\(--token-([a-z0-9-]+)\)/g, (_, name: string) => {
-    const value = tokens.get(name.replace(/-([a-z0-9])/g, (__, letter: string) => letter.toUpperCase()));
-    if (value === undefined) throw new Error(`there is no design token ${name}`);
+    const value = tokens.get(name.replace(/-([a-z0-9])/g, (__, char: string) => char.toUpperCase()));
+    if (value === undefined) throw new Error(`Unknown design token: ${name}`);
     return value;
   });
 }
 const designTokens: Plugin = {
   name: 'mendgate:design-tokens',
   enforce: 'pre',
-  transform: { filter: { id: /\/console\/.*\.css$/ }, handler: (code) => withTokens(code) },
+  transform: { filter: { id: /\/console\/.*\.css$/ }, handler: (code) => resolveDesignTokens(code) },
 };
 
-const embedded = /url\((['"]?)data:font\/woff2;base64,([A-Za-z0-9+/=]+)\1\)/g;
-/** Fonts that come inside a style sheet become files: loaded when a text needs one, kept by the browser, allowed by our policy. */
+const inlineFontPattern = /url\((['"]?)data:font\/woff2;base64,([A-Za-z0-9+/=]+)\1\)/g;
+/** Extracts inline fonts into files, which load on demand, can be cached and satisfy the Content Security Policy. */
 const fontsAsFiles: Plugin = {
   name: 'mendgate:fonts-as-files',
   apply: 'build',
@@ -40,7 +46,7 @@ const fontsAsFiles: Plugin = {
     filter: { id: /global-styles\/index\.css$/ },
     handler(code) {
       let count = 0;
-      return code.replace(embedded, (_, __, text: string) => {
+      return code.replace(inlineFontPattern, (_, __, text: string) => {
         count += 1;
         const ref = this.emitFile({ type: 'asset', name: `font-${count}.woff2`, source: Buffer.from(text, 'base64') });
         return `url(__VITE_ASSET__${ref}__)`;
@@ -49,6 +55,7 @@ const fontsAsFiles: Plugin = {
   },
 };
 
+/** Vite configuration shared by the production build and the development server. */
 export const consoleConfig: InlineConfig = {
   configFile: false,
   envDir: false,
@@ -62,8 +69,9 @@ export const consoleConfig: InlineConfig = {
     emptyOutDir: false,
     write: false,
     manifest: true,
+    rolldownOptions: { input: ['index.html', 'docs.html'].map((page) => join(root, 'console', page)) },
     target: 'baseline-widely-available',
-    // Our policy allows no data: for anything but small pictures.
+    // The Content Security Policy allows data: URLs only for images.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     reportCompressedSize: false,

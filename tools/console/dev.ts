@@ -1,12 +1,12 @@
-// node tools/console/dev.ts [--server URL] [--token T] [--port N]: the console with quick reload, in front of any home, an AWS
-// one included. Without a server it takes the home of the data directory that `mendgate start` names. It answers on this
-// machine only, and whoever reaches it is whoever the token says.
+// Usage: node tools/console/dev.ts [--server URL] [--token T] [--port N]
+// Serves the console with hot reload and proxies API requests to a local server (the default) or an AWS deployment.
+// Listens on loopback only, because it adds the token to every request.
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createServer } from 'vite';
-import { routes } from '../../src/contracts/routes.ts';
+import { routes } from '../../src/contracts/api/routes/registry.ts';
 import { consoleConfig } from './config.ts';
 
 const { values } = parseArgs({
@@ -19,7 +19,7 @@ const { values } = parseArgs({
 });
 const data = values.data ?? join(process.env.XDG_DATA_HOME ?? join(homedir(), '.local', 'share'), 'mendgate');
 const target =
-  values.server ?? (JSON.parse(readFileSync(join(data, 'home.json'), 'utf8')) as { address: string }).address;
+  values.server ?? (JSON.parse(readFileSync(join(data, 'server.json'), 'utf8')) as { address: string }).address;
 const token = values.token ?? process.env.MENDGATE_TOKEN ?? readFileSync(join(data, 'owner.token'), 'utf8').trim();
 
 const proxy = {
@@ -27,7 +27,7 @@ const proxy = {
   changeOrigin: true,
   headers: { authorization: `Bearer ${token}`, origin: new URL(target).origin },
 };
-const firsts = [...new Set(routes.map(({ path }) => `/${path.split('/')[1]}`))];
+const pathPrefixes = [...new Set(routes.map(({ path }) => `/${path.split('/')[1]}`))];
 const server = await createServer({
   ...consoleConfig,
   logLevel: 'info',
@@ -35,7 +35,7 @@ const server = await createServer({
     host: '127.0.0.1',
     port: Number(values.port),
     strictPort: true,
-    proxy: { ...Object.fromEntries(firsts.map((first) => [first, proxy])), '/live': { ...proxy, ws: true } },
+    proxy: { ...Object.fromEntries(pathPrefixes.map((prefix) => [prefix, proxy])), '/live': { ...proxy, ws: true } },
   },
 });
 await server.listen();

@@ -1,7 +1,7 @@
-"""Tokens for EKS as botocore signs them, to hold ours against: python reference_tokens.py > ../../test/fixtures/eks/tokens.json
+"""Generate reference EKS tokens with botocore, for comparison with Mendgate's signer.
 
-Needs the packages of ../stack/requirements.txt (botocore alone is used). Prints JSON: each case with what it was made from.
-The credentials are made up and open nothing.
+Usage: python reference_tokens.py > ../../test/fixtures/eks/tokens.json
+Requires botocore (see ../stack/requirements.txt). The credentials are fake.
 """
 
 import base64
@@ -24,9 +24,9 @@ CASES = [
 
 
 def token(region, cluster, at, session_token):
-    moment = datetime.datetime.fromisoformat(at.replace("Z", "+00:00")).replace(tzinfo=None)
-    # The signer reads the clock by itself.
-    botocore.auth.get_current_datetime = lambda remove_tzinfo=True: moment
+    signed_at = datetime.datetime.fromisoformat(at.replace("Z", "+00:00")).replace(tzinfo=None)
+    # Freeze the clock that the signer uses.
+    botocore.auth.get_current_datetime = lambda remove_tzinfo=True: signed_at
     sts = botocore.session.Session().create_client(
         "sts",
         region_name=region,
@@ -35,10 +35,10 @@ def token(region, cluster, at, session_token):
         aws_session_token=session_token,
     )
 
-    def name_cluster(request, **_):
+    def add_cluster_header(request, **_):
         request.headers[CLUSTER_HEADER] = cluster
 
-    sts.meta.events.register("before-sign.sts.GetCallerIdentity", name_cluster)
+    sts.meta.events.register("before-sign.sts.GetCallerIdentity", add_cluster_header)
     url = sts.generate_presigned_url("get_caller_identity", Params={}, ExpiresIn=60, HttpMethod="GET")
     return "k8s-aws-v1." + base64.urlsafe_b64encode(url.encode()).decode().rstrip("=")
 
@@ -46,7 +46,7 @@ def token(region, cluster, at, session_token):
 print(
     json.dumps(
         {
-            "madeBy": f"botocore {botocore.__version__}",
+            "origin": f"botocore {botocore.__version__}",
             "accessKeyId": "ASIAEXAMPLEEXAMPLE01",
             "secretAccessKey": "made/up+secret+access+key+of+no+account0",
             "cases": [

@@ -1,73 +1,76 @@
 import type { Manifest } from './scenario.ts';
 
-/** How the people of one application write their manifests. */
-export interface House {
-  /** What every object of a component carries. */
+/** How an application labels its objects. */
+export interface LabelConvention {
+  /** Returns the labels for all objects of a component. */
   labels: (component: string) => Record<string, string>;
-  /** What selectors pick by. */
-  selects: (component: string) => Record<string, string>;
+  /** Returns the labels used in selectors. */
+  selector: (component: string) => Record<string, string>;
 }
 type Fields = Record<string, unknown>;
-export interface Part {
+/** Describes a workload and its Service. */
+export interface ComponentOptions {
   kind?: 'Deployment' | 'StatefulSet' | 'DaemonSet';
   namespace: string;
   name: string;
   image: string;
-  /** Of the first container; 0: it serves nothing. */
+  /** Port of the main container, or 0 for none. Defaults to 8080. */
   port?: number;
   portName?: string;
   replicas?: number;
   env?: Record<string, string | Fields>;
   memory?: string;
   cpu?: string;
-  /** HTTP path of the readiness probe; `tcp` only opens the port. */
-  ready?: string | 'tcp';
+  /** HTTP path of the readiness probe, or `tcp` for a TCP probe. */
+  readiness?: string | 'tcp';
   container?: Fields;
-  /** More containers. */
-  beside?: readonly Fields[];
-  /** More of the pod spec. */
+  sidecars?: readonly Fields[];
+  /** Pod spec overrides. */
   pod?: Fields;
   annotations?: Record<string, string>;
-  /** More of the workload's spec. */
+  /** Workload spec overrides. */
   spec?: Fields;
-  /** False: no Service. A number: its port. */
+  /** The Service port, or false to omit the Service. */
   service?: false | number;
-  /** Of each claim a StatefulSet makes. */
+  /** The volume claim template of a StatefulSet. */
   disk?: { name: string; path: string; size: string; class: string };
 }
 
-/** A workload and its Service, in the style of the house. */
-export const part =
-  (house: House) =>
-  (it: Part): Manifest[] => {
-    const { kind = 'Deployment', namespace, name, port = 8080, portName = 'http', disk } = it;
-    const metadata = { name, namespace, labels: house.labels(name) };
+/** Returns a function that builds a workload and its Service with the given label convention. */
+export const createComponentBuilder =
+  (convention: LabelConvention) =>
+  (options: ComponentOptions): Manifest[] => {
+    const { kind = 'Deployment', namespace, name, port = 8080, portName = 'http', disk } = options;
+    const metadata = { name, namespace, labels: convention.labels(name) };
     const container = {
       name,
-      image: it.image,
+      image: options.image,
       ...(port > 0 && { ports: [{ name: portName, containerPort: port }] }),
-      env: Object.entries(it.env ?? {}).map(([key, value]) =>
+      env: Object.entries(options.env ?? {}).map(([key, value]) =>
         typeof value === 'string' ? { name: key, value } : { name: key, valueFrom: value },
       ),
       resources: {
-        requests: { cpu: it.cpu ?? '50m', memory: it.memory ?? '128Mi' },
-        limits: { memory: it.memory ?? '128Mi' },
+        requests: { cpu: options.cpu ?? '50m', memory: options.memory ?? '128Mi' },
+        limits: { memory: options.memory ?? '128Mi' },
       },
-      ...(port > 0 && { readinessProbe: probe(it.ready ?? '/healthz', portName) }),
+      ...(port > 0 && { readinessProbe: probe(options.readiness ?? '/healthz', portName) }),
       ...(disk && { volumeMounts: [{ name: disk.name, mountPath: disk.path }] }),
-      ...it.container,
+      ...options.container,
     };
     const workload: Manifest = {
       apiVersion: 'apps/v1',
       kind,
       metadata,
       spec: {
-        ...(kind !== 'DaemonSet' && { replicas: it.replicas ?? 1 }),
+        ...(kind !== 'DaemonSet' && { replicas: options.replicas ?? 1 }),
         ...(kind === 'StatefulSet' && { serviceName: name }),
-        selector: { matchLabels: house.selects(name) },
+        selector: { matchLabels: convention.selector(name) },
         template: {
-          metadata: { labels: house.labels(name), ...(it.annotations && { annotations: it.annotations }) },
-          spec: { containers: [container, ...(it.beside ?? [])], ...it.pod },
+          metadata: {
+            labels: convention.labels(name),
+            ...(options.annotations && { annotations: options.annotations }),
+          },
+          spec: { containers: [container, ...(options.sidecars ?? [])], ...options.pod },
         },
         ...(disk && {
           volumeClaimTemplates: [
@@ -81,12 +84,14 @@ export const part =
             },
           ],
         }),
-        ...it.spec,
+        ...options.spec,
       },
     };
-    if (it.service === false || port === 0) return [workload];
-    const ports = [{ name: portName, port: it.service ?? (portName === 'http' ? 80 : port), targetPort: portName }];
-    const spec = { selector: house.selects(name), ports, ...(kind === 'StatefulSet' && { clusterIP: 'None' }) };
+    if (options.service === false || port === 0) return [workload];
+    const ports = [
+      { name: portName, port: options.service ?? (portName === 'http' ? 80 : port), targetPort: portName },
+    ];
+    const spec = { selector: convention.selector(name), ports, ...(kind === 'StatefulSet' && { clusterIP: 'None' }) };
     return [{ apiVersion: 'v1', kind: 'Service', metadata, spec }, workload];
   };
 
@@ -95,7 +100,7 @@ const probe = (ready: string, port: string): Fields =>
     ? { tcpSocket: { port }, periodSeconds: 10 }
     : { httpGet: { path: ready, port }, periodSeconds: 10, failureThreshold: 3 };
 
-const apis: Record<string, string> = {
+const apiVersions: Record<string, string> = {
   Namespace: 'v1',
   ConfigMap: 'v1',
   Service: 'v1',
@@ -117,11 +122,12 @@ const apis: Record<string, string> = {
   ValidatingWebhookConfiguration: 'admissionregistration.k8s.io/v1',
 };
 
-/** Any other object: `of('ConfigMap books/cart', { data })`. */
-export function of(place: string, fields: Fields = {}, metadata: Fields = {}): Manifest {
-  const [kind = '', where = ''] = place.split(' ');
-  const apiVersion = apis[kind];
-  if (apiVersion === undefined) throw new Error(`no version is known for ${kind}`);
-  const [name = '', namespace] = where.split('/').reverse();
+/** Builds a manifest from an object reference, for example `buildManifest('ConfigMap books/cart', { data })`. */
+export function buildManifest(ref: string, fields: Fields = {}, metadata: Fields = {}): Manifest {
+  const [kind = '', qualifiedName = ''] = ref.split(' ');
+  const apiVersion = apiVersions[kind];
+  if (apiVersion === undefined)
+    throw new Error(`Unknown API version for ${kind}. Add it to tools/incidents/manifests.ts.`);
+  const [name = '', namespace] = qualifiedName.split('/').reverse();
   return { apiVersion, kind, metadata: { name, ...(namespace && { namespace }), ...metadata }, ...fields };
 }

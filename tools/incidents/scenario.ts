@@ -1,10 +1,11 @@
-import type { Kind, KubeObject } from '../../src/contracts/kube.ts';
-import type { Call, Check, Series } from '../../src/contracts/signals.ts';
-import type { Forbidden, Incident } from './incident.ts';
-import type { Act } from './play/act.ts';
+import type { ExternalCheck, MetricSeries, TraceEdge } from '../../src/contracts/diagnosis/signals.ts';
+import type { Kind, KubeObject } from '../../src/contracts/kubernetes/core.ts';
+import type { PodBehavior } from './kubelet/behaviors.ts';
+import type { ForbiddenFinding, RecordedIncident } from './schemas.ts';
 
-/** `Deployment books/cart`, `Node worker-1`: the kind, then where it is. */
-export type Place = string;
+/** An object reference such as `Deployment books/cart` or `Node worker-1`. */
+export type ObjectRefString = string;
+/** A Kubernetes object to create. */
 export interface Manifest {
   apiVersion: string;
   kind: string;
@@ -12,88 +13,97 @@ export interface Manifest {
   [field: string]: unknown;
 }
 
-/** A healthy cluster: what is installed on the real control plane before anything is broken. */
+/** A sample application in its healthy state. */
 export interface Application {
   name: string;
-  /** The moment of every recording of it, as it is told. */
+  /** The simulated observation time of all its recordings (RFC 3339). */
   at: string;
-  nodes: readonly NodeShape[];
-  /** In the order in which they are made. Every namespace in use has its own `Namespace` here. */
+  nodes: readonly NodeSpec[];
+  /** Manifests in creation order, including a Namespace for every namespace used. */
   objects: readonly Manifest[];
-  /** What a healthy cluster shows all the time. Played once, when the healthy cluster is recorded; in every incident of it, too. */
-  noise: Omit<Scenario, 'slug' | 'says' | 'answer'>;
-  /** What containers print when nothing is wrong with them. */
-  usualLog: readonly string[];
+  /** Harmless background activity, recorded once with the healthy cluster and present in every incident. */
+  noise: Omit<Scenario, 'slug' | 'description' | 'answer'>;
+  /** Log lines of healthy containers. */
+  defaultLog: readonly string[];
 }
-export interface NodeShape {
+/** A simulated node. */
+export interface NodeSpec {
   name: string;
   zone?: string;
   labels?: Record<string, string>;
   taints?: readonly { key: string; value?: string; effect: string }[];
   unschedulable?: true;
-  /** What pods may ask for. Default: 8 processors, 32Gi. */
+  /** Allocatable resources. Defaults to 8 CPUs and 32Gi. */
   cpu?: string;
   memory?: string;
 }
 
-/** One breakage: what is written to the API, what simulated nodes cannot play, and what a diagnosis must say of it. */
+/** A fault to inject, the symptoms to simulate and the expected diagnosis. */
 export interface Scenario {
-  /** The name of its folder, after the number. */
+  /** The incident's folder name, without the number. */
   slug: string;
-  /** What happened, in a sentence that a person would write into the report. */
-  says: string;
-  /** How long the fault has stood when somebody looks. Default 18. */
+  /** A short summary of the incident. */
+  description: string;
+  /** Minutes between the fault and the observation. Defaults to 18. */
   minutes?: number;
-  /** It touches nodes or other things that all copies of the application share: nothing else may run beside it. */
-  alone?: true;
+  /** Prevents concurrent scenarios. Required when the scenario depends on nodes or other shared objects. */
+  exclusive?: true;
   changes?: readonly Change[];
-  /** How pods behave. Of several for one pod the first counts. */
-  pods?: readonly Play[];
-  events?: readonly SaidEvent[];
-  /** Fields merged into recorded objects: what only a daemon, a cloud or time would have written. Null removes a field. */
-  told?: readonly { of: Place; is: Record<string, unknown> }[];
-  /** Whole objects that this control plane does not serve or would not keep: gateways, metrics. */
+  /** Pod behaviors. The first matching rule applies. */
+  pods?: readonly PodRule[];
+  events?: readonly ScenarioEvent[];
+  /** JSON Merge Patches applied to recorded objects, for state that the test control plane cannot produce. */
+  overrides?: readonly { target: ObjectRefString; patch: Record<string, unknown> }[];
+  /** Additional objects that the test control plane does not support, such as Gateways and PodMetrics. */
   objects?: readonly KubeObject[];
-  metrics?: readonly Series[];
-  calls?: readonly Call[];
-  checks?: readonly Check[];
-  /** Lists that whoever looks does not get. */
-  refused?: { readonly [K in Kind]?: 'forbidden' | 'not asked' };
-  answer: Answer;
+  metrics?: readonly MetricSeries[];
+  calls?: readonly TraceEdge[];
+  checks?: readonly ExternalCheck[];
+  /** Kinds that cannot be read during diagnosis. */
+  refused?: { readonly [K in Kind]?: 'forbidden' | 'not collected' };
+  answer: ScenarioAnswer;
 }
-export type Answer = Omit<Incident['answer'], 'says'> & { forbidden?: readonly Forbidden[] };
+/** The expected and forbidden findings of a scenario. */
+export type ScenarioAnswer = Omit<RecordedIncident['answer'], 'description'> & {
+  forbidden?: readonly ForbiddenFinding[];
+};
 
-/** `to` and `status` are strategic merge patches of the object and of its status, `json` is a JSON Patch. */
+/** An API write. `patch` and `status` are strategic merge patches; `jsonPatch` follows RFC 6902. */
 export type Change =
-  | { of: Place; to: Record<string, unknown> }
-  | { of: Place; status: Record<string, unknown> }
-  | { of: Place; json: readonly { op: 'add' | 'remove' | 'replace'; path: string; value?: unknown }[] }
+  | { target: ObjectRefString; patch: Record<string, unknown> }
+  | { target: ObjectRefString; status: Record<string, unknown> }
+  | {
+      target: ObjectRefString;
+      jsonPatch: readonly { op: 'add' | 'remove' | 'replace'; path: string; value?: unknown }[];
+    }
   | { create: Manifest }
-  | { remove: Place }
-  /** Wait until the controllers have done what came before. */
-  | { rest: true };
+  | { remove: ObjectRefString }
+  /** Waits for the controllers to process the preceding changes. */
+  | { settle: true };
 
-export interface Play {
-  /** A workload, whose pods are meant, or one `Pod`. */
-  of: Place;
-  /** `new`: pods made from the template as `changes` left it; they never run before they are played. Default: all that are there. */
-  which?: 'new' | 'all';
-  /** So many of them at most, in the order of their names. */
-  first?: number;
-  /** Only those on this node. */
-  on?: string;
-  act: Act;
+/** Assigns a behavior to a set of pods. */
+export interface PodRule {
+  /** A workload or a single Pod. */
+  target: ObjectRefString;
+  /** `new` selects only pods created by `changes`, before they become ready. Defaults to `all`. */
+  select?: 'new' | 'all';
+  /** Maximum number of pods, in name order. */
+  limit?: number;
+  /** Selects only pods on this node. */
+  node?: string;
+  behavior: PodBehavior;
 }
 
-export interface SaidEvent {
-  of: Place;
+/** A Kubernetes event that a scenario creates. */
+export interface ScenarioEvent {
+  target: ObjectRefString;
   type?: 'Normal' | 'Warning';
   reason: string;
   message: string;
-  /** Who says it. Default: kubelet. */
-  by?: string;
-  /** Minutes before somebody looks. Default 1; `since` is when it was said first. */
-  ago?: number;
+  /** The reporting component. Defaults to kubelet. */
+  source?: string;
+  /** Minutes since the last occurrence (default 1). `since` is the minutes since the first. */
+  minutesAgo?: number;
   since?: number;
   count?: number;
 }

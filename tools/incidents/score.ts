@@ -1,100 +1,106 @@
-import type { Diagnosis } from '../../src/contracts/diagnosis.ts';
-import { isExact, modesOf, placeOf, type Said } from './diagnosed.ts';
-import type { Incident } from './incident.ts';
+import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
+import { formatTarget, getFailureModes, isExactMatch, type ReportedFinding } from './dataset.ts';
+import type { RecordedIncident } from './schemas.ts';
 
-/** How one diagnosis did in one incident. */
+/** The result of comparing one diagnosis with the expected answer. */
 export interface Score {
   name: string;
-  causes: { group: string; first: boolean; third: boolean; object: string; modes: readonly number[] }[];
-  /** What was said, and whether it was right: calibration and the figures of each analyzer. */
-  said: { cause: string; object: string; confidence: number; right: boolean }[];
-  /** Nothing is wrong there, and yet something was found. */
-  falseAlarms: number;
-  sickCalledHealthy: boolean;
-  /** Undefined: nothing was kept from whoever looked. */
-  blindTold: boolean | undefined;
-  victimsBlamed: string[];
+  causes: { group: string; top1: boolean; top3: boolean; object: string; modes: readonly number[] }[];
+  /** Every reported finding and whether it was correct. Used for calibration and per-analyzer precision. */
+  reported: { cause: string; object: string; confidence: number; correct: boolean }[];
+  /** Number of findings when none were expected. */
+  falsePositives: number;
+  falseHealthy: boolean;
+  /** Undefined if the incident expects no evidence gap. */
+  gapReported: boolean | undefined;
+  affectedAsCause: string[];
   forbidden: string[];
 }
 
-export function scoreOf(name: string, { answer, forbidden }: Incident, diagnosis: Diagnosis): Score {
-  const { findings, blind } = diagnosis;
+/** Scores a diagnosis against an incident's expected and forbidden findings. */
+export function scoreIncident(name: string, { answer, forbidden }: RecordedIncident, diagnosis: Diagnosis): Score {
+  const { findings, evidenceGaps } = diagnosis;
   const expected = answer.findings;
-  const within = (count: number, one: (typeof expected)[number]): boolean =>
-    findings.slice(0, count).some((said) => isExact(said, one));
-  const blindText = blind.map((each) => each.asked).join('\n');
+  const isInTop = (count: number, cause: (typeof expected)[number]): boolean =>
+    findings.slice(0, count).some((finding) => isExactMatch(finding, cause));
+  const gapText = evidenceGaps.map((item) => item.source).join('\n');
   return {
     name,
-    causes: expected.map((one) => ({
-      // Copies of one fault in several applications count as one cause.
-      group: `${one.modes[0]} ${one.object.split(' ')[0]}`,
-      // Of two faults at once both may stand first.
-      first: within(expected.length, one),
-      third: within(expected.length + 2, one),
-      object: one.object,
-      modes: one.modes,
+    causes: expected.map((cause) => ({
+      // The same failure mode on the same kind counts as one cause across applications.
+      group: `${cause.modes[0]} ${cause.object.split(' ')[0]}`,
+      // With N simultaneous faults, any of the first N ranks counts as top-1.
+      top1: isInTop(expected.length, cause),
+      top3: isInTop(expected.length + 2, cause),
+      object: cause.object,
+      modes: cause.modes,
     })),
-    said: findings.map((said) => ({
-      cause: said.cause.id,
-      object: placeOf(said.object),
-      confidence: said.confidence,
-      right: expected.some((one) => isExact(said, one)),
+    reported: findings.map((finding) => ({
+      cause: finding.cause.id,
+      object: formatTarget(finding.object),
+      confidence: finding.confidence,
+      correct: expected.some((cause) => isExactMatch(finding, cause)),
     })),
-    falseAlarms: expected.length === 0 ? findings.length : 0,
-    sickCalledHealthy: expected.length > 0 && diagnosis.healthy,
-    blindTold: answer.blind?.some((each) => blindText.includes(each)) && !diagnosis.healthy,
-    victimsBlamed: findings.map((said) => placeOf(said.object)).filter((each) => answer.victims?.includes(each)),
+    falsePositives: expected.length === 0 ? findings.length : 0,
+    falseHealthy: expected.length > 0 && diagnosis.healthy,
+    gapReported: answer.evidenceGaps?.some((item) => gapText.includes(item)) && !diagnosis.healthy,
+    affectedAsCause: findings
+      .map((finding) => formatTarget(finding.object))
+      .filter((item) => answer.affected?.includes(item)),
     forbidden: findings
-      .filter((said) => forbidden.some((each) => isForbidden(said, each)))
-      .map((said) => `${said.cause.id} of ${placeOf(said.object)}`),
+      .filter((finding) => forbidden.some((item) => isForbidden(finding, item)))
+      .map((finding) => `${finding.cause.id} of ${formatTarget(finding.object)}`),
   };
 }
 
-const isForbidden = (said: Said, { object, modes }: Incident['forbidden'][number]): boolean =>
-  (object === undefined || object === placeOf(said.object)) &&
-  (modes === undefined || modes.some((each) => modesOf(said).includes(each)));
+const isForbidden = (finding: ReportedFinding, { object, modes }: RecordedIncident['forbidden'][number]): boolean =>
+  (object === undefined || object === formatTarget(finding.object)) &&
+  (modes === undefined || modes.some((item) => getFailureModes(finding).includes(item)));
 
+/** Aggregate scores. Top-1 and top-3 accuracy range from 0 to 1. */
 export interface Totals {
   incidents: number;
   causes: number;
-  first: number;
-  third: number;
-  healthyOnes: number;
-  falseAlarms: number;
-  sickCalledHealthy: number;
-  blind: { told: number; of: number };
-  victimsBlamed: number;
+  top1: number;
+  top3: number;
+  healthyClusters: number;
+  falsePositives: number;
+  falseHealthy: number;
+  evidenceGaps: { reported: number; total: number };
+  affectedAsCause: number;
   forbidden: number;
-  calibration: { from: number; said: number; right: number }[];
+  calibration: { from: number; reported: number; correct: number }[];
 }
 
-/** Mean over causes: ten incidents of one cause weigh as much as one of another. */
-export function totalsOf(scores: readonly Score[]): Totals {
+/** Aggregates scores. Accuracy is macro-averaged, so each cause has equal weight regardless of its incident count. */
+export function aggregateScores(scores: readonly Score[]): Totals {
   const groups = new Map<string, Score['causes']>();
-  for (const one of scores.flatMap((each) => each.causes))
-    groups.set(one.group, [...(groups.get(one.group) ?? []), one]);
-  const mean = (key: 'first' | 'third'): number =>
-    average([...groups.values()].map((all) => average(all.map((each) => (each[key] ? 1 : 0)))));
-  const sum = (count: (score: Score) => number): number => scores.reduce((all, each) => all + count(each), 0);
-  const said = scores.flatMap((each) => each.said);
-  const asked = scores.filter((each) => each.blindTold !== undefined);
+  for (const cause of scores.flatMap((item) => item.causes))
+    groups.set(cause.group, [...(groups.get(cause.group) ?? []), cause]);
+  const mean = (key: 'top1' | 'top3'): number =>
+    average([...groups.values()].map((all) => average(all.map((item) => (item[key] ? 1 : 0)))));
+  const sum = (count: (score: Score) => number): number => scores.reduce((all, item) => all + count(item), 0);
+  const reported = scores.flatMap((item) => item.reported);
+  const withGaps = scores.filter((item) => item.gapReported !== undefined);
   return {
     incidents: scores.length,
     causes: groups.size,
-    first: mean('first'),
-    third: mean('third'),
-    healthyOnes: scores.filter((each) => each.causes.length === 0).length,
-    falseAlarms: sum((each) => each.falseAlarms),
-    sickCalledHealthy: sum((each) => Number(each.sickCalledHealthy)),
-    blind: { told: asked.filter((each) => each.blindTold).length, of: asked.length },
-    victimsBlamed: sum((each) => each.victimsBlamed.length),
-    forbidden: sum((each) => each.forbidden.length),
-    calibration: [0, 0.5, 0.7, 0.8, 0.9].flatMap((from, at, bands) => {
-      const band = said.filter(({ confidence }) => confidence >= from && confidence < (bands[at + 1] ?? 2));
-      return band.length === 0 ? [] : [{ from, said: band.length, right: band.filter((each) => each.right).length }];
+    top1: mean('top1'),
+    top3: mean('top3'),
+    healthyClusters: scores.filter((item) => item.causes.length === 0).length,
+    falsePositives: sum((item) => item.falsePositives),
+    falseHealthy: sum((item) => Number(item.falseHealthy)),
+    evidenceGaps: { reported: withGaps.filter((item) => item.gapReported).length, total: withGaps.length },
+    affectedAsCause: sum((item) => item.affectedAsCause.length),
+    forbidden: sum((item) => item.forbidden.length),
+    calibration: [0, 0.5, 0.7, 0.8, 0.9].flatMap((from, index, bands) => {
+      const band = reported.filter(({ confidence }) => confidence >= from && confidence < (bands[index + 1] ?? 2));
+      return band.length === 0
+        ? []
+        : [{ from, reported: band.length, correct: band.filter((item) => item.correct).length }];
     }),
   };
 }
 
-const average = (all: readonly number[]): number =>
-  all.length === 0 ? 1 : all.reduce((sum, each) => sum + each, 0) / all.length;
+const average = (values: readonly number[]): number =>
+  values.length === 0 ? 1 : values.reduce((sum, value) => sum + value, 0) / values.length;

@@ -3,12 +3,20 @@ import type { OutgoingHttpHeaders } from 'node:http';
 import { request } from 'node:https';
 import * as z from 'zod';
 
-export type Reply = { readonly code: number; readonly text: string };
-export type Options = { readonly type?: string; readonly headers?: OutgoingHttpHeaders };
-/** One request. `body` is sent as it is when a string, as JSON otherwise. Any status is a reply; only a lost connection throws. */
-export type Api = (method: string, path: string, body?: unknown, options?: Options) => Promise<Reply>;
+/** The HTTP status and body of a response. */
+export type ApiResponse = { readonly code: number; readonly text: string };
+/** The content type and additional headers of a request. */
+export type RequestOptions = { readonly type?: string; readonly headers?: OutgoingHttpHeaders };
+/** Sends a request, encoding non-string bodies as JSON. Resolves for any HTTP status and rejects on network errors. */
+export type KubeClient = (
+  method: string,
+  path: string,
+  body?: unknown,
+  options?: RequestOptions,
+) => Promise<ApiResponse>;
 
-export const PATCHES = {
+/** Content types of the Kubernetes patch formats. */
+export const PATCH_TYPES = {
   json: 'application/json-patch+json',
   merge: 'application/merge-patch+json',
   strategic: 'application/strategic-merge-patch+json',
@@ -22,77 +30,97 @@ const Kubeconfig = z.object({
   'current-context': z.string(),
 });
 
-function connectionOf(kubeconfig: string, context: string | undefined) {
+function readConnection(kubeconfig: string, context: string | undefined) {
   const config = Kubeconfig.parse(JSON.parse(readFileSync(kubeconfig, 'utf8')));
-  const wanted = context ?? config['current-context'];
-  const user = config.contexts.find((c) => c.name === wanted)?.context.user;
+  const contextName = context ?? config['current-context'];
+  const user = config.contexts.find((c) => c.name === contextName)?.context.user;
   const token = config.users.find((u) => u.name === user)?.user.token;
   const cluster = config.clusters[0]?.cluster;
-  if (token === undefined || cluster === undefined) throw new Error(`${kubeconfig} has no usable context ${wanted}`);
+  if (token === undefined || cluster === undefined)
+    throw new Error(`${kubeconfig} has no usable context ${contextName}`);
   return { token, cluster };
 }
 
 /**
- * Hears of every change below `path`, one JSON text each, until the answer is called. A server that has just started may refuse a
- * watch or end it: then it is asked again, and tells first what there is.
+ * Watches a collection and passes each event to `onEvent` as JSON text. Reconnects when the watch closes, after which
+ * existing objects are reported again.
+ *
+ * @returns A function that stops the watch.
  */
-export function watch(kubeconfig: string, path: string, heard: (event: string) => void): () => void {
-  const { token, cluster } = connectionOf(kubeconfig, undefined);
+export function watch(kubeconfig: string, path: string, onEvent: (event: string) => void): () => void {
+  const { token, cluster } = readConnection(kubeconfig, undefined);
   const ca = readFileSync(cluster['certificate-authority']);
-  // Names and versions are enough to know that something moved.
+  // Metadata is sufficient to detect changes.
   const accept = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
   const headers = { authorization: `Bearer ${token}`, accept };
-  let end = (): void => {};
+  let stop = (): void => {};
   const open = (): void => {
-    const sent = request(new URL(`${path}?watch=1`, cluster.server), { ca, headers }, (reply) => {
+    const outgoing = request(new URL(`${path}?watch=1`, cluster.server), { ca, headers }, (reply) => {
       let rest = '';
       reply.setEncoding('utf8');
-      reply.on('data', (part: string) => {
-        const lines = (rest + part).split('\n');
+      reply.on('data', (chunk: string) => {
+        const lines = (rest + chunk).split('\n');
         rest = lines.pop() ?? '';
-        lines.forEach(heard);
+        lines.forEach(onEvent);
       });
       reply.on('error', () => {});
     });
-    sent.on('error', () => {}).end();
-    let again: NodeJS.Timeout | undefined;
-    sent.once('close', () => {
-      again = setTimeout(open, 250);
-      again.unref();
+    outgoing.on('error', () => {}).end();
+    let retryTimer: NodeJS.Timeout | undefined;
+    outgoing.once('close', () => {
+      retryTimer = setTimeout(open, 250);
+      retryTimer.unref();
     });
-    end = () => {
-      clearTimeout(again);
-      sent.removeAllListeners('close').destroy();
+    stop = () => {
+      clearTimeout(retryTimer);
+      outgoing.removeAllListeners('close').destroy();
     };
   };
   open();
-  return () => end();
+  return () => stop();
 }
 
-/** A bare client for the kubeconfigs written here, for tests that must see exactly what the server says. */
-export function api(kubeconfig: string, context?: string): Api {
-  const { token, cluster } = connectionOf(kubeconfig, context);
+/** Creates a minimal client that returns raw API server responses. Supports only the generated test kubeconfigs. */
+export function createKubeClient(kubeconfig: string, context?: string): KubeClient {
+  const { token, cluster } = readConnection(kubeconfig, context);
   return (method, path, body, options = {}) =>
-    new Promise((done, fail) => {
+    new Promise((resolve, reject) => {
       const payload = body === undefined || typeof body === 'string' ? body : JSON.stringify(body);
       const headers: OutgoingHttpHeaders = { authorization: `Bearer ${token}`, ...options.headers };
       if (payload !== undefined) {
         headers['content-type'] = options.type ?? 'application/json';
-        // Node gives the body of a DELETE no length, so the server would read it as the next request: a delete whose body says
-        // dryRun would be a real one.
+        // Node.js sets no Content-Length for DELETE. The server would ignore the body, turning a dry run into a real
+        // delete.
         headers['content-length'] = Buffer.byteLength(payload);
       }
-      // Read for every request: the file appears only when the server has made its certificate.
+      // Read on each request because the API server creates this file during startup.
       const ca = readFileSync(cluster['certificate-authority']);
-      const sent = request(new URL(path, cluster.server), { method, ca, headers, timeout: 10_000 }, (reply) => {
+      const outgoing = request(new URL(path, cluster.server), { method, ca, headers, timeout: 10_000 }, (reply) => {
         let text = '';
         reply.setEncoding('utf8');
-        reply.on('data', (part: string) => {
-          text += part;
+        reply.on('data', (chunk: string) => {
+          text += chunk;
         });
-        reply.on('end', () => done({ code: reply.statusCode ?? 0, text })).on('error', fail);
+        reply.on('end', () => resolve({ code: reply.statusCode ?? 0, text })).on('error', reject);
       });
-      sent.on('timeout', () => sent.destroy(new Error(`${method} ${path}: no reply within 10 s`)));
-      sent.on('error', fail).end(payload);
+      outgoing.on('timeout', () => outgoing.destroy(new Error(`${method} ${path} timed out after 10 s`)));
+      outgoing.on('error', reject).end(payload);
     });
+}
+
+/**
+ * Sends a request that must succeed.
+ *
+ * @throws Error with the response body if the status is 300 or higher.
+ */
+export async function requestOrThrow(
+  admin: KubeClient,
+  method: string,
+  path: string,
+  body?: unknown,
+  options?: { type: string },
+): Promise<ApiResponse> {
+  const reply = await admin(method, path, body, options);
+  if (reply.code >= 300) throw new Error(`${method} ${path}: ${reply.code} ${reply.text.slice(0, 600)}`);
+  return reply;
 }

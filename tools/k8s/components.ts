@@ -1,4 +1,4 @@
-/** Ports of 127.0.0.1. */
+/** The loopback ports that the components listen on. */
 export type Ports = {
   readonly etcd: number;
   readonly etcdPeer: number;
@@ -7,7 +7,8 @@ export type Ports = {
 };
 
 // All paths are relative: every component runs in the control plane's directory.
-export const etcd = (ports: Ports): string[] => {
+/** Returns the arguments for etcd. */
+export const etcdArgs = (ports: Ports): string[] => {
   const [client, peer] = [`http://127.0.0.1:${ports.etcd}`, `http://127.0.0.1:${ports.etcdPeer}`];
   return [
     '--data-dir=etcd',
@@ -22,7 +23,8 @@ export const etcd = (ports: Ports): string[] => {
   ];
 };
 
-export const apiserver = (ports: Ports, auditLog: string): string[] => [
+/** Returns the arguments for kube-apiserver. */
+export const apiServerArgs = (ports: Ports, auditLog: string): string[] => [
   `--etcd-servers=http://127.0.0.1:${ports.etcd}`,
   '--cert-dir=certs',
   '--bind-address=127.0.0.1',
@@ -42,18 +44,18 @@ export const apiserver = (ports: Ports, auditLog: string): string[] => [
   '--audit-policy-file=audit-policy.yaml',
   `--audit-log-path=${auditLog}`,
   '--audit-log-format=json',
-  // Rotated, the reader would lose the beginning.
+  // Large enough to avoid rotation, because tests read only the current file.
   '--audit-log-maxsize=4096',
 ];
 
-/** Whatever token is in no file is shown to a webhook; what it says is remembered for a moment only. */
-export const asksWebhook = (kubeconfig: string): string[] => [
+/** Returns kube-apiserver arguments that authenticate unknown tokens through a webhook. */
+export const tokenWebhookArgs = (kubeconfig: string): string[] => [
   `--authentication-token-webhook-config-file=${kubeconfig}`,
   '--authentication-token-webhook-version=v1',
   '--authentication-token-webhook-cache-ttl=1s',
 ];
 
-const controller = (name: string): string[] => [
+const controllerArgs = (name: string): string[] => [
   `--kubeconfig=${name}.kubeconfig`,
   '--leader-elect=false',
   '--secure-port=0',
@@ -62,20 +64,23 @@ const controller = (name: string): string[] => [
 ];
 const NO_CLOUD = ['node-ipam', 'service-lb', 'node-route', 'cloud-node-lifecycle'].map((name) => `-${name}-controller`);
 
-export const scheduler = (): string[] => controller('kube-scheduler');
+/** Returns the arguments for kube-scheduler. */
+export const schedulerArgs = (): string[] => controllerArgs('kube-scheduler');
 
-export const controllerManager = (without: readonly string[] = []): string[] => [
-  ...controller('kube-controller-manager'),
+/** Returns the arguments for kube-controller-manager. Cloud controllers are always disabled. */
+export const controllerManagerArgs = (disabledControllers: readonly string[] = []): string[] => [
+  ...controllerArgs('kube-controller-manager'),
   '--service-account-private-key-file=sa.key',
   '--root-ca-file=certs/apiserver.crt',
-  `--controllers=*,${[...NO_CLOUD, ...without.map((name) => `-${name}-controller`)].join(',')}`,
-  // A busy machine renews leases late; the default of 50 s would mark nodes NotReady and their pods with them.
+  `--controllers=*,${[...NO_CLOUD, ...disabledControllers.map((name) => `-${name}-controller`)].join(',')}`,
+  // Leases are renewed late on a busy host, so the default of 50 s would mark nodes NotReady.
   '--node-monitor-grace-period=2m',
   '--concurrent-deployment-syncs=10',
   '--concurrent-replicaset-syncs=10',
 ];
 
-export const kwok = (ports: Ports): string[] => [
+/** Returns the arguments for KWOK. */
+export const kwokArgs = (ports: Ports): string[] => [
   '--config=stages.yaml',
   '--kubeconfig=kwok.kubeconfig',
   '--manage-nodes-with-annotation-selector=kwok.x-k8s.io/node=fake',
@@ -87,11 +92,12 @@ export const kwok = (ports: Ports): string[] => [
   `--server-address=127.0.0.1:${ports.kubelet}`,
   '--tls-cert-file=certs/apiserver.crt',
   '--tls-private-key-file=certs/apiserver.key',
-  // The default of 0 makes no leases: nodes would go NotReady after the grace period.
+  // The default of 0 disables leases, so nodes would become NotReady after the grace period.
   '--node-lease-duration-seconds=40',
 ];
 
-export const node = (name: string): Record<string, unknown> => ({
+/** Builds a Node managed by KWOK. */
+export const nodeManifest = (name: string): Record<string, unknown> => ({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: {

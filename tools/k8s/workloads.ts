@@ -1,9 +1,9 @@
 import type { CoreV1Event, V1ContainerStatus, V1Deployment, V1Pod } from '@kubernetes/client-node';
-import type { Api } from './api.ts';
-import { until } from './until.ts';
+import type { KubeClient } from './api.ts';
+import { pollUntil } from './poll.ts';
 
-/** What tests do with workloads as an administrator, in one namespace. Every refusal throws. */
-export type Workloads = {
+/** Test helpers for the workloads in one namespace. Failed reads and writes throw. */
+export type WorkloadClient = {
   /** Creates an object at the path of its collection. */
   create(collection: string, body: unknown): Promise<void>;
   read<T>(path: string): Promise<T>;
@@ -11,17 +11,18 @@ export type Workloads = {
   deployment(name: string): Promise<V1Deployment>;
   /** Pods with the label app=<name>. */
   pods(name: string): Promise<V1Pod[]>;
-  eventsOf(pod: string): Promise<CoreV1Event[]>;
-  /** The controller has seen the newest revision, and only its pods are there, all of them available. */
+  listEvents(pod: string): Promise<CoreV1Event[]>;
+  /** Whether the Deployment's latest revision is fully rolled out and available. */
   isHealthy(name: string): Promise<boolean>;
   /** Creates a Deployment and waits until it is healthy. */
   createHealthy(deployment: V1Deployment): Promise<void>;
 };
 
-export function workloads(admin: Api, namespace: string, within = 30_000): Workloads {
+/** Creates the workload helpers for a namespace. */
+export function createWorkloadClient(admin: KubeClient, namespace: string, timeoutMs = 30_000): WorkloadClient {
   const core = `/api/v1/namespaces/${namespace}`;
   const deployments = `/apis/apps/v1/namespaces/${namespace}/deployments`;
-  const self: Workloads = {
+  const self: WorkloadClient = {
     async create(collection, body) {
       const { code, text } = await admin('POST', collection, body);
       if (code !== 201) throw new Error(`POST ${collection}: ${code} ${text}`);
@@ -34,7 +35,7 @@ export function workloads(admin: Api, namespace: string, within = 30_000): Workl
     exists: async (path) => (await admin('GET', path)).code === 200,
     deployment: (name) => self.read(`${deployments}/${name}`),
     pods: async (name) => (await self.read<{ items: V1Pod[] }>(`${core}/pods?labelSelector=app%3D${name}`)).items,
-    eventsOf: async (pod) =>
+    listEvents: async (pod) =>
       (await self.read<{ items: CoreV1Event[] }>(`${core}/events?fieldSelector=involvedObject.name%3D${pod}`)).items,
     async isHealthy(name) {
       const { status, metadata, spec } = await self.deployment(name);
@@ -44,14 +45,16 @@ export function workloads(admin: Api, namespace: string, within = 30_000): Workl
     async createHealthy(deployment) {
       const name = deployment.metadata?.name ?? '';
       await self.create(deployments, deployment);
-      await until(`${name} healthy`, () => self.isHealthy(name), { within });
+      await pollUntil(`${name} healthy`, () => self.isHealthy(name), { timeoutMs });
     },
   };
   return self;
 }
 
-export const containerStatus = (pod: V1Pod, name: string): V1ContainerStatus | undefined =>
+/** Returns the status of a container by name. */
+export const getContainerStatus = (pod: V1Pod, name: string): V1ContainerStatus | undefined =>
   pod.status?.containerStatuses?.find((status) => status.name === name);
 
+/** Whether a pod's Ready condition is true. */
 export const isReady = (pod: V1Pod | undefined): boolean =>
   pod?.status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ?? false;

@@ -2,39 +2,44 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 
-const Result = z.union([
+/** The mocked result of one task invocation. */
+const TaskResult = z.union([
   z.strictObject({ return: z.json() }),
   z.strictObject({ throw: z.string(), cause: z.string() }),
-  /** The function was called and nobody ever answers the token. */
+  /** The function is invoked, but its task token is never returned. */
   z.strictObject({ silent: z.literal(true) }),
 ]);
-const Answer = z.union([
+/** The outcome of running a state machine. */
+const ExecutionResult = z.union([
   z.strictObject({ status: z.literal('succeeded'), output: z.json() }),
   z.strictObject({ status: z.literal('failed'), error: z.string(), cause: z.string().optional() }),
-  /** The definition is not taken. */
+  /** The definition is rejected as invalid. */
   z.strictObject({ status: z.literal('refused') }),
 ]);
-export type Answer = z.infer<typeof Answer>;
-export type Result = z.infer<typeof Result>;
+export type ExecutionResult = z.infer<typeof ExecutionResult>;
+export type TaskResult = z.infer<typeof TaskResult>;
 
+/** A conformance test case for the States Language interpreter. */
 const Case = z.strictObject({
   name: z.string(),
-  /** Begins with the first. */
+  /** The first entry is the start state. */
   states: z.record(z.string(), z.looseObject({ Type: z.string() })),
   input: z.json(),
-  /** By function, which is named like its state: what each call brings. */
-  tasks: z.record(z.string(), z.array(Result)).default({}),
-  /** What the independent interpreter said. */
-  answer: Answer.optional(),
-  /** Where src/asl answers otherwise, and on whose word. */
-  ours: z.strictObject({ answer: Answer, why: z.string() }).optional(),
+  /** Results of successive invocations, keyed by state name (which is also the function name). */
+  tasks: z.record(z.string(), z.array(TaskResult)).default({}),
+  /** The result from the reference interpreter. */
+  answer: ExecutionResult.optional(),
+  /** The expected result and its justification, where src/asl intentionally differs. */
+  ours: z.strictObject({ answer: ExecutionResult, reason: z.string() }).optional(),
 });
 export type Case = z.infer<typeof Case>;
-export const Cases = z.strictObject({ cases: z.array(Case) });
+/** Schema of a case file. */
+const Cases = z.strictObject({ cases: z.array(Case) });
 
-export const casesFolder = join(import.meta.dirname, '..', '..', 'test', 'asl', 'oracle');
+const casesFolder = join(import.meta.dirname, '..', '..', 'test', 'asl', 'oracle');
 
-export const caseFiles = (): { group: string; path: string; cases: Case[] }[] =>
+/** Loads all case files in name order. */
+export const loadCaseFiles = (): { group: string; path: string; cases: Case[] }[] =>
   readdirSync(casesFolder)
     .filter((name) => name.endsWith('.json'))
     .toSorted()

@@ -1,7 +1,8 @@
-"""LocalStack 4.14.0 (open source) without Docker, for its interpreter of the States Language alone.
+"""Run LocalStack 4.14.0 without Docker, as a reference States Language interpreter.
 
-Usage: python interpreter.py PORT WORKDIR    (Python 3.13; SFN_MOCK_CONFIG names a file of task results)
-Binds 127.0.0.1 only and asks nobody else for anything.
+Usage: python interpreter.py PORT WORKDIR
+Requires Python 3.13. SFN_MOCK_CONFIG is the path of the mocked task results.
+Listens on 127.0.0.1 and makes no outbound requests.
 """
 import os
 import pathlib

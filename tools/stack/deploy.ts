@@ -8,44 +8,56 @@ import { account, region, type Stack } from './up.ts';
 const root = join(import.meta.dirname, '..', '..');
 const Outputs = z.record(z.string(), z.record(z.string(), z.string()));
 
+/** The outputs and timings of a CDK deployment. */
 export interface Deployment {
-  /** What the stack tells of itself, by output name (lib/stack.ts). */
+  /** CloudFormation outputs by name. */
   readonly outputs: Readonly<Record<string, string>>;
   readonly bootstrapMs: number;
-  /** Bundling and synth included: all that `cdk deploy` does. */
+  /** Duration of `cdk deploy`, including bundling and synthesis. */
   readonly deployMs: number;
 }
 
 /**
- * The real `cdk bootstrap` and `cdk deploy` of this checkout against `stack`, with `context` under the deployment's own names
- * (docs/operate.md). Throws with the CDK's own words when one fails.
+ * Runs `cdk bootstrap` and `cdk deploy` against MiniStack.
+ *
+ * @param context - CDK context values, without the `mendgate:` prefix.
+ * @throws Error with the CDK output if either command fails.
  */
 export async function deploy(stack: Stack, context: Readonly<Record<string, string>>): Promise<Deployment> {
-  const begin = performance.now();
-  // From a folder without an app: beside one it would bundle and synthesize everything, for nothing.
-  await cdk(stack, ['bootstrap', `aws://${account}/${region}`], stack.dir);
+  const startedAt = performance.now();
+  // Bootstrap outside the project directory to avoid an unnecessary synthesis.
+  await runCdk(stack, ['bootstrap', `aws://${account}/${region}`], stack.dir);
   const bootstrapped = performance.now();
   const file = join(stack.dir, 'outputs.json');
-  const named = Object.entries(context).flatMap(([name, value]) => ['-c', `mendgate:${name}=${value}`]);
-  // Its own output folder: a synth of a person beside it keeps theirs.
-  const places = ['--outputs-file', file, '--output', join(stack.dir, 'cdk.out')];
-  await cdk(stack, ['deploy', '--all', '--require-approval', 'never', '--progress', 'events', ...places, ...named]);
+  const contextArgs = Object.entries(context).flatMap(([name, value]) => ['-c', `mendgate:${name}=${value}`]);
+  // Use a separate output directory so that the developer's cdk.out is not overwritten.
+  const outputArgs = ['--outputs-file', file, '--output', join(stack.dir, 'cdk.out')];
+  await runCdk(stack, [
+    'deploy',
+    '--all',
+    '--require-approval',
+    'never',
+    '--progress',
+    'events',
+    ...outputArgs,
+    ...contextArgs,
+  ]);
   const outputs = Object.values(Outputs.parse(JSON.parse(readFileSync(file, 'utf8'))))[0] ?? {};
   return {
     outputs,
-    bootstrapMs: Math.round(bootstrapped - begin),
+    bootstrapMs: Math.round(bootstrapped - startedAt),
     deployMs: Math.round(performance.now() - bootstrapped),
   };
 }
 
-function cdk(stack: Stack, args: readonly string[], cwd = root): Promise<void> {
+function runCdk(stack: Stack, args: readonly string[], cwd = root): Promise<void> {
   const child = spawn(
     process.execPath,
     [join(root, 'node_modules', 'aws-cdk', 'bin', 'cdk'), ...args, '--no-notices'],
     {
       cwd,
       stdio: ['ignore', 'pipe', 'pipe'],
-      // Nothing of the person's own account, even if there is one on this machine.
+      // Never use the developer's AWS credentials or configuration.
       env: {
         PATH: `${dirname(process.execPath)}:${process.env.PATH}`,
         HOME: homedir(),
@@ -59,17 +71,17 @@ function cdk(stack: Stack, args: readonly string[], cwd = root): Promise<void> {
       },
     },
   );
-  // A test run that is ended takes it along.
-  const end = (): void => void child.kill('SIGKILL');
-  process.once('exit', end);
-  let said = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part: Buffer) => (said += part.toString()));
-  return new Promise((done, fail) => {
-    child.once('error', fail);
+  // Stop the CDK if the test process exits.
+  const killChild = (): void => void child.kill('SIGKILL');
+  process.once('exit', killChild);
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  return new Promise((resolve, reject) => {
+    child.once('error', reject);
     child.once('close', (code) => {
-      process.removeListener('exit', end);
-      if (code === 0) done();
-      else fail(new Error(`cdk ${args[0]} ended with ${code}:\n${said.slice(-8000)}`));
+      process.removeListener('exit', killChild);
+      if (code === 0) resolve();
+      else reject(new Error(`cdk ${args[0]} exited with code ${code}:\n${output.slice(-8000)}`));
     });
   });
 }

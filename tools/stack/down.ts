@@ -1,33 +1,35 @@
-// node tools/stack/down.ts [--dir DIR]: ends the MiniStack that up.ts started there, and its Lambdas.
+// Usage: node tools/stack/down.ts [--dir DIR]
+// Stops a MiniStack instance started by up.ts, including its Lambda processes.
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
 
-const Recorded = z.object({ pid: z.int().positive(), endpoint: z.string() });
-export const stackFile = (dir: string): string => join(dir, 'stack.json');
+const StackRecord = z.object({ pid: z.int().positive(), endpoint: z.string() });
+/** Returns the path of the file that records MiniStack's PID and endpoint. */
+export const getStackFilePath = (dir: string): string => join(dir, 'stack.json');
 
-/** Ends the process recorded in `dir` with its whole group, then removes `dir`; `keep` leaves its files. */
-export async function down(dir: string, { keep = false } = {}): Promise<void> {
-  const file = stackFile(dir);
+/** Stops the process group recorded in `dir` and removes the directory unless `keep` is set. */
+export async function stopMiniStack(dir: string, { keep = false } = {}): Promise<void> {
+  const file = getStackFilePath(dir);
   if (existsSync(file)) {
-    const { pid } = Recorded.parse(JSON.parse(readFileSync(file, 'utf8')));
-    // The group, and only if its leader is still what was started: a recycled number is never ours.
-    if (isOurs(pid)) {
+    const { pid } = StackRecord.parse(JSON.parse(readFileSync(file, 'utf8')));
+    // Check the group leader first, in case its PID was reused.
+    if (isMiniStackProcess(pid)) {
       process.kill(-pid, 'SIGTERM');
-      for (let tried = 0; tried < 20 && isOurs(pid); tried++) await wait(50);
-      if (isOurs(pid)) process.kill(-pid, 'SIGKILL');
+      for (let attempt = 0; attempt < 20 && isMiniStackProcess(pid); attempt++) await sleep(50);
+      if (isMiniStackProcess(pid)) process.kill(-pid, 'SIGKILL');
     }
     rmSync(file);
   }
   if (!keep) rmSync(dir, { recursive: true, force: true, maxRetries: 3 });
 }
 
-function isOurs(pid: number): boolean {
+function isMiniStackProcess(pid: number): boolean {
   try {
     process.kill(pid, 0);
-    // Where there is no /proc, the number alone has to do.
+    // Without /proc, only the PID can be checked.
     const command = `/proc/${pid}/cmdline`;
     return !existsSync(command) || readFileSync(command, 'utf8').includes('ministack_strict.py');
   } catch {
@@ -37,5 +39,5 @@ function isOurs(pid: number): boolean {
 
 if (import.meta.main) {
   const { values } = parseArgs({ options: { dir: { type: 'string', default: '.stack' } } });
-  await down(resolve(values.dir), { keep: true });
+  await stopMiniStack(resolve(values.dir), { keep: true });
 }

@@ -4,52 +4,53 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } 
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-export interface Pins {
-  /** The interpreter to start from. */
+/** Describes a Python virtual environment. */
+export interface VenvOptions {
+  /** The base interpreter. */
   readonly python3: string;
   readonly requirements: string;
-  /** The pins are all there is: whatever they themselves ask for is not looked at. */
-  readonly complete: boolean;
+  /** Installs only the listed packages (`pip install --no-deps`). */
+  readonly noDeps: boolean;
 }
 
 /**
- * The Python that has MiniStack, as pinned in requirements.txt: made once per set of pins, outside of the checkout. Takes
- * some seconds the first time and nothing after. Python 3.10 or newer; `PYTHON` names another one than `python3`.
+ * Returns the path of a Python interpreter with MiniStack installed. Requires Python 3.10 or newer; set `PYTHON` to
+ * override `python3`.
  */
-export const python = (): string =>
-  pythonWith({
+export const ensureMiniStackVenv = (): string =>
+  ensureVenv({
     python3: process.env.PYTHON ?? 'python3',
     requirements: join(import.meta.dirname, 'requirements.txt'),
-    complete: false,
+    noDeps: false,
   });
 
-/** A Python with exactly these packages, kept under a name made of its version and the pins. */
-export function pythonWith({ python3, requirements, complete }: Pins): string {
+/** Creates a virtual environment, cached by Python version and requirements, and returns its interpreter path. */
+export function ensureVenv({ python3, requirements, noDeps }: VenvOptions): string {
   const version = run(python3, ['-c', 'import platform; print(platform.python_version())']).trim();
   const hash = createHash('sha256')
     .update(`${version}\n${readFileSync(requirements, 'utf8')}`)
     .digest('hex');
   const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'mendgate-stack');
-  const place = join(cache, hash.slice(0, 16));
-  const ready = join(place, 'bin', 'python');
-  if (existsSync(ready)) return ready;
+  const venvDir = join(cache, hash.slice(0, 16));
+  const interpreter = join(venvDir, 'bin', 'python');
+  if (existsSync(interpreter)) return interpreter;
   mkdirSync(cache, { recursive: true });
-  const fresh = mkdtempSync(join(cache, 'new-'));
+  const tempDir = mkdtempSync(join(cache, 'new-'));
   try {
-    run(python3, ['-m', 'venv', fresh]);
-    const how = ['--quiet', '--no-input', ...(complete ? ['--no-deps'] : [])];
-    run(join(fresh, 'bin', 'python'), ['-m', 'pip', 'install', ...how, '-r', requirements]);
-    // In one step: what has the name is whole. Only `bin/python` is used, which does not mind where it lies.
-    if (!existsSync(place)) renameSync(fresh, place);
+    run(python3, ['-m', 'venv', tempDir]);
+    const pipFlags = ['--quiet', '--no-input', ...(noDeps ? ['--no-deps'] : [])];
+    run(join(tempDir, 'bin', 'python'), ['-m', 'pip', 'install', ...pipFlags, '-r', requirements]);
+    // Publish the environment atomically. Moving it is safe because only `bin/python` is used.
+    if (!existsSync(venvDir)) renameSync(tempDir, venvDir);
   } finally {
-    rmSync(fresh, { recursive: true, force: true });
+    rmSync(tempDir, { recursive: true, force: true });
   }
-  return ready;
+  return interpreter;
 }
 
 function run(command: string, args: readonly string[]): string {
   const { status, stdout, stderr, error } = spawnSync(command, args, { encoding: 'utf8' });
   if (status === 0) return stdout;
-  const said = `${error?.message ?? ''}${stdout ?? ''}${stderr ?? ''}`.trim();
-  throw new Error(`${command} ${args.join(' ')} did not work. Python 3.10 or newer with venv is needed:\n${said}`);
+  const output = `${error?.message ?? ''}${stdout ?? ''}${stderr ?? ''}`.trim();
+  throw new Error(`${command} ${args.join(' ')} failed. Python 3.10 or newer with venv is required:\n${output}`);
 }

@@ -1,36 +1,58 @@
+import { createHash } from 'node:crypto';
 import { AssumeRoleCommand, type AssumeRoleCommandOutput, type STSClient } from '@aws-sdk/client-sts';
-import { Fault } from '../../contracts/fault.ts';
-import type { Behalf } from '../../core/ports.ts';
-import { clusterFault } from './cluster-fault.ts';
-import type { Credentials } from './request-signer.ts';
-import { trailName } from './trail-name.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { Attribution } from '../../core/ports.ts';
+import { mapClusterAccessError } from './errors.ts';
 
-/** The shortest there is, and longer than any token made from it is used. */
-const SECONDS = 900;
+/** Valid session names and source identities (AWS STS API Reference, "AssumeRole"). */
+const STS_NAME = /^[\w+=,.@-]{2,64}$/;
+const HASH_LENGTH = 8;
 
 /**
- * Takes a role for one piece of work. Its session is named after it, and carries who approved as its source identity: the
- * cluster's audit shows the first, CloudTrail both. Throws Forbidden where the role may not be taken.
+ * Converts a name to one that STS accepts. An invalid name is sanitized, truncated and suffixed with its hash, so that
+ * different users remain distinct in CloudTrail.
+ */
+export function toStsName(name: string): string {
+  if (STS_NAME.test(name)) return name;
+  const hash = createHash('sha256').update(name).digest('hex').slice(0, HASH_LENGTH);
+  return `${name.replace(/[^\w+=,.@-]/g, '-').slice(0, 64 - HASH_LENGTH - 1)}-${hash}`;
+}
+
+/** Temporary credentials of an assumed role. */
+export interface Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken: string;
+}
+
+/** The minimum that STS allows. Tokens derived from a session are used for less time than this. */
+const SESSION_SECONDS = 900;
+
+/**
+ * Assumes a role. The session name appears in the Kubernetes audit log and in CloudTrail. The approver is recorded in
+ * CloudTrail as the source identity.
+ *
+ * @throws MendgateError `Forbidden` if the caller is not allowed to assume the role.
  */
 export async function assumeRole(
   client: Pick<STSClient, 'send'>,
-  { role, on }: { role: string; on: Behalf | undefined },
+  { role, attribution }: { role: string; attribution: Attribution | undefined },
 ): Promise<Credentials> {
-  const ask = new AssumeRoleCommand({
+  const command = new AssumeRoleCommand({
     RoleArn: role,
-    RoleSessionName: trailName(on?.session ?? 'mendgate'),
-    DurationSeconds: SECONDS,
-    ...(on?.approver !== undefined && { SourceIdentity: trailName(on.approver) }),
+    RoleSessionName: toStsName(attribution?.session ?? 'mendgate'),
+    DurationSeconds: SESSION_SECONDS,
+    ...(attribution?.approver !== undefined && { SourceIdentity: toStsName(attribution.approver) }),
   });
-  let answer: AssumeRoleCommandOutput;
+  let response: AssumeRoleCommandOutput;
   try {
-    answer = await client.send(ask);
-  } catch (thrown) {
-    const hint = 'Its trust policy lets the functions of its own stack take it: deploy the stack again.';
-    throw clusterFault(thrown, `role ${role}`, hint);
+    response = await client.send(command);
+  } catch (error) {
+    const hint = 'Deploy the stack again to restore the trust policy of the role.';
+    throw mapClusterAccessError(error, `role ${role}`, hint);
   }
-  const { AccessKeyId, SecretAccessKey, SessionToken } = answer.Credentials ?? {};
+  const { AccessKeyId, SecretAccessKey, SessionToken } = response.Credentials ?? {};
   if (AccessKeyId === undefined || SecretAccessKey === undefined || SessionToken === undefined)
-    throw new Fault('Unavailable', `role ${role}: STS answered without credentials`, 'Try again in a moment.');
+    throw new MendgateError('Unavailable', `role ${role}: STS returned no credentials`, 'Try again in a moment.');
   return { accessKeyId: AccessKeyId, secretAccessKey: SecretAccessKey, sessionToken: SessionToken };
 }

@@ -1,83 +1,89 @@
-import { Fault } from '../../contracts/fault.ts';
-import { plusSeconds } from '../../contracts/instant.ts';
-import type { PatchOp } from '../../contracts/json.ts';
-import { Kind, KubeObject, type ObjectRef, refText } from '../../contracts/kube.ts';
-import type { Cluster, WriteHow } from '../../core/ports.ts';
-import type { Connection, Who } from './connection.ts';
-import { explainUnapplied, isUnapplied } from './failed-patch.ts';
-import type { Limits } from './limits.ts';
-import { listAll, parse } from './list.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { PatchOp } from '../../contracts/common/json.ts';
+import { addSeconds } from '../../contracts/common/time.ts';
+import { formatObjectRef, Kind, KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
+import type { Cluster, WriteOptions } from '../../core/ports.ts';
+import { getApiPath, getApiVersion } from './api-paths.ts';
+import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
+import { listAll, parseResponse } from './list.ts';
 import { readLogs } from './logs.ts';
-import { apiVersionOf, pathOf } from './path.ts';
-import { isAbsent, refusalOf } from './refusal.ts';
-import { transport } from './transport.ts';
-import { warningsOf } from './warnings.ts';
+import { explainPatchFailure, isPatchFailure } from './patch-errors.ts';
+import { isObjectNotFound, mapApiError, parseWarnings } from './response.ts';
+import { createTransport } from './transport.ts';
 
-const OBJECT_BYTES = 16 * 1024 * 1024;
-/** Servers tell their time in whole seconds, and answers are under way for some. */
-const SKEW_SECONDS = 15;
+const MAX_OBJECT_BYTES = 16 * 1024 * 1024;
+/** Allows for network latency and the one-second resolution of the `Date` header. */
+const CLOCK_SKEW_TOLERANCE_SECONDS = 15;
 
-/** The `Cluster` port over one connection. Reads are tried again, writes are not. */
-export function kubernetesCluster(connection: Connection, limits: Limits): Cluster {
-  const send = transport(connection, limits);
-  const { whose, ifUnknown } = connection;
-  const who: Who = { whose, ...(ifUnknown !== undefined && { ifUnknown }) };
+/** Implements the `Cluster` port for one connection. Reads are retried; writes are not. */
+export function createKubernetesCluster(connection: Connection, limits: RequestLimits): Cluster {
+  const transport = createTransport(connection, limits);
+  const { description, unauthorizedHint } = connection;
+  const caller: CallerInfo = { description, ...(unauthorizedHint !== undefined && { unauthorizedHint }) };
 
   const get = async (ref: ObjectRef): Promise<KubeObject | undefined> => {
-    const path = pathOf(ref.kind, ref.namespace, ref.name);
-    const reply = await send.read({ method: 'GET', path, maxBytes: OBJECT_BYTES });
-    if (isAbsent(reply)) return undefined;
-    if (reply.status !== 200) throw refusalOf(reply, { verb: 'get', about: refText(ref), who });
-    return parse(KubeObject, reply, refText(ref));
+    const path = getApiPath(ref.kind, ref.namespace, ref.name);
+    const response = await transport.read({ method: 'GET', path, maxBytes: MAX_OBJECT_BYTES });
+    if (isObjectNotFound(response)) return undefined;
+    if (response.status !== 200) throw mapApiError(response, { verb: 'get', resource: formatObjectRef(ref), caller });
+    return parseResponse(KubeObject, response, formatObjectRef(ref));
   };
 
   return {
-    practice: false,
-    byItsClock(at) {
-      const ahead = send.ahead() / 1000;
-      return Math.abs(ahead) < SKEW_SECONDS ? at : plusSeconds(at, Math.round(ahead));
+    demo: false,
+    toClusterTime(at) {
+      const skewSeconds = transport.getClockSkewMs() / 1000;
+      return Math.abs(skewSeconds) < CLOCK_SKEW_TOLERANCE_SECONDS ? at : addSeconds(at, Math.round(skewSeconds));
     },
-    list: (kind, namespace, how) => listAll(send, who, limits, kind, namespace, how),
+    list: (kind, namespace, options) => listAll(transport, caller, limits, kind, namespace, options),
     get,
-    logs: (ask) => readLogs(send, who, ask),
+    logs: (request) => readLogs(transport, caller, request),
 
-    async patch(ref, ops, how) {
-      const about = refText(ref);
-      const path = `${pathOf(ref.kind, ref.namespace, ref.name)}?${writing(how)}`;
+    async patch(ref, ops, options) {
+      const resource = formatObjectRef(ref);
+      const path = `${getApiPath(ref.kind, ref.namespace, ref.name)}?${buildWriteQuery(options)}`;
       const body = { type: 'application/json-patch+json', text: JSON.stringify(ops) };
-      const reply = await send.write({ method: 'PATCH', path, body, maxBytes: OBJECT_BYTES });
-      if (reply.status === 200)
-        return { object: parse(KubeObject, reply, about), warnings: warningsOf(reply.headers.warning) };
-      if (isUnapplied(reply)) throw await whyUnapplied(ref, ops);
-      throw refusalOf(reply, { verb: 'patch', about, who });
+      const response = await transport.write({ method: 'PATCH', path, body, maxBytes: MAX_OBJECT_BYTES });
+      if (response.status === 200)
+        return {
+          object: parseResponse(KubeObject, response, resource),
+          warnings: parseWarnings(response.headers.warning),
+        };
+      if (isPatchFailure(response)) throw await diagnosePatchFailure(ref, ops);
+      throw mapApiError(response, { verb: 'patch', resource, caller });
     },
 
-    async tryCreate(object, { manager }) {
+    async dryRunCreate(object, { manager }) {
       const kind = Kind.safeParse(object.kind);
-      if (!kind.success || apiVersionOf(kind.data) !== object.apiVersion)
-        throw new Fault(
-          'Impossible',
-          `create ${object.apiVersion} ${object.kind}: not a kind this build knows`,
-          `It knows ${Kind.options.join(', ')}, each in one version.`,
+      if (!kind.success || getApiVersion(kind.data) !== object.apiVersion)
+        throw new MendgateError(
+          'Unprocessable',
+          `create ${object.apiVersion} ${object.kind}: unsupported kind or API version`,
+          `Supported kinds: ${Kind.options.join(', ')}.`,
         );
       const { namespace, name } = object.metadata;
-      const path = `${pathOf(kind.data, namespace)}?${writing({ dryRun: true, manager })}`;
+      const path = `${getApiPath(kind.data, namespace)}?${buildWriteQuery({ dryRun: true, manager })}`;
       const body = { type: 'application/json', text: JSON.stringify(object) };
-      const reply = await send.write({ method: 'POST', path, body, maxBytes: OBJECT_BYTES });
-      if (reply.status === 200 || reply.status === 201) return { warnings: warningsOf(reply.headers.warning) };
-      const about = refText({ kind: kind.data, name, ...(namespace !== undefined && { namespace }) });
-      throw refusalOf(reply, { verb: 'create', about, who });
+      const response = await transport.write({ method: 'POST', path, body, maxBytes: MAX_OBJECT_BYTES });
+      if (response.status === 200 || response.status === 201)
+        return { warnings: parseWarnings(response.headers.warning) };
+      const resource = formatObjectRef({ kind: kind.data, name, ...(namespace !== undefined && { namespace }) });
+      throw mapApiError(response, { verb: 'create', resource, caller });
     },
   };
 
-  async function whyUnapplied(ref: ObjectRef, ops: readonly PatchOp[]): Promise<Fault> {
+  async function diagnosePatchFailure(ref: ObjectRef, ops: readonly PatchOp[]): Promise<MendgateError> {
     const object = await get(ref);
-    if (object !== undefined) return explainUnapplied(refText(ref), object, ops);
-    return new Fault('NotFound', `patch ${refText(ref)}: it is not there any more`, 'Look again.');
+    if (object !== undefined) return explainPatchFailure(formatObjectRef(ref), object, ops);
+    return new MendgateError(
+      'NotFound',
+      `patch ${formatObjectRef(ref)}: the object no longer exists`,
+      'Run the diagnosis again.',
+    );
   }
 }
 
-function writing({ dryRun, manager }: WriteHow): URLSearchParams {
-  // Strict: an unknown or doubled field is an error, not a field that is silently dropped.
+function buildWriteQuery({ dryRun, manager }: WriteOptions): URLSearchParams {
+  // Strict validation rejects unknown and duplicate fields instead of dropping them.
   return new URLSearchParams({ fieldManager: manager, fieldValidation: 'Strict', ...(dryRun && { dryRun: 'All' }) });
 }

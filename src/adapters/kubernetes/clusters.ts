@@ -1,80 +1,89 @@
-import type { ClusterConfig, ClusterOf } from '../../contracts/clusters.ts';
-import { Fault } from '../../contracts/fault.ts';
-import type { Behalf, Cluster, Clusters, Identity } from '../../core/ports.ts';
-import type { Connection } from './connection.ts';
-import { kubeconfigFile } from './kubeconfig-file.ts';
-import { defaultLimits, type Limits } from './limits.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type ClusterConfig, type ClusterConfigOf, getIdentityName } from '../../contracts/deployment/clusters.ts';
+import type { Attribution, Cluster, ClusterIdentity, Clusters } from '../../core/ports.ts';
+import { type Connection, defaultLimits, type RequestLimits } from './connection.ts';
+import { connectWithKubeconfigFile } from './kubeconfig-sources.ts';
 
-/** How clusters of a kind are reached; a kind without a way is none of this home's. */
-export type Ways = {
+/** Connection factories by cluster kind. Kinds without a factory are not supported by this deployment. */
+export type ClusterConnectors = {
   readonly [K in ClusterConfig['kind']]?: (
-    config: ClusterOf<K>,
-    identity: Identity,
-    on: Behalf | undefined,
+    config: ClusterConfigOf<K>,
+    identity: ClusterIdentity,
+    attribution: Attribution | undefined,
   ) => Promise<Connection>;
 };
 
-/** Where each piece of work signs in for itself there are as many as pieces of work: only the last ones are kept. */
-const KEPT = 32;
+/** EKS connections are cached per session, so the cache needs a limit. */
+const MAX_CACHED_CLUSTERS = 32;
 
 /**
- * Clusters behind a Kubernetes API. Nothing is read or sent before `open`; whom to ask is found out then, the server is asked
- * with the first question. `now` counts milliseconds and never goes back.
+ * Implements the `Clusters` port. `open` resolves the connection, and the API server is not contacted until the first
+ * request.
+ *
+ * @param now - Monotonic clock in milliseconds.
  */
-export function kubernetesClusters(
+export function createKubernetesClusters(
   configs: readonly ClusterConfig[],
-  limits: Partial<Limits> = {},
-  ways: Ways = { kubeconfig: kubeconfigFile },
+  limits: Partial<RequestLimits> = {},
+  connectors: ClusterConnectors = { kubeconfig: connectWithKubeconfigFile },
   now: () => number = () => performance.now(),
 ): Clusters {
-  const opened = new Map<string, { cluster: Promise<Cluster>; until: number }>();
+  const cache = new Map<string, { cluster: Promise<Cluster>; expiresAt: number }>();
 
   return {
-    async open(id, identity, on) {
-      const config = configs.find((one) => one.id === id);
-      const connect = config && wayTo(config, ways);
-      if (config === undefined || connect === undefined) throw unknown(id, configs, ways);
-      if (config.kind !== 'practice' && config[identity] === undefined)
-        throw new Fault(
+    async open(id, identity, attribution) {
+      const config = configs.find((candidate) => candidate.id === id);
+      const connect = config && findConnector(config, connectors);
+      if (config === undefined || connect === undefined) throw unknownClusterError(id, configs, connectors);
+      if (config.kind !== 'demo' && config[identity] === undefined)
+        throw new MendgateError(
           'Forbidden',
-          `cluster ${id}: no ${identity} was granted`,
-          `Name its ${identity} where the cluster is configured.`,
+          `cluster ${id}: no ${getIdentityName(identity)} identity is configured`,
+          `Add the ${getIdentityName(identity)} identity to the cluster configuration.`,
         );
-      const key = JSON.stringify([id, identity, ...(config.kind === 'eks' ? [on?.session, on?.approver] : [])]);
-      const known = opened.get(key);
-      if (known !== undefined && known.until > now()) return known.cluster;
-      const opening = connect(identity, on).then(async (connection) => {
-        // HTTP and all that speaks it: whoever opens a cluster has asked others over HTTP by then, who brought half of it.
-        const { kubernetesCluster } = await import('./cluster.ts');
-        const { goodForMs = Number.POSITIVE_INFINITY } = connection;
-        kept.until = now() + goodForMs;
-        const whose = `the ${identity} (${connection.whose})`;
-        return kubernetesCluster({ ...connection, whose }, { ...defaultLimits, ...limits });
+      const key = JSON.stringify([
+        id,
+        identity,
+        ...(config.kind === 'eks' ? [attribution?.session, attribution?.approver] : []),
+      ]);
+      const cached = cache.get(key);
+      if (cached !== undefined && cached.expiresAt > now()) return cached.cluster;
+      const opening = connect(identity, attribution).then(async (connection) => {
+        // Loaded lazily to keep the HTTP modules out of startup.
+        const { createKubernetesCluster } = await import('./cluster.ts');
+        const { ttlMs = Number.POSITIVE_INFINITY } = connection;
+        entry.expiresAt = now() + ttlMs;
+        const description = `the ${getIdentityName(identity)} (${connection.description})`;
+        return createKubernetesCluster({ ...connection, description }, { ...defaultLimits, ...limits });
       });
-      const kept = { cluster: opening, until: Number.POSITIVE_INFINITY };
-      opened.delete(key);
-      opened.set(key, kept);
-      for (const oldest of opened.keys()) if (opened.size > KEPT) opened.delete(oldest);
-      // What is mended later must not need a restart.
-      opening.catch(() => opened.get(key) === kept && opened.delete(key));
+      const entry = { cluster: opening, expiresAt: Number.POSITIVE_INFINITY };
+      cache.delete(key);
+      cache.set(key, entry);
+      for (const oldest of cache.keys()) if (cache.size > MAX_CACHED_CLUSTERS) cache.delete(oldest);
+      // Do not cache failures, so that a configuration fix needs no restart.
+      opening.catch(() => cache.get(key) === entry && cache.delete(key));
       return opening;
     },
   };
 }
 
-function wayTo(config: ClusterConfig, ways: Ways) {
+function findConnector(config: ClusterConfig, connectors: ClusterConnectors) {
   switch (config.kind) {
-    case 'practice':
-      return ways.practice?.bind(undefined, config);
+    case 'demo':
+      return connectors.demo?.bind(undefined, config);
     case 'kubeconfig':
-      return ways.kubeconfig?.bind(undefined, config);
+      return connectors.kubeconfig?.bind(undefined, config);
     case 'eks':
-      return ways.eks?.bind(undefined, config);
+      return connectors.eks?.bind(undefined, config);
   }
 }
 
-function unknown(id: string, configs: readonly ClusterConfig[], ways: Ways): Fault {
-  const ids = configs.filter((one) => ways[one.kind] !== undefined).map((one) => one.id);
-  const there = ids.length === 0 ? 'None is configured.' : `Configured: ${ids.slice(0, 20).join(', ')}.`;
-  return new Fault('NotFound', `no cluster ${JSON.stringify(id)} can be reached from here`, there);
+function unknownClusterError(
+  id: string,
+  configs: readonly ClusterConfig[],
+  connectors: ClusterConnectors,
+): MendgateError {
+  const ids = configs.filter((candidate) => connectors[candidate.kind] !== undefined).map((candidate) => candidate.id);
+  const hint = ids.length === 0 ? 'No clusters are configured.' : `Configured: ${ids.slice(0, 20).join(', ')}.`;
+  return new MendgateError('NotFound', `unknown cluster ${JSON.stringify(id)}`, hint);
 }

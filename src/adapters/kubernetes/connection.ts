@@ -1,26 +1,63 @@
 import type { RequestOptions } from 'node:https';
 
-/** Whose requests these are, for the person who reads a fault. */
-export interface Who {
-  /** Names the identity in faults: `context prod of ~/.kube/config`. Holds no secret. */
-  readonly whose: string;
-  /** What to do when the server does not know who that is. */
-  readonly ifUnknown?: string;
+/** Describes the calling identity in error messages. */
+export interface CallerInfo {
+  /** For example, `context prod of ~/.kube/config`. Must not contain secrets. */
+  readonly description: string;
+  /** The hint for a 401 response. */
+  readonly unauthorizedHint?: string;
 }
 
-/** A way to one API server under one identity. Whoever makes it knows where credentials come from; whoever sends does not. */
-export interface Connection extends Who {
-  /** Address of the API server without a trailing slash; may hold a path, as behind a proxy that serves many clusters. */
+/** The address of an API server and the credentials of one identity. */
+export interface Connection extends CallerInfo {
+  /** API server URL without a trailing slash. May include a path, for example behind a multi-cluster proxy. */
   readonly server: string;
-  /** Milliseconds after which it is made anew: the address may be another one by then. */
-  readonly goodForMs?: number;
+  /** Time after which the connection is recreated, because the address may have changed. */
+  readonly ttlMs?: number;
   /**
-   * Credentials, TLS and, behind a proxy, the agent. `fresh` after a 401: read everything again. May run a credential plugin.
-   * Throws Malformed when credentials cannot be had from what was configured, and what `Clusters.open` throws.
+   * Returns credentials, TLS options and the proxy agent, if any. May run a credential plugin.
+   *
+   * @param refresh - Bypasses cached credentials. Used after a 401 response.
+   * @throws MendgateError `InvalidInput` if the configuration provides no credentials, or any error of `Clusters.open`.
    */
-  credentials(fresh: boolean): Promise<RequestOptions>;
+  credentials(refresh: boolean): Promise<RequestOptions>;
 }
 
-/** On this machine: nothing sent there leaves it. */
-export const isLocal = (server: string): boolean =>
+/** Whether the URL points to this machine. */
+export const isLoopback = (server: string): boolean =>
   ['127.0.0.1', 'localhost', '[::1]'].includes(new URL(server).hostname);
+
+/** Time and size limits for requests and paginated lists. */
+export interface RequestLimits {
+  /** Connection timeout, including the TLS handshake. */
+  connectMs: number;
+  /** Timeout for the complete response. Also applies to credential plugins. */
+  requestMs: number;
+  /** Time after which no further page of a list is requested. */
+  listMs: number;
+  /** Applies to reads. Writes are attempted once. */
+  maxAttempts: number;
+  /** Delay before the first retry. Doubles with each attempt. */
+  backoffMs: number;
+  /** Maximum concurrent requests. This is the only client-side throttling; the API server queues bursts. */
+  concurrency: number;
+  /** A loopback address with lower throughput is treated as a tunnel to a remote server. */
+  slowBytesPerSecond: number;
+  pageSize: number;
+  maxObjects: number;
+  maxBytes: number;
+}
+
+/** Limits that apply unless the caller overrides them. */
+export const defaultLimits: RequestLimits = {
+  connectMs: 5_000,
+  requestMs: 30_000,
+  listMs: 120_000,
+  maxAttempts: 3,
+  backoffMs: 150,
+  concurrency: 16,
+  slowBytesPerSecond: 2_000_000,
+  pageSize: 500,
+  maxObjects: 50_000,
+  maxBytes: 256 * 1024 * 1024,
+};

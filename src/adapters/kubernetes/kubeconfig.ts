@@ -1,18 +1,51 @@
 import type { RequestOptions } from 'node:https';
 import { resolve } from 'node:path';
-// Named, not as a namespace: a bundle then holds a third of the client. This file itself is imported when a cluster is opened.
 import { KubeConfig } from '@kubernetes/client-node';
 import * as yaml from 'yaml';
 import * as z from 'zod';
-import { Fault } from '../../contracts/fault.ts';
-import { type Connection, isLocal } from './connection.ts';
-import { reachesOut } from './self-contained.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Connection, isLoopback } from './connection.ts';
+
+type KubeconfigSection = Readonly<Record<string, unknown>>;
+
+/** Fields that refer to a local command or file, each with a hint on how to replace it. */
+const externalUserFields: Readonly<Record<string, string>> = {
+  exec: 'Credential plugins are not supported in a secret. Use a token, or client-certificate-data and client-key-data.',
+  'auth-provider':
+    'Auth providers are not supported in a secret. Use a token, or client-certificate-data and client-key-data.',
+  tokenFile: 'File references are not supported in a secret. Use an inline token.',
+  // Not a kubectl field, but the client library reads this file while loading the kubeconfig.
+  'token-file': 'File references are not supported in a secret. Use an inline token.',
+  'client-certificate':
+    'File references are not supported in a secret. Use client-certificate-data (kubectl config view --flatten).',
+  'client-key': 'File references are not supported in a secret. Use client-key-data (kubectl config view --flatten).',
+};
+const externalClusterFields: Readonly<Record<string, string>> = {
+  'certificate-authority':
+    'File references are not supported in a secret. Use certificate-authority-data (kubectl config view --flatten).',
+};
+
+/** Returns the first user or cluster field that refers to a file or command, if any. */
+function findExternalReference(
+  user: KubeconfigSection,
+  cluster: KubeconfigSection,
+): { field: string; hint: string } | undefined {
+  for (const [section, fields] of [
+    [user, externalUserFields],
+    [cluster, externalClusterFields],
+  ] as const)
+    for (const [field, hint] of Object.entries(fields))
+      if (section[field] !== undefined && section[field] !== null) return { field, hint };
+  return undefined;
+}
+
+// A named import lets the bundler drop two thirds of the client library.
 
 const MAX_BYTES = 4 * 1024 * 1024;
-const CREDENTIALS_LIVE_MS = 10_000;
+const CREDENTIALS_TTL_MS = 10_000;
 
 const text = z.string();
-/** What the client library leaves out of a user, without a word: an impersonated group, a token in a file. */
+/** User fields that the client library silently ignores: impersonation and token files. */
 const User = z.looseObject({
   as: text.optional(),
   'as-uid': text.optional(),
@@ -21,116 +54,143 @@ const User = z.looseObject({
   tokenFile: text.optional(),
 });
 type User = z.infer<typeof User>;
-const File = z.looseObject({
+const KubeconfigFile = z.looseObject({
   users: z.array(z.looseObject({ name: text, user: User.nullish() })).nullish(),
   clusters: z.array(z.looseObject({ name: text, cluster: z.looseObject({}).nullish() })).nullish(),
 });
 
-/** Where a kubeconfig comes from. Without a folder, in which files it names lie, it must stand by itself. */
+/** The source of a kubeconfig. File references are resolved against `folder`, and rejected if it is not set. */
 export interface KubeconfigSource {
-  /** Names it in faults: a path, or where else it is. */
+  /** The path or location to show in errors. */
   readonly name: string;
-  /** Throws a Fault when it cannot be had. */
+  /** Throws a `MendgateError` if the kubeconfig cannot be read. */
   read(): Promise<Buffer>;
   readonly folder?: string;
 }
 
 /**
- * A context of a kubeconfig: client certificates, tokens, exec plugins, proxies. It is read again after a 401. Throws Malformed
- * when it cannot be used or lacks the context; the hint names what is there.
+ * Opens a kubeconfig context. Supports client certificates, tokens, exec plugins and proxies. The kubeconfig is
+ * reloaded after a 401 response.
+ *
+ * @throws MendgateError `InvalidInput` if the kubeconfig is invalid or does not contain the context.
  */
 export async function openKubeconfig(source: KubeconfigSource, context: string): Promise<Connection> {
   const { name: path } = source;
-  let config = await load(source, context);
-  let kept: { at: number; options: Promise<RequestOptions> } | undefined;
+  let config = await loadContext(source, context);
+  let cached: { at: number; options: Promise<RequestOptions> } | undefined;
   return {
     server: config.server,
-    whose: `context ${context} of ${path}`,
-    async credentials(fresh) {
-      if (fresh) config = await load(source, context);
-      // One plugin run for a burst of requests; the library itself remembers tokens only after the first run has ended.
-      if (fresh || kept === undefined || performance.now() - kept.at > CREDENTIALS_LIVE_MS)
-        kept = { at: performance.now(), options: config.credentials() };
+    description: `context ${context} of ${path}`,
+    async credentials(refresh) {
+      if (refresh) config = await loadContext(source, context);
+      // Concurrent requests share one plugin run. The library caches a token only after the first run finishes.
+      if (refresh || cached === undefined || performance.now() - cached.at > CREDENTIALS_TTL_MS)
+        cached = { at: performance.now(), options: config.credentials() };
       try {
-        return await kept.options;
-      } catch (thrown) {
-        kept = undefined;
-        throw unusable(path, `no credentials from context ${context}: ${sentence(thrown)}`, plugin(thrown));
+        return await cached.options;
+      } catch (error) {
+        cached = undefined;
+        throw kubeconfigError(
+          path,
+          `no credentials from context ${context}: ${summarizeError(error)}`,
+          getCredentialHint(error),
+        );
       }
     },
   };
 }
 
-async function load(source: KubeconfigSource, context: string) {
+async function loadContext(source: KubeconfigSource, context: string) {
   const { name: path, folder } = source;
   const bytes = await source.read();
-  if (bytes.length > MAX_BYTES) throw unusable(path, 'is larger than 4 MB', 'Name another kubeconfig.');
-  const library = new KubeConfig();
-  let raws: z.infer<typeof File>;
+  if (bytes.length > MAX_BYTES) throw kubeconfigError(path, 'is larger than 4 MB', 'Use a smaller kubeconfig.');
+  const kubeConfig = new KubeConfig();
+  let rawConfig: z.infer<typeof KubeconfigFile>;
   try {
-    raws = File.parse(yaml.parse(bytes.toString('utf8'), { logLevel: 'silent' }));
-    // As it was read here, not read once more by another parser: what is judged below is what is used.
-    library.loadFromString(JSON.stringify({ ...raws, users: raws.users?.map(withoutTokenFile) }));
-    if (folder !== undefined) library.makePathsAbsolute(folder);
-  } catch (thrown) {
-    throw unusable(path, `is not a kubeconfig: ${sentence(thrown)}`, 'Check it with `kubectl config view`.');
+    rawConfig = KubeconfigFile.parse(yaml.parse(bytes.toString('utf8'), { logLevel: 'silent' }));
+    // Pass the parsed value, so that the library uses exactly what is validated below.
+    kubeConfig.loadFromString(JSON.stringify({ ...rawConfig, users: rawConfig.users?.map(withoutTokenFile) }));
+    if (folder !== undefined) kubeConfig.makePathsAbsolute(folder);
+  } catch (error) {
+    throw kubeconfigError(
+      path,
+      `is not a kubeconfig: ${summarizeError(error)}`,
+      'Check it with `kubectl config view`.',
+    );
   }
-  const names = library.contexts.map((one) => one.name);
-  const found = library.contexts.find((one) => one.name === context);
-  if (found === undefined) {
-    const there = names.length === 0 ? 'It holds no context.' : `It holds: ${names.slice(0, 20).join(', ')}.`;
-    throw unusable(path, `has no context ${JSON.stringify(context)}`, there);
+  const names = kubeConfig.contexts.map((entry) => entry.name);
+  const selected = kubeConfig.contexts.find((entry) => entry.name === context);
+  if (selected === undefined) {
+    const hint =
+      names.length === 0 ? 'The kubeconfig has no contexts.' : `Available contexts: ${names.slice(0, 20).join(', ')}.`;
+    throw kubeconfigError(path, `has no context ${JSON.stringify(context)}`, hint);
   }
-  library.setCurrentContext(context);
-  const cluster = library.getCurrentCluster();
+  kubeConfig.setCurrentContext(context);
+  const cluster = kubeConfig.getCurrentCluster();
   if (cluster === null)
-    throw unusable(path, `context ${context} names cluster ${found.cluster}, which it lacks`, 'Add the cluster to it.');
-  if (library.getCurrentUser() === null)
-    throw unusable(path, `context ${context} names user ${found.user}, which it lacks`, 'Add the user to it.');
+    throw kubeconfigError(
+      path,
+      `context ${context} refers to undefined cluster ${selected.cluster}`,
+      'Add the cluster to the kubeconfig.',
+    );
+  if (kubeConfig.getCurrentUser() === null)
+    throw kubeconfigError(
+      path,
+      `context ${context} refers to undefined user ${selected.user}`,
+      'Add the user to the kubeconfig.',
+    );
   const url = URL.parse(cluster.server);
   if (url === null || !/^https?:$/.test(url.protocol))
-    throw unusable(path, `cluster ${found.cluster} has no https address`, `It says server: ${cluster.server}`);
-  const plain = url.protocol === 'http:';
-  // The library sends plain HTTP only where TLS checks are off. On this machine (kubectl proxy) nothing leaves it; elsewhere
-  // the token would be readable on the way, whatever the file allows.
-  if (plain && !isLocal(cluster.server))
-    throw unusable(path, `cluster ${found.cluster} is served over http`, 'Use its https address.');
+    throw kubeconfigError(
+      path,
+      `cluster ${selected.cluster} has no https address`,
+      `Correct the server field: ${cluster.server}`,
+    );
+  const isPlainHttp = url.protocol === 'http:';
+  // Plain HTTP would expose the token, so it is allowed only on loopback (kubectl proxy). The library requires
+  // `skipTLSVerify` for it, which is set below.
+  if (isPlainHttp && !isLoopback(cluster.server))
+    throw kubeconfigError(path, `cluster ${selected.cluster} is served over http`, 'Use its https address.');
 
-  const raw: User = raws.users?.find((one) => one.name === found.user)?.user ?? {};
-  const outside = reachesOut(raw, raws.clusters?.find((one) => one.name === found.cluster)?.cluster ?? {});
-  if (folder === undefined && outside !== undefined)
-    throw unusable(path, `context ${context} has ${outside.field}`, outside.instead);
-  const tokenFile = raw.tokenFile === undefined || folder === undefined ? undefined : resolve(folder, raw.tokenFile);
-  library.clusters = library.clusters.map((one) =>
-    one.name === found.cluster && plain ? { ...one, skipTLSVerify: true } : one,
+  const rawUser: User = rawConfig.users?.find((entry) => entry.name === selected.user)?.user ?? {};
+  const external = findExternalReference(
+    rawUser,
+    rawConfig.clusters?.find((entry) => entry.name === selected.cluster)?.cluster ?? {},
   );
-  library.users = library.users.map((one) =>
-    one.name === found.user && tokenFile !== undefined
-      ? { ...withoutToken(one), authProvider: fileToken(tokenFile) }
-      : one,
+  if (folder === undefined && external !== undefined)
+    throw kubeconfigError(path, `context ${context} has ${external.field}`, external.hint);
+  const tokenFile =
+    rawUser.tokenFile === undefined || folder === undefined ? undefined : resolve(folder, rawUser.tokenFile);
+  kubeConfig.clusters = kubeConfig.clusters.map((entry) =>
+    entry.name === selected.cluster && isPlainHttp ? { ...entry, skipTLSVerify: true } : entry,
+  );
+  kubeConfig.users = kubeConfig.users.map((entry) =>
+    entry.name === selected.user && tokenFile !== undefined
+      ? { ...withoutToken(entry), authProvider: createTokenFileProvider(tokenFile) }
+      : entry,
   );
   return {
     server: cluster.server,
     async credentials(): Promise<RequestOptions> {
       const options: RequestOptions = { headers: {} };
-      await library.applyToHTTPSOptions(options);
+      await kubeConfig.applyToHTTPSOptions(options);
       const { agent, headers, ...tls } = options;
-      // Its direct agent opens a connection per request; ours keep them. A proxy is reached by its agent alone.
-      const through = cluster.proxyUrl ? { agent } : {};
-      return { ...tls, ...through, headers: { ...headers, ...impersonation(raw) } };
+      // The library's agent does not reuse connections, so use it only for proxies.
+      const proxyOptions = cluster.proxyUrl ? { agent } : {};
+      return { ...tls, ...proxyOptions, headers: { ...headers, ...buildImpersonationHeaders(rawUser) } };
     },
   };
 }
 
-/** The library reads the file in this field at once, of every user; kubectl knows no such field. */
-const withoutTokenFile = <T extends { user?: User | null | undefined }>(one: T): T => {
-  const { 'token-file': _, ...user } = one.user ?? {};
-  return { ...one, user };
+/** The library eagerly reads `token-file` for every user. kubectl does not support this field. */
+const withoutTokenFile = <T extends { user?: User | null | undefined }>(entry: T): T => {
+  const { 'token-file': _, ...user } = entry.user ?? {};
+  return { ...entry, user };
 };
 const withoutToken = <T extends { token?: unknown }>({ token: _, ...rest }: T): Omit<T, 'token'> => rest;
-const fileToken = (tokenFile: string) => ({ name: 'tokenFile', config: { tokenFile } });
+const createTokenFileProvider = (tokenFile: string) => ({ name: 'tokenFile', config: { tokenFile } });
 
-function impersonation(user: User): Record<string, string | string[]> {
+function buildImpersonationHeaders(user: User): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = {};
   if (user['as-uid'] !== undefined) headers['Impersonate-Uid'] = user['as-uid'];
   if (user['as-groups'] !== undefined) headers['Impersonate-Group'] = user['as-groups'];
@@ -139,17 +199,17 @@ function impersonation(user: User): Record<string, string | string[]> {
   return headers;
 }
 
-const unusable = (path: string, says: string, hint: string): Fault =>
-  new Fault('Malformed', `kubeconfig ${path}: ${says}`, hint);
-const plugin = (thrown: unknown): string =>
-  sentence(thrown).includes('ENOENT')
-    ? 'A file or the command of a credential plugin that the kubeconfig names is missing: install it, or sign in again.'
-    : 'Try `kubectl --context … get pods`: it should work there, or sign in again.';
+const kubeconfigError = (path: string, message: string, hint: string): MendgateError =>
+  new MendgateError('InvalidInput', `kubeconfig ${path}: ${message}`, hint);
+const getCredentialHint = (error: unknown): string =>
+  summarizeError(error).includes('ENOENT')
+    ? 'The kubeconfig refers to a missing file or credential plugin. Install it, or sign in again.'
+    : 'Check that `kubectl --context … get pods` works, or sign in again.';
 
-// Plugins write pages to stderr; parsers quote the file, which holds tokens. One line of it is enough.
-function sentence(thrown: unknown): string {
-  if (thrown instanceof z.ZodError) return thrown.issues.map((issue) => issue.path.join('.')).join(', ');
-  if (thrown instanceof Error && thrown.name.startsWith('YAML')) return 'not YAML';
-  const said = thrown instanceof Error ? thrown.message : String(thrown);
-  return (said.trim().split('\n')[0] ?? '').slice(0, 300);
+// Plugin output can be long, and parser errors quote the file, which contains tokens.
+function summarizeError(error: unknown): string {
+  if (error instanceof z.ZodError) return error.issues.map((issue) => issue.path.join('.')).join(', ');
+  if (error instanceof Error && error.name.startsWith('YAML')) return 'not YAML';
+  const message = error instanceof Error ? error.message : String(error);
+  return (message.trim().split('\n')[0] ?? '').slice(0, 300);
 }

@@ -1,15 +1,11 @@
 import * as z from 'zod';
-import { Fault } from '../../contracts/fault.ts';
-import { fits } from '../../contracts/fits.ts';
-import { type Kind, type KubeObject, Metadata, madeInNumbers } from '../../contracts/kube.ts';
-import type { ListHow } from '../../core/ports.ts';
-import type { Who } from './connection.ts';
-import { contentOf } from './content.ts';
-import type { Limits } from './limits.ts';
-import { askPage, type PageAsked } from './page-ahead.ts';
-import { apiVersionOf, olderPathOf, pathOf } from './path.ts';
-import { refusalOf } from './refusal.ts';
-import type { Reply } from './request.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Kind, type KubeObject, Metadata } from '../../contracts/kubernetes/core.ts';
+import type { ListOptions } from '../../core/ports.ts';
+import { getApiPath, getApiVersion, getLegacyApiPath } from './api-paths.ts';
+import type { CallerInfo, RequestLimits } from './connection.ts';
+import type { HttpResponse } from './request.ts';
+import { mapApiError } from './response.ts';
 import type { Transport } from './transport.ts';
 
 const ListPage = z.looseObject({
@@ -17,91 +13,110 @@ const ListPage = z.looseObject({
   items: z.array(z.unknown()).nullish(),
 });
 
-const EMPTY_PAGES = 20;
+const MAX_EMPTY_PAGES = 20;
 
-/** All objects of a kind, page by page, within a bound of objects and bytes (Fault TooLarge). */
+/**
+ * Lists all objects of a kind as plain JSON, one page at a time.
+ *
+ * The generated API classes of `@kubernetes/client-node` are not used: their serializer renames some fields, drops unknown
+ * ones and has no limit on response size.
+ *
+ * @throws MendgateError `TooLarge` above the object or byte limit, `Unavailable` if the list does not end in time.
+ */
 export async function listAll(
-  send: Transport,
-  who: Who,
-  limits: Limits,
+  transport: Transport,
+  caller: CallerInfo,
+  limits: RequestLimits,
   kind: Kind,
   namespace: string | undefined,
-  { brief = false, page: told }: ListHow = {},
+  { omitManagedFields = false }: ListOptions = {},
 ): Promise<KubeObject[]> {
-  const about = `${kind} in ${namespace ?? 'all namespaces'}`;
-  let base = pathOf(kind, namespace);
-  let older = olderPathOf(kind, namespace);
-  // `protobuf-fields.json` knows these kinds, in the version we ask for first and without the managed fields.
-  let protobuf = brief && madeInNumbers.has(kind);
-  const found: KubeObject[] = [];
+  const resource = `${kind} in ${namespace ?? 'all namespaces'}`;
+  let base = getApiPath(kind, namespace);
+  let legacyPath = getLegacyApiPath(kind, namespace);
+  const objects: KubeObject[] = [];
   let bytes = 0;
   let restarted = false;
-  let empty = 0;
-  const until = performance.now() + limits.listMs;
-  const ask = (from: string): PageAsked => {
-    const path = `${base}?limit=${limits.pageSize}${from && `&continue=${encodeURIComponent(from)}`}`;
-    const maxBytes = limits.maxBytes - bytes;
-    return askPage(from, (head) => send.read({ method: 'GET', path, maxBytes, protobuf, head }), ask);
-  };
-  for (let page = ask(''); ; ) {
-    page.comesAfter(0);
-    const reply = await page.reply;
-    // The continue token outlived the server's memory of that moment. From the start once: a mix of two moments is no list.
-    if (reply.status === 410 && page.from !== '' && !restarted) {
-      [restarted, bytes, found.length] = [true, 0, 0];
-      page = ask('');
+  let emptyPages = 0;
+  const deadline = performance.now() + limits.listMs;
+  let token = '';
+  for (;;) {
+    const path = `${base}?limit=${limits.pageSize}${token && `&continue=${encodeURIComponent(token)}`}`;
+    const response = await transport.read({ method: 'GET', path, maxBytes: limits.maxBytes - bytes });
+    // The continue token expired. Restart once, because pages from different resource versions are inconsistent.
+    if (response.status === 410 && token !== '' && !restarted) {
+      [restarted, bytes, objects.length] = [true, 0, 0];
+      token = '';
       continue;
     }
-    if (reply.status === 404 && older !== undefined) {
-      [base, older, protobuf] = [older, undefined, false];
-      page = ask('');
+    if (response.status === 404 && legacyPath !== undefined) {
+      [base, legacyPath] = [legacyPath, undefined];
+      token = '';
       continue;
     }
-    if (reply.status !== 200) throw refusalOf(reply, { verb: 'list', about, who });
-    bytes += reply.body.length;
-    const { items, metadata } = parse(ListPage, reply, about);
-    const objects = (items ?? []).map((item) => objectIn(item, kind) ?? refuse(about));
-    for (const object of objects) found.push(object);
-    told?.(objects);
-    const most = found.length > limits.maxObjects ? `${limits.maxObjects} objects` : `${limits.maxBytes} bytes`;
-    if (found.length > limits.maxObjects || bytes > limits.maxBytes)
-      throw new Fault('TooLarge', `list ${about}: more than ${most}`, 'Ask for one namespace.');
-    const from = metadata?.continue ?? '';
-    if (from === '') return found;
-    // Filters in front of a server may leave a page or two empty. Page after page of nothing is a list that never ends.
-    empty = items?.length ? 0 : empty + 1;
-    if (empty > EMPTY_PAGES || performance.now() > until)
-      throw new Fault('Unavailable', `list ${about}: it does not end`, 'Ask for one namespace.');
-    page = page.next(from);
+    if (response.status !== 200) throw mapApiError(response, { verb: 'list', resource, caller });
+    bytes += response.body.length;
+    const { items, metadata } = parseResponse(ListPage, response, resource);
+    for (const item of items ?? []) {
+      const object = toKubeObject(item, kind) ?? throwInvalidResponse(resource);
+      // Dropped per page to keep peak memory low: managed fields are about a third of a pod list.
+      if (omitManagedFields) delete object.metadata.managedFields;
+      objects.push(object);
+    }
+    const exceededLimit =
+      objects.length > limits.maxObjects ? `${limits.maxObjects} objects` : `${limits.maxBytes} bytes`;
+    if (objects.length > limits.maxObjects || bytes > limits.maxBytes)
+      throw new MendgateError(
+        'TooLarge',
+        `list ${resource}: more than ${exceededLimit}`,
+        'Limit the request to one namespace.',
+      );
+    token = metadata?.continue ?? '';
+    if (token === '') return objects;
+    // A filtering proxy may return a few empty pages. Many in a row indicate endless pagination.
+    emptyPages = items?.length ? 0 : emptyPages + 1;
+    if (emptyPages > MAX_EMPTY_PAGES || performance.now() > deadline)
+      throw new MendgateError(
+        'Unavailable',
+        `list ${resource}: pagination did not finish`,
+        'Limit the request to one namespace.',
+        {
+          responded: true,
+        },
+      );
   }
 }
 
 /**
- * An item of a list as an object that says what it is; undefined when it is none. The item itself and no copy: it was parsed for
- * us alone, and a list may have thousands.
+ * Adds `apiVersion` and `kind` to a list item, in place to avoid copying large lists. Returns undefined if the item is
+ * invalid.
  */
-function objectIn(item: unknown, kind: Kind): KubeObject | undefined {
+function toKubeObject(item: unknown, kind: Kind): KubeObject | undefined {
   if (typeof item !== 'object' || item === null || !('metadata' in item)) return undefined;
-  if (!fits(Metadata, item.metadata) && !Metadata.safeParse(item.metadata).success) return undefined;
-  return Object.assign(item, { apiVersion: apiVersionOf(kind), kind }) as KubeObject;
+  if (!Metadata.safeParse(item.metadata).success) return undefined;
+  return Object.assign(item, { apiVersion: getApiVersion(kind), kind }) as KubeObject;
 }
 
-function refuse(about: string): never {
-  throw unreadable(about);
+function throwInvalidResponse(resource: string): never {
+  throw invalidResponseError(resource);
 }
 
-/** The body of a 200 by its schema; Unavailable when it is something else, as from a sign-in page in between. */
-export function parse<T>(schema: z.ZodType<T>, reply: Reply, about: string): T {
+/**
+ * Parses the JSON body of a successful response.
+ *
+ * @throws MendgateError `Unavailable` if it does not match the schema, for example a proxy's sign-in page.
+ */
+export function parseResponse<T>(schema: z.ZodType<T>, response: HttpResponse, resource: string): T {
   try {
-    return schema.parse(contentOf(reply));
+    return schema.parse(JSON.parse(response.body.toString('utf8')));
   } catch {
-    throw unreadable(about);
+    throw invalidResponseError(resource);
   }
 }
 
-const unreadable = (about: string): Fault =>
-  new Fault(
+const invalidResponseError = (resource: string): MendgateError =>
+  new MendgateError(
     'Unavailable',
-    `${about}: the answer is not a Kubernetes object`,
-    'Something between here and the API server answers for it: check the address and the proxy.',
+    `${resource}: the response is not a Kubernetes object`,
+    'The response may come from a proxy. Check the API server address and the proxy settings.',
   );

@@ -1,14 +1,14 @@
-import type { Who } from './connection.ts';
-import { pathOf } from './path.ts';
-import { isAbsent, refusalOf, saysOf, statusOf } from './refusal.ts';
-import type { Reply } from './request.ts';
+import { getApiPath } from './api-paths.ts';
+import type { CallerInfo } from './connection.ts';
+import type { HttpResponse } from './request.ts';
+import { getStatusMessage, isObjectNotFound, mapApiError, parseStatus } from './response.ts';
 import type { Transport } from './transport.ts';
 
-// The kubelet's limit cuts the end off, where the crash is. So it is wide, and the end of what came is kept.
-const ASKED_BYTES = 8 * 1024 * 1024;
-const KEPT_CHARS = 1024 * 1024;
+// `limitBytes` truncates the end of the log, which shows the crash. Request more than needed and keep the end.
+const REQUEST_LIMIT_BYTES = 8 * 1024 * 1024;
+const MAX_LOG_CHARS = 1024 * 1024;
 
-interface LogsAsk {
+interface LogRequest {
   namespace: string;
   pod: string;
   container: string;
@@ -16,35 +16,39 @@ interface LogsAsk {
   lines: number;
 }
 
-/** The last lines of a container's log, at most about 1 MB of them. Undefined when there is no such log. */
-export async function readLogs(send: Transport, who: Who, ask: LogsAsk): Promise<string | undefined> {
+/** Returns the last lines of a container log, up to about 1 MB, or undefined if the log does not exist. */
+export async function readLogs(
+  transport: Transport,
+  caller: CallerInfo,
+  request: LogRequest,
+): Promise<string | undefined> {
   const query = new URLSearchParams({
-    container: ask.container,
-    tailLines: String(Math.max(0, Math.trunc(ask.lines))),
-    limitBytes: String(ASKED_BYTES),
-    ...(ask.previous && { previous: 'true' }),
+    container: request.container,
+    tailLines: String(Math.max(0, Math.trunc(request.lines))),
+    limitBytes: String(REQUEST_LIMIT_BYTES),
+    ...(request.previous && { previous: 'true' }),
   });
-  const path = `${pathOf('Pod', ask.namespace, ask.pod, 'log')}?${query}`;
-  const reply = await send.read({ method: 'GET', path, maxBytes: ASKED_BYTES * 2 });
-  if (reply.status === 200) {
-    const text = reply.body.toString('utf8');
-    return hasNoFile(text) ? undefined : tail(text);
+  const path = `${getApiPath('Pod', request.namespace, request.pod, 'log')}?${query}`;
+  const response = await transport.read({ method: 'GET', path, maxBytes: REQUEST_LIMIT_BYTES * 2 });
+  if (response.status === 200) {
+    const text = response.body.toString('utf8');
+    return isLogFileMissing(text) ? undefined : tail(text);
   }
-  if (isAbsent(reply) || (reply.status === 400 && neverRan(reply))) return undefined;
-  const about = `logs of pod/${ask.namespace}/${ask.pod} ${ask.container}`;
-  throw refusalOf(reply, { verb: 'get', about, who });
+  if (isObjectNotFound(response) || (response.status === 400 && isContainerNotStarted(response))) return undefined;
+  const resource = `logs of pod/${request.namespace}/${request.pod} ${request.container}`;
+  throw mapApiError(response, { verb: 'get', resource, caller });
 }
 
-const neverRan = (reply: Reply): boolean =>
+const isContainerNotStarted = (response: HttpResponse): boolean =>
   /previous terminated container .* not found|is waiting to start|is not valid for pod|does not have a host assigned/.test(
-    saysOf(statusOf(reply), reply),
+    getStatusMessage(parseStatus(response), response),
   );
 
-// The kubelet answers 200 when the runtime has already removed the file.
-const hasNoFile = (text: string): boolean => /^unable to retrieve container logs for \S+$/.test(text.trimEnd());
+// The kubelet returns 200 even if the container runtime has removed the log file.
+const isLogFileMissing = (text: string): boolean => /^unable to retrieve container logs for \S+$/.test(text.trimEnd());
 
 function tail(text: string): string {
-  if (text.length <= KEPT_CHARS) return text;
-  const kept = text.slice(-KEPT_CHARS);
-  return kept.slice(kept.indexOf('\n') + 1);
+  if (text.length <= MAX_LOG_CHARS) return text;
+  const suffix = text.slice(-MAX_LOG_CHARS);
+  return suffix.slice(suffix.indexOf('\n') + 1);
 }

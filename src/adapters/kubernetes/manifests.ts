@@ -1,21 +1,162 @@
 import { stringify } from 'yaml';
-import type { Identity } from '../../contracts/identities.ts';
-import { dryRunPolicy } from './dry-run-policy.ts';
-import { executorGrants } from './executor.grants.ts';
-import { type Manifest, rbac } from './rbac.ts';
-import { type Grant, readerGrants } from './reader.grants.ts';
-import { rehearserGrants } from './rehearser.grants.ts';
+import {
+  type ClusterIdentity,
+  clusterIdentities,
+  getIdentityName,
+  getRbacGroup,
+} from '../../contracts/deployment/clusters.ts';
+import { dryRunPermissions, executorPermissions, type RbacRule, readerPermissions } from './permissions.ts';
 
-export type Grants = { readonly [I in Identity]: readonly Grant[] };
+/** A subject of a role binding. */
+export type Subject = { readonly kind: 'User' | 'Group'; readonly name: string };
+/** A Kubernetes object to apply. */
+export type Manifest = {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> };
+  readonly [field: string]: unknown;
+};
 
-/** What this adapter really uses, as it says itself. */
-export const usedGrants: Grants = { reader: readerGrants, rehearser: rehearserGrants, executor: executorGrants };
+/**
+ * Builds one ClusterRole and ClusterRoleBinding per identity.
+ *
+ * @param extraSubjects - Subjects that cannot join the identity's group, such as the user
+ * `system:serviceaccount:<namespace>:<name>`.
+ */
+export function buildRbacManifests(
+  permissions: { readonly [I in ClusterIdentity]: readonly RbacRule[] },
+  extraSubjects: Partial<Record<ClusterIdentity, readonly Subject[]>> = {},
+): Manifest[] {
+  return clusterIdentities.flatMap((identity) => {
+    const metadata = {
+      name: `mendgate-${getIdentityName(identity)}`,
+      labels: { 'app.kubernetes.io/part-of': 'mendgate' },
+    };
+    const subjects: readonly Subject[] = [
+      { kind: 'Group', name: getRbacGroup(identity) },
+      ...(extraSubjects[identity] ?? []),
+    ];
+    return [
+      {
+        apiVersion: 'rbac.authorization.k8s.io/v1',
+        kind: 'ClusterRole',
+        metadata,
+        rules: permissions[identity].map(toPolicyRule),
+      },
+      {
+        apiVersion: 'rbac.authorization.k8s.io/v1',
+        kind: 'ClusterRoleBinding',
+        metadata,
+        roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: metadata.name },
+        subjects: subjects.map((subject) => ({ ...subject, apiGroup: 'rbac.authorization.k8s.io' })),
+      },
+    ];
+  });
+}
 
-/** All that a cluster needs before Mendgate may look at it. The policy comes first: no moment in which a rehearser may write. */
-export const manifests = (grants: Grants = usedGrants): Manifest[] => [...dryRunPolicy(), ...rbac(grants)];
+// Access to these groups allows privilege escalation. Admission configuration is readable but not writable: a webhook
+// without a backend blocks rollouts, so diagnosis needs to list webhooks.
+const PRIVILEGED_API_GROUPS = ['rbac.authorization.k8s.io', 'authentication.k8s.io'];
+const isReadOnly = (rule: RbacRule): boolean => rule.verbs.every((verb) => verb === 'get' || verb === 'list');
 
-/** The same as one YAML stream, for `kubectl apply -f -`. */
-export const manifestsYaml = (grants: Grants = usedGrants): string =>
-  manifests(grants)
+function toPolicyRule(rule: RbacRule): { apiGroups: string[]; resources: readonly string[]; verbs: readonly string[] } {
+  // A wildcard would grant unintended access, including to Secrets.
+  if ([rule.apiGroup, ...rule.resources, ...rule.verbs].some((value) => value.includes('*')))
+    throw new Error(`an RBAC rule must not contain a wildcard: ${JSON.stringify(rule)}`);
+  if (rule.apiGroup === 'admissionregistration.k8s.io' && !isReadOnly(rule))
+    throw new Error(`an RBAC rule must not allow changing admission configuration: ${JSON.stringify(rule)}`);
+  if (
+    PRIVILEGED_API_GROUPS.includes(rule.apiGroup) ||
+    rule.resources.some((resource) => resource.split('/')[0] === 'secrets')
+  )
+    throw new Error(`an RBAC rule must not allow access to secrets, roles or authentication: ${JSON.stringify(rule)}`);
+  if (rule.resources.length === 0 || rule.verbs.length === 0)
+    throw new Error(`an RBAC rule needs at least one resource and one verb: ${JSON.stringify(rule)}`);
+  return { apiGroups: [rule.apiGroup], resources: rule.resources, verbs: rule.verbs };
+}
+
+/** Name of the admission policy and its binding. */
+export const DRY_RUN_POLICY = 'mendgate-dry-run-only';
+/** The message that the API server returns when the policy denies a request. */
+export const DRY_RUN_MESSAGE =
+  'This identity is limited to dry runs: Mendgate uses it to validate a change before requesting ' +
+  'approval. Send the request with dryRun=All; approved changes are made by the executor identity.';
+
+/**
+ * Builds a ValidatingAdmissionPolicy and binding that deny create, update, patch, delete and connect requests from
+ * these subjects unless they are dry runs. Requires Kubernetes 1.30 or later.
+ *
+ * Admission policies do not apply to admission policies, their bindings or webhook configurations, so RBAC must never
+ * allow writing those.
+ */
+export function buildDryRunPolicy(
+  subjects: readonly Subject[] = [{ kind: 'Group', name: getRbacGroup('dryRun') }],
+): Manifest[] {
+  const metadata = { name: DRY_RUN_POLICY, labels: { 'app.kubernetes.io/part-of': 'mendgate' } };
+  const expression = subjects.map(toCelCondition).join(' || ');
+  if (expression === '') throw new Error('the dry-run policy needs at least one subject');
+  return [
+    {
+      apiVersion: 'admissionregistration.k8s.io/v1',
+      kind: 'ValidatingAdmissionPolicy',
+      metadata,
+      spec: {
+        failurePolicy: 'Fail',
+        matchConstraints: {
+          // Includes subresources such as scale, eviction and binding, and the CONNECT operation (exec and proxy).
+          resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*/*'] }],
+        },
+        // An evaluation error here would deny writes for all users, so every optional field is guarded with has().
+        matchConditions: [
+          {
+            name: 'is-dry-run-identity',
+            expression,
+          },
+        ],
+        validations: [
+          {
+            expression: 'has(request.dryRun) && request.dryRun == true',
+            message: DRY_RUN_MESSAGE,
+            reason: 'Forbidden',
+          },
+        ],
+      },
+    },
+    {
+      apiVersion: 'admissionregistration.k8s.io/v1',
+      kind: 'ValidatingAdmissionPolicyBinding',
+      metadata,
+      spec: { policyName: DRY_RUN_POLICY, validationActions: ['Deny'] },
+    },
+  ];
+}
+
+const toCelCondition = ({ kind, name }: Subject): string =>
+  kind === 'Group'
+    ? `(has(request.userInfo.groups) && ${JSON.stringify(name)} in request.userInfo.groups)`
+    : `(has(request.userInfo.username) && request.userInfo.username == ${JSON.stringify(name)})`;
+
+/** RBAC rules by identity. */
+export type IdentityPermissions = { readonly [I in ClusterIdentity]: readonly RbacRule[] };
+
+/** The permissions that this adapter uses. */
+export const requiredPermissions: IdentityPermissions = {
+  reader: readerPermissions,
+  dryRun: dryRunPermissions,
+  executor: executorPermissions,
+};
+
+/**
+ * Builds the manifests that give Mendgate access to a cluster. The admission policy comes first, so the dry-run
+ * identity never has unrestricted write access.
+ */
+export const buildManifests = (permissions: IdentityPermissions = requiredPermissions): Manifest[] => [
+  ...buildDryRunPolicy(),
+  ...buildRbacManifests(permissions),
+];
+
+/** Renders the manifests as one YAML stream for `kubectl apply -f -`. */
+export const renderManifestsYaml = (permissions: IdentityPermissions = requiredPermissions): string =>
+  buildManifests(permissions)
     .map((manifest) => stringify(manifest, { lineWidth: 0, aliasDuplicateObjects: false }))
     .join('---\n');

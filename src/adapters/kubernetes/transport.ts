@@ -1,157 +1,158 @@
-import { Agent as PlainAgent } from 'node:http';
-import { type RequestOptions, Agent as SecureAgent } from 'node:https';
+import { Agent as HttpAgent } from 'node:http';
+import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
 import { setTimeout as wait } from 'node:timers/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { Fault } from '../../contracts/fault.ts';
-import { type Connection, isLocal } from './connection.ts';
-import type { Limits } from './limits.ts';
-import { type Outcome, type Reply, type Asked as Request, request } from './request.ts';
+import pLimit from 'p-limit';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Connection, isLoopback, type RequestLimits } from './connection.ts';
+import { type HttpResponse, type HttpRequest as Request, type RequestOutcome, sendRequest } from './request.ts';
 
-export type Asked = Omit<Request, 'packed'>;
-/** Of a shorter answer the time says more about the server than about the way. */
-const TELLING_BYTES = 100_000;
+/** A request to the API server. The transport decides whether to use compression. */
+export type ApiRequest = Omit<Request, 'compress'>;
+/** Smaller responses measure server latency more than network throughput. */
+const MIN_THROUGHPUT_SAMPLE_BYTES = 100_000;
 
 /**
- * Any answer of the server, refusals included; throws Unavailable when there was none, TooLarge when it was too long and
- * Malformed when there are no credentials. `read` tries again, `write` never: its first try may have been done.
+ * Sends requests and resolves for any HTTP status. `read` retries; `write` does not, because the first attempt may have
+ * been applied. Both throw `Unavailable` if there is no response, `TooLarge` if it exceeds the limit and `InvalidInput`
+ * if there are no credentials.
  */
 export interface Transport {
-  read(asked: Asked): Promise<Reply>;
-  write(asked: Asked): Promise<Reply>;
-  /** Milliseconds by which the server's clock is ahead of ours, by its last answer. */
-  ahead(): number;
+  read(request: ApiRequest): Promise<HttpResponse>;
+  write(request: ApiRequest): Promise<HttpResponse>;
+  /** How far the server clock is ahead of the local clock, based on the last response. */
+  getClockSkewMs(): number;
 }
 
-export function transport(connection: Connection, limits: Limits): Transport {
-  const plain = connection.server.startsWith('http:');
-  // As kubectl does: HTTPS_PROXY and NO_PROXY count, and never on this machine.
-  const local = isLocal(connection.server);
-  const agent = (keepAlive: boolean): PlainAgent => {
-    // Within a machine a handshake costs more than waiting for a turn; over a network it is the other way round.
-    const options = local ? { keepAlive, maxSockets: limits.connectionsHere } : { keepAlive, proxyEnv: process.env };
-    return plain ? new PlainAgent(options) : new SecureAgent(options);
+/** Creates a transport with connection pooling, a concurrency limit and credential refresh. */
+export function createTransport(connection: Connection, limits: RequestLimits): Transport {
+  const isPlainHttp = connection.server.startsWith('http:');
+  // Like kubectl, honor HTTPS_PROXY and NO_PROXY except for loopback addresses.
+  const local = isLoopback(connection.server);
+  const createAgent = (keepAlive: boolean): HttpAgent => {
+    // No `maxSockets`: a request queued in the agent would time out behind stalled ones.
+    const options = local ? { keepAlive } : { keepAlive, proxyEnv: process.env };
+    return isPlainHttp ? new HttpAgent(options) : new HttpsAgent(options);
   };
-  const kept = agent(true);
-  const fresh = agent(false);
-  const take = gate(limits.parallel);
-  // Within a machine packing costs the server more than sending. A tunnel ends on this machine too: it shows by its pace.
-  let packed = !local;
-  const notePace = (outcome: Outcome): void => {
-    if (outcome.is !== 'reply' || outcome.body.length < TELLING_BYTES) return;
-    packed ||= outcome.body.length < (outcome.tookMs / 1000) * limits.slowBytesPerSecond;
-  };
-
-  let ahead = 0;
-  const noteClock = (outcome: Outcome): void => {
-    const told = outcome.is === 'reply' ? Date.parse(outcome.headers.date ?? '') : Number.NaN;
-    if (outcome.is === 'reply' && Number.isFinite(told)) ahead = told - (Date.now() - outcome.tookMs);
+  const keepAliveAgent = createAgent(true);
+  const singleUseAgent = createAgent(false);
+  const limit = pLimit(limits.concurrency);
+  // Compression costs more than it saves on loopback, unless low throughput shows that the address is a tunnel.
+  let compress = !local;
+  const recordThroughput = (outcome: RequestOutcome): void => {
+    if (outcome.is !== 'reply' || outcome.body.length < MIN_THROUGHPUT_SAMPLE_BYTES) return;
+    compress ||= outcome.body.length < (outcome.durationMs / 1000) * limits.slowBytesPerSecond;
   };
 
-  // Certificates are read once, not for each of the connections that a burst of lists opens.
+  let clockSkewMs = 0;
+  const recordClockSkew = (outcome: RequestOutcome): void => {
+    const serverTime = outcome.is === 'reply' ? Date.parse(outcome.headers.date ?? '') : Number.NaN;
+    if (outcome.is === 'reply' && Number.isFinite(serverTime))
+      clockSkewMs = serverTime - (Date.now() - outcome.durationMs);
+  };
+
+  // Parse certificates once instead of for every connection.
   const contexts = new WeakMap<RequestOptions, SecureContext>();
-  const contextOf = (tls: RequestOptions): SecureContext | undefined => {
+  const getSecureContext = (tls: RequestOptions): SecureContext | undefined => {
     try {
       const context = contexts.get(tls) ?? createSecureContext(tls);
       contexts.set(tls, context);
       return context;
     } catch {
-      // The request itself will fail of it, and says how.
+      // The request will fail with the same error and report it.
       return undefined;
     }
   };
 
-  const once = (asked: Asked, renewed: boolean): Promise<Outcome> =>
-    take(async () => {
-      const tls = await within(connection.credentials(renewed), limits.requestMs, connection.whose);
-      // A write opens its own connection: a kept one may have been closed on the way, and then nobody knows what was done.
-      const through = tls.agent ?? (asked.method === 'GET' ? kept : fresh);
-      const how = { ...tls, agent: through, ...(!plain && { secureContext: contextOf(tls) }) };
-      const outcome = await request(connection.server, { ...asked, packed }, how, limits);
-      notePace(outcome);
-      noteClock(outcome);
+  const sendOnce = (request: ApiRequest, refresh: boolean): Promise<RequestOutcome> =>
+    limit(async () => {
+      const tls = await withCredentialTimeout(
+        connection.credentials(refresh),
+        limits.requestMs,
+        connection.description,
+      );
+      // Writes use a new connection. If a pooled one had been closed, the result of the write would be unknown.
+      const agent = tls.agent ?? (request.method === 'GET' ? keepAliveAgent : singleUseAgent);
+      const options = { ...tls, agent, ...(!isPlainHttp && { secureContext: getSecureContext(tls) }) };
+      const outcome = await sendRequest(connection.server, { ...request, compress }, options, limits);
+      recordThroughput(outcome);
+      recordClockSkew(outcome);
       return outcome;
     });
-  // A token may have been renewed in the file, or the plugin's may have ended before its time. Nothing was done on a 401.
-  const send = async (asked: Asked): Promise<Outcome> => {
-    const outcome = await once(asked, false);
-    return outcome.is === 'reply' && outcome.status === 401 ? once(asked, true) : outcome;
+  // The token may have been rotated or revoked. A request that returned 401 had no effect, so it is safe to retry.
+  const send = async (request: ApiRequest): Promise<RequestOutcome> => {
+    const outcome = await sendOnce(request, false);
+    return outcome.is === 'reply' && outcome.status === 401 ? sendOnce(request, true) : outcome;
   };
 
   return {
-    ahead: () => ahead,
-    async read(asked) {
-      for (let tried = 1; ; tried++) {
-        const outcome = await send(asked);
-        const delay = againAfter(outcome, limits.backoffMs * 2 ** (tried - 1));
-        if (tried >= limits.tries || delay === undefined) return replyOf(outcome, connection, asked);
+    getClockSkewMs: () => clockSkewMs,
+    async read(request) {
+      for (let attempt = 1; ; attempt++) {
+        const outcome = await send(request);
+        const delay = getRetryDelay(outcome, limits.backoffMs * 2 ** (attempt - 1));
+        if (attempt >= limits.maxAttempts || delay === undefined) return unwrapResponse(outcome, connection, request);
         await wait(delay);
       }
     },
-    async write(asked) {
-      return replyOf(await send(asked), connection, asked);
+    async write(request) {
+      return unwrapResponse(await send(request), connection, request);
     },
   };
 }
 
-/** Milliseconds until the next try of a read; undefined when another try is of no use. */
-function againAfter(outcome: Outcome, backoffMs: number): number | undefined {
+/** Returns the delay in milliseconds before retrying a read, or undefined if it should not be retried. */
+function getRetryDelay(outcome: RequestOutcome, backoffMs: number): number | undefined {
   const jittered = backoffMs * (0.5 + Math.random());
   if (outcome.is === 'too-large') return undefined;
-  if (outcome.is === 'failed') return outcome.again ? jittered : undefined;
+  if (outcome.is === 'failed') return outcome.retryable ? jittered : undefined;
   if (outcome.status !== 429 && outcome.status < 500) return undefined;
-  const asked = Number(outcome.headers['retry-after']);
-  return Number.isFinite(asked) && asked > 0 ? Math.min(asked * 1000, backoffMs * 10) : jittered;
+  const retryAfter = Number(outcome.headers['retry-after']);
+  return Number.isFinite(retryAfter) && retryAfter > 0 ? Math.min(retryAfter * 1000, backoffMs * 10) : jittered;
 }
 
-function replyOf(outcome: Outcome, { server, whose }: Connection, asked: Asked): Reply {
+function unwrapResponse(
+  outcome: RequestOutcome,
+  { server, description }: Connection,
+  request: ApiRequest,
+): HttpResponse {
   if (outcome.is === 'reply') return outcome;
   if (outcome.is === 'too-large')
-    throw new Fault(
+    throw new MendgateError(
       'TooLarge',
-      `the answer to ${asked.path.split('?')[0]} is longer than ${Math.round(asked.maxBytes / 1048576)} MB`,
-      'Ask for one namespace instead of all.',
+      `the response to ${request.path.split('?')[0]} exceeds ${Math.round(request.maxBytes / 1048576)} MB`,
+      'Limit the request to one namespace.',
     );
-  const undone = asked.method === 'GET' ? '' : ' It is not known whether the write was done: read the object.';
-  throw new Fault('Unavailable', `no answer from ${server}: ${outcome.why}`, `${advice(outcome.code, whose)}${undone}`);
+  const writeWarning = request.method === 'GET' ? '' : ' The write may have been applied: check the object.';
+  throw new MendgateError(
+    'Unavailable',
+    `no response from ${server}: ${outcome.reason}`,
+    `${getConnectionHint(outcome.code, description)}${writeWarning}`,
+  );
 }
 
-function advice(code: string, whose: string): string {
-  if (code === 'ECONNREFUSED') return `Nothing listens there. Is the cluster up, and is the address in ${whose} right?`;
-  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return `The name cannot be resolved. Check the server in ${whose}.`;
+function getConnectionHint(code: string, description: string): string {
+  if (code === 'ECONNREFUSED')
+    return `The connection was refused. Check that the cluster is running and that the address in ${description} is correct.`;
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
+    return `The hostname cannot be resolved. Check the server in ${description}.`;
   if (/CERT|TLS|SSL|SIGNATURE|ISSUER|SIGNED/.test(code))
-    return `The certificate is not the one that ${whose} expects: check certificate-authority and the address there.`;
-  return `Check that this machine reaches the address in ${whose}: network, VPN, proxy.`;
+    return `Certificate verification failed. Check certificate-authority and the address in ${description}.`;
+  return `Check that this machine can reach the address in ${description} (network, VPN, proxy).`;
 }
 
-async function within<T>(work: Promise<T>, ms: number, whose: string): Promise<T> {
+async function withCredentialTimeout<T>(promise: Promise<T>, ms: number, description: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    const hint = 'The credential plugin may be waiting for somebody to sign in: run kubectl once by hand.';
+  const timeout = new Promise<never>((_, reject) => {
+    const hint = 'The credential plugin may be waiting for an interactive login. Run kubectl once to sign in.';
     timer = setTimeout(
-      () => reject(new Fault('Unavailable', `no credentials from ${whose} within ${ms / 1000} s`, hint)),
+      () => reject(new MendgateError('Unavailable', `no credentials from ${description} within ${ms / 1000} s`, hint)),
       ms,
     );
   });
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([promise, timeout]);
   } finally {
     clearTimeout(timer);
   }
-}
-
-/** At most `width` at once, in the order they came. */
-function gate(width: number): <T>(work: () => Promise<T>) => Promise<T> {
-  let free = width;
-  const waiting: (() => void)[] = [];
-  return async (work) => {
-    if (free > 0) free--;
-    else await new Promise<void>((resolve) => waiting.push(resolve));
-    try {
-      return await work();
-    } finally {
-      const next = waiting.shift();
-      if (next) next();
-      else free++;
-    }
-  };
 }

@@ -1,23 +1,23 @@
 import { loadDataFlow } from '../data-flow.ts';
 import { checkFields } from '../fields.ts';
-import type { LoadState } from '../state.ts';
-import { loadTransition } from '../transition.ts';
+import type { StateLoader } from '../state.ts';
+import { loadTransition } from './transition.ts';
 
 const FIELDS = ['Type', 'Comment', 'InputPath', 'OutputPath', 'Parameters', 'Result', 'ResultPath', 'Next', 'End'];
 
-/** Pass: `Result`, or what Parameters make of the input, is treated like the result of a task. */
-export const loadPass: LoadState = (raw, place) => {
-  checkFields(raw, FIELDS, place);
-  const flow = loadDataFlow(raw, place);
-  const transition = loadTransition(raw, place);
+/** Compiles a Pass state. Its result is `Result` if set, and otherwise the input after Parameters. */
+export const loadPass: StateLoader = (raw, location) => {
+  checkFields(raw, FIELDS, location);
+  const flow = loadDataFlow(raw, location);
+  const transition = loadTransition(raw, location);
   const result = raw.Result;
   return {
     ...transition,
     retry: [],
     catch: [],
-    enter: (visit) => {
-      const payload = flow.payload(visit);
-      return transition.leave(flow.output(visit, result === undefined ? payload : result));
+    enter: (frame) => {
+      const payload = flow.payload(frame);
+      return transition.leave(flow.output(frame, result === undefined ? payload : result));
     },
   };
 };

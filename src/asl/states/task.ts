@@ -1,15 +1,13 @@
-import { loadCatch } from '../catch.ts';
-import { loadDataFlow, resolve } from '../data-flow.ts';
-import { checkFields, number, onlyOneOf, sourcePath } from '../fields.ts';
-import type { Place } from '../invalid-definition.ts';
+import { loadDataFlow, resolvePath } from '../data-flow.ts';
+import { loadCatch, loadRetry } from '../error-handling.ts';
+import { type DefinitionLocation, runtimeError } from '../errors.ts';
+import { checkFields, checkMutuallyExclusive, loadSourcePath, readNumber } from '../fields.ts';
 import { isObject, type Json, type JsonObject } from '../json.ts';
-import { loadRetry } from '../retry.ts';
-import type { LoadState, Visit } from '../state.ts';
-import { runtimeError } from '../state-error.ts';
-import { loadTransition } from '../transition.ts';
+import type { StateFrame, StateLoader } from '../state.ts';
+import { loadTransition } from './transition.ts';
 
 const INVOKE = 'arn:aws:states:::lambda:invoke';
-const BY_TOKEN = `${INVOKE}.waitForTaskToken`;
+const INVOKE_WITH_TOKEN = `${INVOKE}.waitForTaskToken`;
 const FIELDS = [
   'Type',
   'Comment',
@@ -28,98 +26,106 @@ const FIELDS = [
   'Next',
   'End',
 ];
-const MOST_SECONDS = 99_999_999;
+const MAX_SECONDS = 99_999_999;
 
-export const loadTask: LoadState = (raw, place) => {
-  checkFields(raw, FIELDS, place);
-  const byToken = raw.Resource === BY_TOKEN;
-  if (raw.Resource !== INVOKE && !byToken)
-    place.in('Resource').problem(`write ${INVOKE} or ${BY_TOKEN}; nothing else is called here`);
-  const flow = loadDataFlow(raw, place, byToken);
-  const transition = loadTransition(raw, place);
-  const functionName = loadFunctionName(raw.Parameters, place.in('Parameters'));
-  const timeout = loadSeconds(raw, 'TimeoutSeconds', place);
-  const heartbeat = loadSeconds(raw, 'HeartbeatSeconds', place);
-  checkTimes(raw, byToken, place);
-  if (byToken && !flow.readsTaskToken) {
-    place
-      .in('Parameters')
-      .problem('nothing carries $$.Task.Token, so nobody could ever answer: add "token.$": "$$.Task.Token" to Payload');
+/** Compiles a Task state that invokes a Lambda function and optionally waits for a task token. */
+export const loadTask: StateLoader = (raw, location) => {
+  checkFields(raw, FIELDS, location);
+  const waitsForToken = raw.Resource === INVOKE_WITH_TOKEN;
+  if (raw.Resource !== INVOKE && !waitsForToken)
+    location.child('Resource').report(`only ${INVOKE} and ${INVOKE_WITH_TOKEN} are supported`);
+  const flow = loadDataFlow(raw, location, waitsForToken);
+  const transition = loadTransition(raw, location);
+  const functionName = loadFunctionName(raw.Parameters, location.child('Parameters'));
+  const timeout = loadSeconds(raw, 'TimeoutSeconds', location);
+  const heartbeat = loadSeconds(raw, 'HeartbeatSeconds', location);
+  validateTimeouts(raw, waitsForToken, location);
+  if (waitsForToken && !flow.readsTaskToken) {
+    location
+      .child('Parameters')
+      .report('the task token is never passed to the function: add "token.$": "$$.Task.Token" to Payload');
   }
-  const retriers = loadRetry(raw.Retry, place.in('Retry'));
-  const catchers = loadCatch(raw.Catch, place.in('Catch'));
+  const retriers = loadRetry(raw.Retry, location.child('Retry'));
+  const catchers = loadCatch(raw.Catch, location.child('Catch'));
   return {
     targets: [
       ...transition.targets,
-      ...catchers.map((catcher, i) => ({ state: catcher.next, place: place.in('Catch').in(i).in('Next') })),
+      ...catchers.map((catcher, i) => ({
+        state: catcher.next,
+        location: location.child('Catch').child(i).child('Next'),
+      })),
     ],
-    ends: transition.ends,
+    isTerminal: transition.isTerminal,
     retry: retriers,
     catch: catchers,
-    task: { functionName, byToken },
-    enter: (visit) => {
-      const parameters = flow.payload(visit) as JsonObject;
-      const timeoutSeconds = timeout(visit, flow.effective(visit));
-      const heartbeatSeconds = heartbeat(visit, flow.effective(visit));
+    task: { functionName, waitsForToken },
+    enter: (frame) => {
+      const parameters = flow.payload(frame) as JsonObject;
+      const timeoutSeconds = timeout(frame, flow.effectiveInput(frame));
+      const heartbeatSeconds = heartbeat(frame, flow.effectiveInput(frame));
       if (timeoutSeconds !== undefined && heartbeatSeconds !== undefined && heartbeatSeconds >= timeoutSeconds) {
         throw runtimeError('The heartbeat must be shorter than the timeout');
       }
       return {
-        do: 'call',
-        // Lambda gives a function that is invoked without a payload an empty object.
+        kind: 'call',
+        // Lambda defaults the payload to an empty object.
         payload: parameters.Payload ?? {},
         ...(timeoutSeconds === undefined ? {} : { timeoutSeconds }),
         ...(heartbeatSeconds === undefined ? {} : { heartbeatSeconds }),
       };
     },
-    // The plain call answers like Lambda's Invoke; with a token the result is what SendTaskSuccess carried.
-    finish: (visit, result) =>
+    // Wrap a direct result like a Lambda Invoke response. SendTaskSuccess output is used as is.
+    finish: (frame, result) =>
       transition.leave(
-        flow.output(visit, byToken ? result : { ExecutedVersion: '$LATEST', Payload: result, StatusCode: 200 }),
+        flow.output(frame, waitsForToken ? result : { ExecutedVersion: '$LATEST', Payload: result, StatusCode: 200 }),
       ),
   };
 };
 
-function loadFunctionName(parameters: Json | undefined, place: Place): string {
+function loadFunctionName(parameters: Json | undefined, location: DefinitionLocation): string {
   if (!isObject(parameters)) {
-    place.problem('a task needs Parameters with FunctionName and Payload');
+    location.report('a task requires Parameters with FunctionName and Payload');
     return '';
   }
-  checkFields(parameters, ['FunctionName', 'Payload', 'Payload.$'], place);
+  checkFields(parameters, ['FunctionName', 'Payload', 'Payload.$'], location);
   const name = parameters.FunctionName;
   if (typeof name === 'string' && name !== '') return name;
-  place
-    .in('FunctionName')
-    .problem('FunctionName must be a text, like ${TriageIncident}; it cannot come from the input');
+  location
+    .child('FunctionName')
+    .report('FunctionName must be a string such as ${TriageIncident}; it cannot come from the input');
   return '';
 }
 
-type Seconds = (visit: Visit, input: Json) => number | undefined;
+type SecondsResolver = (frame: StateFrame, input: Json) => number | undefined;
 
-function loadSeconds(raw: JsonObject, key: 'TimeoutSeconds' | 'HeartbeatSeconds', place: Place): Seconds {
+function loadSeconds(
+  raw: JsonObject,
+  key: 'TimeoutSeconds' | 'HeartbeatSeconds',
+  location: DefinitionLocation,
+): SecondsResolver {
   const field = `${key}Path`;
-  onlyOneOf(raw, key, field, place);
-  const fixed = number(raw, key, place, { least: 1, most: MOST_SECONDS, whole: true });
-  const path = sourcePath(raw[field], place.in(field));
+  checkMutuallyExclusive(raw, key, field, location);
+  const fixed = readNumber(raw, key, location, { min: 1, max: MAX_SECONDS, integer: true });
+  const path = loadSourcePath(raw[field], location.child(field));
   if (path === undefined) return () => fixed;
-  return (visit, input) => {
-    const value = resolve(path, input, visit, field);
-    if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= MOST_SECONDS) return value;
-    throw runtimeError(`${field} must point at a whole number from 1 to ${MOST_SECONDS}`);
+  return (frame, input) => {
+    const value = resolvePath(path, input, frame, field);
+    if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= MAX_SECONDS) return value;
+    throw runtimeError(`${field} must resolve to an integer from 1 to ${MAX_SECONDS}`);
   };
 }
 
-function checkTimes(raw: JsonObject, byToken: boolean, place: Place): void {
+function validateTimeouts(raw: JsonObject, waitsForToken: boolean, location: DefinitionLocation): void {
   const { TimeoutSeconds: timeout, HeartbeatSeconds: heartbeat } = raw;
   if (typeof timeout === 'number' && typeof heartbeat === 'number' && heartbeat >= timeout) {
-    place.in('HeartbeatSeconds').problem('the heartbeat must be shorter than TimeoutSeconds');
+    location.child('HeartbeatSeconds').report('the heartbeat must be shorter than TimeoutSeconds');
   }
-  if (byToken && timeout === undefined && raw.TimeoutSecondsPath === undefined) {
-    place.problem('a task that waits for a token needs TimeoutSeconds or TimeoutSecondsPath: a hold must end');
+  if (waitsForToken && timeout === undefined && raw.TimeoutSecondsPath === undefined) {
+    location.report('a task that waits for a token requires TimeoutSeconds or TimeoutSecondsPath');
   }
   for (const key of ['HeartbeatSeconds', 'HeartbeatSecondsPath']) {
-    if (!byToken && raw[key] !== undefined) {
-      place.in(key).problem('a plain invoke cannot send heartbeats: use TimeoutSeconds');
+    if (!waitsForToken && raw[key] !== undefined) {
+      location.child(key).report('heartbeats require .waitForTaskToken; use TimeoutSeconds instead');
     }
   }
 }

@@ -1,63 +1,62 @@
-import { loadDataFlow, resolve } from '../data-flow.ts';
-import { checkFields, number, sourcePath, text } from '../fields.ts';
-import type { Place } from '../invalid-definition.ts';
+import { loadDataFlow, resolvePath } from '../data-flow.ts';
+import { type DefinitionLocation, runtimeError } from '../errors.ts';
+import { checkFields, loadSourcePath, readNumber, readString } from '../fields.ts';
 import type { Json, JsonObject } from '../json.ts';
-import type { LoadState, Visit } from '../state.ts';
-import { runtimeError } from '../state-error.ts';
+import type { StateFrame, StateLoader } from '../state.ts';
 import { parseTimestamp } from '../timestamp.ts';
-import { loadTransition } from '../transition.ts';
+import { loadTransition } from './transition.ts';
 
-const WHEN = ['Seconds', 'SecondsPath', 'Timestamp', 'TimestampPath'];
-const FIELDS = ['Type', 'Comment', 'InputPath', 'OutputPath', 'Next', 'End', ...WHEN];
+const TIME_FIELDS = ['Seconds', 'SecondsPath', 'Timestamp', 'TimestampPath'];
+const FIELDS = ['Type', 'Comment', 'InputPath', 'OutputPath', 'Next', 'End', ...TIME_FIELDS];
 
 /** AWS, "Wait workflow state": "an integer value from 0 to 99999999". */
-const MOST_SECONDS = 99_999_999;
+const MAX_SECONDS = 99_999_999;
 
-/** Wait: sleeps until an instant counted from when the state was entered, so that a restart does not begin it anew. */
-export const loadWait: LoadState = (raw, place) => {
-  checkFields(raw, FIELDS, place);
-  const flow = loadDataFlow(raw, place);
-  const transition = loadTransition(raw, place);
-  const given = WHEN.filter((key) => raw[key] !== undefined);
-  if (given.length !== 1) {
-    place.problem(
-      `one of ${WHEN.join(', ')} is needed, here ${given.length === 0 ? 'is none' : `are ${given.join(' and ')}`}`,
+/** Compiles a Wait state. The delay is measured from state entry, so a restart does not reset it. */
+export const loadWait: StateLoader = (raw, location) => {
+  checkFields(raw, FIELDS, location);
+  const flow = loadDataFlow(raw, location);
+  const transition = loadTransition(raw, location);
+  const present = TIME_FIELDS.filter((key) => raw[key] !== undefined);
+  if (present.length !== 1) {
+    location.report(
+      `exactly one of ${TIME_FIELDS.join(', ')} is required, found ${present.length === 0 ? 'none' : present.join(' and ')}`,
     );
   }
-  const until = loadUntil(raw, place);
+  const until = loadWakeTime(raw, location);
   return {
     ...transition,
     retry: [],
     catch: [],
-    enter: (visit) => ({ do: 'sleep', until: until(visit, flow.effective(visit)) }),
-    wake: (visit) => transition.leave(flow.passed(visit)),
+    enter: (frame) => ({ kind: 'sleep', until: until(frame, flow.effectiveInput(frame)) }),
+    wake: (frame) => transition.leave(flow.passThrough(frame)),
   };
 };
 
-function loadUntil(raw: JsonObject, place: Place): (visit: Visit, input: Json) => number {
-  const seconds = number(raw, 'Seconds', place, { least: 0, most: MOST_SECONDS, whole: true });
-  const timestamp = text(raw, 'Timestamp', place);
-  const secondsPath = sourcePath(raw.SecondsPath, place.in('SecondsPath'));
-  const timestampPath = sourcePath(raw.TimestampPath, place.in('TimestampPath'));
+function loadWakeTime(raw: JsonObject, location: DefinitionLocation): (frame: StateFrame, input: Json) => number {
+  const seconds = readNumber(raw, 'Seconds', location, { min: 0, max: MAX_SECONDS, integer: true });
+  const timestamp = readString(raw, 'Timestamp', location);
+  const secondsPath = loadSourcePath(raw.SecondsPath, location.child('SecondsPath'));
+  const timestampPath = loadSourcePath(raw.TimestampPath, location.child('TimestampPath'));
   const fixed = timestamp === undefined ? undefined : parseTimestamp(timestamp);
   if (timestamp !== undefined && fixed === undefined) {
-    place.in('Timestamp').problem(`${JSON.stringify(timestamp)} is not a timestamp like 2026-08-18T17:33:00Z`);
+    location.child('Timestamp').report(`${JSON.stringify(timestamp)} is not a timestamp like 2026-08-18T17:33:00Z`);
   }
-  return (visit, input) => {
+  return (frame, input) => {
     if (fixed !== undefined) return fixed;
-    if (timestampPath !== undefined) return timestampOf(resolve(timestampPath, input, visit, 'TimestampPath'));
-    const wait = secondsPath === undefined ? (seconds ?? 0) : resolve(secondsPath, input, visit, 'SecondsPath');
-    return visit.enteredAt + secondsOf(wait) * 1000;
+    if (timestampPath !== undefined) return expectTimestamp(resolvePath(timestampPath, input, frame, 'TimestampPath'));
+    const wait = secondsPath === undefined ? (seconds ?? 0) : resolvePath(secondsPath, input, frame, 'SecondsPath');
+    return frame.enteredAt + expectSeconds(wait) * 1000;
   };
 }
 
-function timestampOf(value: Json): number {
+function expectTimestamp(value: Json): number {
   const ms = typeof value === 'string' ? parseTimestamp(value) : undefined;
-  if (ms === undefined) throw runtimeError('TimestampPath must point at a timestamp like 2026-08-18T17:33:00Z');
+  if (ms === undefined) throw runtimeError('TimestampPath must resolve to a timestamp like 2026-08-18T17:33:00Z');
   return ms;
 }
 
-function secondsOf(value: Json): number {
-  if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= MOST_SECONDS) return value;
-  throw runtimeError(`SecondsPath must point at a whole number from 0 to ${MOST_SECONDS}`);
+function expectSeconds(value: Json): number {
+  if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= MAX_SECONDS) return value;
+  throw runtimeError(`SecondsPath must resolve to an integer from 0 to ${MAX_SECONDS}`);
 }

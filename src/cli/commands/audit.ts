@@ -1,59 +1,81 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
-import { Fault } from '../../contracts/fault.ts';
-import { type LogEntry, tenantLog } from '../../contracts/log.ts';
-import { type LogVerdict, localChains, verifyAnchored, verifyEntries, verifyKept } from '../../runtime/local/audit.ts';
-import { findIncident } from '../find.ts';
-import { logReader } from '../log-reader.ts';
-import { logLine } from '../log-text.ts';
-import { json, line, paint, remark } from '../print.ts';
-import { sessionOf } from '../session.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import {
+  type AuditLogVerification,
+  readAuditLogs,
+  verifyAgainstAnchors,
+  verifyEntries,
+  verifyStoredLog,
+} from '../../runtime/local/audit.ts';
+import { createLogReader } from '../client/log-reader.ts';
+import { findIncident } from '../client/lookup.ts';
+import { formatExamples } from '../options.ts';
+import { formatLogEntry } from '../output/log-entry.ts';
+import { colorize, printJson, printLine, printStderr } from '../output/terminal.ts';
+import { createSession } from '../session.ts';
 
-export function auditCommands(program: Command): void {
+/** Registers `audit show` and `audit verify`. */
+export function registerAuditCommands(program: Command): void {
   const audit = program
     .command('audit')
-    .description('the log of what happened, who allowed it, and whether it is whole');
+    .description('Show and verify audit logs')
+    .addHelpText('after', formatExamples('audit verify'));
 
   audit
     .command('show <id>')
-    .description('the log of one incident; --format json prints one entry a line, which `audit verify` reads')
+    .description('Show the audit log of an incident (JSON Lines with --format json)')
+    .addHelpText(
+      'after',
+      formatExamples('audit show 01KJM6Q8Z3T4', 'audit show 01KJM6Q8Z3T4 --format json > audit.jsonl'),
+    )
     .action(async (id: string, _options: object, command: Command) => {
-      const session = sessionOf(command);
+      const session = createSession(command);
       const client = session.client();
       const incident = await findIncident(client, id);
-      await logReader((entry) => line(session.format === 'json' ? JSON.stringify(entry) : logLine(entry))).readOn(
-        client,
-        incident.id,
-      );
+      await createLogReader((entry) =>
+        printLine(session.format === 'json' ? JSON.stringify(entry) : formatLogEntry(entry)),
+      ).readNew(client, incident.id);
     });
 
   audit
     .command('verify [file]')
+    .summary('Verify the integrity of audit logs')
     .description(
-      'checks every chain offline, changing nothing: a file of entries, or all of the data directory (no running home is ' +
-        'needed). The chain carries no key: whoever can rewrite all of it can make another that is whole. So note the heads ' +
-        'printed here elsewhere: what was changed after that shows against them',
+      'Verify the hash chains in an exported file or the data directory. Works offline and is read-only. ' +
+        'Chains are not signed, so an attacker with write access could replace an entire chain. ' +
+        'To detect that, store the printed head hashes in a separate system.',
     )
+    .addHelpText('after', formatExamples('audit verify', 'audit verify audit.jsonl'))
     .action(async (file: string | undefined, _options: object, command: Command) => {
-      const session = sessionOf(command);
+      const session = createSession(command);
       const verdicts =
         file === undefined
-          ? verdictsOn(localChains(session.data), (kept) => ({ entries: kept.entries, verdict: verifyKept(kept) }), [])
-          : verdictsOn(await chainsOf(file), (entries) => ({ entries, verdict: verifyEntries(entries) }), undefined);
+          ? verifyChains(
+              readAuditLogs(session.data),
+              (stored) => ({ entries: stored.entries, verdict: verifyStoredLog(stored) }),
+              [],
+            )
+          : verifyChains(
+              await readChains(file),
+              (entries) => ({ entries, verdict: verifyEntries(entries) }),
+              undefined,
+            );
       const broken = verdicts.filter((verdict) => !verdict.ok);
-      if (session.format === 'json') json({ ok: broken.length === 0, chains: verdicts });
+      if (session.format === 'json') printJson({ ok: broken.length === 0, chains: verdicts });
       else {
         for (const verdict of verdicts)
-          line(
+          printLine(
             verdict.ok
-              ? `${paint('green', 'whole ')}  ${verdict.chain}  ${verdict.entries} entries, head ${verdict.head}`
-              : `${paint('red', 'BROKEN')}  ${verdict.chain}  ${'at' in verdict ? `at entry ${verdict.at}: ` : ''}${verdict.says}`,
+              ? `${colorize('green', 'OK    ')}  ${verdict.chain}  ${verdict.entries} ${verdict.entries === 1 ? 'entry' : 'entries'}, head ${verdict.head}`
+              : `${colorize('red', 'BROKEN')}  ${verdict.chain}  ${'at' in verdict ? `at entry ${verdict.at}: ` : ''}${verdict.message}`,
           );
-        if (verdicts.length === 0) line('There is no chain here yet.');
+        if (verdicts.length === 0) printLine('No audit logs found.');
         if (file !== undefined)
-          remark(
-            'A file alone cannot show that its end was cut off: compare its head with one noted elsewhere, or check the data directory.',
+          printStderr(
+            'Truncation cannot be detected from a file alone. Compare the head hash with a saved copy, or verify the data directory.',
           );
       }
       if (broken.length > 0) process.exitCode = 1;
@@ -61,35 +83,37 @@ export function auditCommands(program: Command): void {
 }
 
 /**
- * Each chain by itself, then against the anchors in its tenant's. `absent` are the entries of a log that is not there: none in
- * a data directory, which must hold all; of a file nothing is said about what is not in it.
+ * Verifies each chain, then checks incident chains against the anchors in the tenant's log.
+ *
+ * @param missingEntries - Entries to assume for a missing log: empty for a data directory, which must contain every log, or
+ * undefined for an exported file, where missing logs are skipped.
  */
-function verdictsOn<T>(
+function verifyChains<T>(
   chains: ReadonlyMap<string, T>,
-  check: (kept: T) => { entries: readonly unknown[]; verdict: LogVerdict },
-  absent: readonly unknown[] | undefined,
-): ({ chain: string } & LogVerdict)[] {
-  const checked = new Map([...chains].map(([chain, kept]) => [chain, check(kept)]));
+  check: (stored: T) => { entries: readonly unknown[]; verdict: AuditLogVerification },
+  missingEntries: readonly unknown[] | undefined,
+): ({ chain: string } & AuditLogVerification)[] {
+  const checked = new Map([...chains].map(([chain, stored]) => [chain, check(stored)]));
   const verdicts = new Map([...checked].map(([chain, { verdict }]) => [chain, { chain, ...verdict }]));
   for (const [chain, { entries, verdict }] of checked) {
     const [tenant, incident] = chain.split('/');
-    // A tenant's log that is broken proves nothing against others.
-    if (incident !== tenantLog || !verdict.ok) continue;
-    for (const { incident: name, says } of verifyAnchored(
+    // Anchors in a broken tenant log cannot be trusted.
+    if (incident !== tenantLogId || !verdict.ok) continue;
+    for (const { incident: name, message } of verifyAgainstAnchors(
       entries,
-      (id) => checked.get(`${tenant}/${id}`)?.entries ?? absent,
+      (id) => checked.get(`${tenant}/${id}`)?.entries ?? missingEntries,
     )) {
-      const at = `${tenant}/${name}`;
-      if (verdicts.get(at)?.ok !== false) verdicts.set(at, { chain: at, ok: false, says });
+      const chainName = `${tenant}/${name}`;
+      if (verdicts.get(chainName)?.ok !== false) verdicts.set(chainName, { chain: chainName, ok: false, message });
     }
   }
   return [...verdicts.values()];
 }
 
-/** Entries of a file, one JSON a line, gathered by the incident each says it belongs to. A line that is no JSON breaks its chain. */
-async function chainsOf(file: string): Promise<Map<string, unknown[]>> {
+/** Reads a JSON Lines file and groups its entries by tenant and incident. */
+async function readChains(file: string): Promise<Map<string, unknown[]>> {
   const chains = new Map<string, unknown[]>();
-  let last = file;
+  let currentChain = file;
   try {
     for await (const text of createInterface({ input: createReadStream(file), crlfDelay: Number.POSITIVE_INFINITY })) {
       if (text.trim() === '') continue;
@@ -97,31 +121,31 @@ async function chainsOf(file: string): Promise<Map<string, unknown[]>> {
       try {
         entry = JSON.parse(text);
       } catch {
-        // Not JSON: it stays text, which no chain accepts, so the damage shows where it is.
+        // Keep invalid JSON as text, so that verification fails at this position.
       }
-      last = nameOf(entry) ?? last;
-      const chain = chains.get(last);
-      if (chain === undefined) chains.set(last, [entry]);
+      currentChain = getChainName(entry) ?? currentChain;
+      const chain = chains.get(currentChain);
+      if (chain === undefined) chains.set(currentChain, [entry]);
       else chain.push(entry);
     }
-  } catch (thrown) {
-    // Not NotFound: its exit code is 1, which says that a chain is broken.
-    throw new Fault(
-      'Malformed',
-      `${file} cannot be read: ${thrown instanceof Error ? thrown.message : thrown}`,
-      'Give a file made by `mendgate audit show ID --format json`.',
+  } catch (error) {
+    // NotFound would exit with 1, which this command reserves for a broken chain.
+    throw new MendgateError(
+      'InvalidInput',
+      `cannot read ${file}: ${error instanceof Error ? error.message : error}`,
+      'Specify a file exported with `mendgate audit show ID --format json`.',
     );
   }
   if (chains.size === 0)
-    throw new Fault(
-      'Malformed',
-      `${file} holds no entries, so nothing was checked`,
-      'Give a file made by `mendgate audit show ID --format json`.',
+    throw new MendgateError(
+      'InvalidInput',
+      `${file} contains no entries to verify`,
+      'Specify a file exported with `mendgate audit show ID --format json`.',
     );
   return chains;
 }
 
-function nameOf(entry: unknown): string | undefined {
-  const { tenant, incident } = (typeof entry === 'object' && entry !== null ? entry : {}) as Partial<LogEntry>;
+function getChainName(entry: unknown): string | undefined {
+  const { tenant, incident } = (typeof entry === 'object' && entry !== null ? entry : {}) as Partial<AuditEntry>;
   return typeof tenant === 'string' && typeof incident === 'string' ? `${tenant}/${incident}` : undefined;
 }

@@ -1,17 +1,21 @@
 import type { Command } from 'commander';
-import { line } from '../print.ts';
-import { sessionOf } from '../session.ts';
+import { renderClusterManifests } from '../../runtime/local/cluster-manifests.ts';
+import { formatExamples } from '../options.ts';
+import { printLine } from '../output/terminal.ts';
+import { createSession } from '../session.ts';
 
-export function clusterCommands(program: Command): void {
-  const clusters = program.command('clusters').description('what a cluster has to be given');
+/** Registers `clusters manifests`. */
+export function registerClusterCommands(program: Command): void {
+  const clusters = program
+    .command('clusters')
+    .description('Set up access to Kubernetes clusters')
+    .addHelpText('after', formatExamples('clusters manifests'));
   clusters
     .command('manifests')
-    .description(
-      "the three groups' rights and the policy that keeps rehearsals dry, for `kubectl apply -f -` on any cluster, in EKS too",
-    )
-    .action(async (_options: object, command: Command) => {
-      const { clusterManifests } = await import('../../runtime/local/cluster-manifests.ts');
-      // Not a table for people but a file for a program: the plain form is YAML.
-      line(clusterManifests(sessionOf(command).format === 'json' ? 'json' : 'yaml'));
+    .description('Print the RBAC manifests and the admission policy that restricts the dry-run role')
+    .addHelpText('after', formatExamples('clusters manifests | kubectl apply -f -'))
+    .action((_options: object, command: Command) => {
+      // The output is input for kubectl, so the default format is YAML.
+      printLine(renderClusterManifests(createSession(command).format === 'json' ? 'json' : 'yaml'));
     });
 }

@@ -1,49 +1,54 @@
 import type { Command } from 'commander';
-import type { Json } from '../../contracts/json.ts';
-import { textOf } from '../given-file.ts';
-import { everyPage } from '../pages.ts';
-import { json, line, table } from '../print.ts';
-import { sessionOf } from '../session.ts';
+import type { DeadLetterList } from '../../contracts/api/webhooks.ts';
+import type { Json } from '../../contracts/common/json.ts';
+import { fetchAllPages } from '../client/api-client.ts';
+import { formatExamples, readInputText } from '../options.ts';
+import { printJson, printLine, printTable } from '../output/terminal.ts';
+import { createSession } from '../session.ts';
 
-export function deadLetterCommands(program: Command): void {
-  const letters = program.command('dead-letters').description('alarms that came and could not be read');
-  letters
+/** Registers `dead-letters list`, `show` and `replay`. */
+export function registerDeadLetterCommands(program: Command): void {
+  const deadLetters = program
+    .command('dead-letters')
+    .description('Manage alert payloads that could not be parsed')
+    .addHelpText('after', formatExamples('dead-letters list'));
+  deadLetters
     .command('list')
-    .description('what lies there')
+    .description('List dead letters')
+    .addHelpText('after', formatExamples('dead-letters list'))
     .action(async (_options: object, command: Command) => {
-      const session = sessionOf(command);
-      const items = await everyPage<{ id: string; hook: string; at: string; why: string; replayedAt?: string }>(
-        session.client(),
-        '/api/v1/dead-letters',
-      );
-      if (session.format === 'json') return json({ items, cursor: null });
-      if (items.length === 0) return line('No dead letters.');
-      table(
-        ['ID', 'HOOK', 'AT', 'REPLAYED', 'WHY'],
-        items.map((it) => [it.id, it.hook, it.at, it.replayedAt ?? '-', it.why]),
+      const session = createSession(command);
+      const items = await fetchAllPages<DeadLetterList['items'][number]>(session.client(), '/api/v1/dead-letters');
+      if (session.format === 'json') return printJson({ items, cursor: null });
+      if (items.length === 0) return printLine('No dead letters found.');
+      printTable(
+        ['ID', 'WEBHOOK', 'RECEIVED', 'REPLAYED', 'REASON'],
+        items.map((item) => [item.id, item.webhook, item.at, item.replayedAt ?? '-', item.reason]),
       );
     });
-  letters
+  deadLetters
     .command('show <id>')
-    .description('one of them, with its bytes')
+    .description('Show a dead letter and its payload')
+    .addHelpText('after', formatExamples('dead-letters show 01KJM7B2X9R5C4D8E6F1G3H0JK'))
     .action(async (id: string, _options: object, command: Command) => {
-      json(
-        await sessionOf(command)
+      printJson(
+        await createSession(command)
           .client()
           .get<{ [key: string]: Json }>(`/api/v1/dead-letters/${encodeURIComponent(id)}`),
       );
     });
-  letters
+  deadLetters
     .command('replay <id> [file]')
-    .description('takes it again, as it came or as corrected in a file')
+    .description('Reprocess a dead letter, optionally with a corrected payload')
+    .addHelpText('after', formatExamples('dead-letters replay 01KJM7B2X9R5C4D8E6F1G3H0JK corrected.json'))
     .action(async (id: string, file: string | undefined, _options: object, command: Command) => {
-      const { body } = await sessionOf(command)
+      const { body } = await createSession(command)
         .client()
         .send<{ [key: string]: Json }>(
           'POST',
           `/api/v1/dead-letters/${encodeURIComponent(id)}/replay`,
-          file === undefined ? '' : textOf(file),
+          file === undefined ? '' : readInputText(file),
         );
-      json(body);
+      printJson(body);
     });
 }

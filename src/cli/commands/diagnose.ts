@@ -1,151 +1,175 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { Fault } from '../../contracts/fault.ts';
-import type { Instant } from '../../contracts/instant.ts';
-import { Kind } from '../../contracts/kube.ts';
-import type { OfflineDiagnosis, Place } from '../../runtime/local/offline.ts';
-import { closingText, diagnosisText } from '../diagnosis-text.ts';
-import { planText } from '../plan-text.ts';
-import { json, line, paint, remark } from '../print.ts';
-import { progressBar } from '../progress-bar.ts';
-import { type PrometheusOptions, prometheusOf, withPrometheus } from '../prometheus-options.ts';
-import { sessionOf } from '../session.ts';
-import { keepHeapSmall } from '../small-heap.ts';
-import { columns } from '../wrap.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import { Kind } from '../../contracts/kubernetes/core.ts';
+import {
+  type DiagnosisTarget,
+  diagnoseOffline,
+  type OfflineDiagnosis,
+  takeSnapshot,
+} from '../../runtime/local/offline-diagnosis.ts';
+import { addPrometheusOptions, formatExamples, type PrometheusOptions, parsePrometheusOptions } from '../options.ts';
+import { formatDiagnosis, formatNextSteps } from '../output/diagnosis.ts';
+import { formatPlan } from '../output/plan.ts';
+import {
+  colorize,
+  createProgressBar,
+  getTerminalWidth,
+  printJson,
+  printLine,
+  printStderr,
+} from '../output/terminal.ts';
+import { createSession } from '../session.ts';
 
-interface Options extends PrometheusOptions {
+interface DiagnoseOptions extends PrometheusOptions {
   snapshot?: string;
   kubeconfig?: string;
   context?: string;
   namespace?: string;
   object?: string;
-  houseRules?: string;
+  defaultConfig?: string;
   timing?: boolean;
   verbose?: boolean;
 }
 
-export function diagnoseCommands(program: Command): void {
-  where(
+/** Registers `diagnose`, `plan` and `snapshot`, which work without a running server. */
+export function registerDiagnoseCommands(program: Command): void {
+  addDiagnosisOptions(
     program
       .command('diagnose')
-      .description('diagnosis alone, read-only: of a snapshot directory or of a live cluster')
-      .option('--timing', 'how long it took and how much memory, on stderr'),
-  ).action(async (options: Options, command: Command) => {
-    const session = sessionOf(command);
-    const began = performance.now();
-    keepHeapSmall();
-    const { diagnosis, at } = await (await offline()).lookOffline(placeOf(options), scopeOf(options), {
+      .description('Diagnose a cluster or snapshot (read-only)')
+      .addHelpText(
+        'after',
+        formatExamples('diagnose --context prod -n shop', 'diagnose --snapshot ./dump --format json'),
+      )
+      .option('--timing', 'Print elapsed time and peak memory to stderr'),
+  ).action(async (options: DiagnoseOptions, command: Command) => {
+    const session = createSession(command);
+    const startedAt = performance.now();
+    const { diagnosis, at } = await diagnoseOffline(resolveSource(options), parseScope(options), {
       plans: false,
-      ...(options.houseRules !== undefined && { houseRules: options.houseRules }),
+      ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
     });
     if (options.timing) {
       const megabytes = Math.round(process.resourceUsage().maxRSS / 1024);
-      remark(`took ${Math.round(performance.now() - began)} ms, ${megabytes} MB at most`);
+      printStderr(`took ${Math.round(performance.now() - startedAt)} ms, peak memory ${megabytes} MB`);
     }
-    if (session.format === 'json') json(diagnosis);
+    if (session.format === 'json') printJson(diagnosis);
     else {
       printDiagnosis(diagnosis, at, options.verbose);
-      const closing = closingText(diagnosis, { at, width: columns(), verbose: false });
-      if (closing !== '') line(`\n${closing}`);
+      const nextSteps = formatNextSteps(diagnosis, { at, width: getTerminalWidth(), verbose: false });
+      if (nextSteps !== '') printLine(`\n${nextSteps}`);
     }
-    // Findings are bad news; being blind is not knowing, which is no good news either.
+    // Both findings and evidence gaps exit with 1.
     if (!diagnosis.healthy) process.exitCode = 1;
   });
 
-  where(
+  addDiagnosisOptions(
     program
       .command('plan')
-      .description('diagnosis plus the plan it would propose, and what policy would do with it; changes nothing'),
-  ).action(async (options: Options, command: Command) => {
-    const session = sessionOf(command);
-    keepHeapSmall();
-    const { diagnosis, plans, unplanned, at } = await (await offline()).lookOffline(
-      placeOf(options),
-      scopeOf(options),
-      {
-        plans: true,
-        ...(options.houseRules !== undefined && { houseRules: options.houseRules }),
-      },
-    );
-    if (session.format === 'json') json({ diagnosis, plans, unplanned });
+      .description('Preview remediation plans and policy decisions (read-only)')
+      .addHelpText(
+        'after',
+        formatExamples('plan --context prod -n shop --object Deployment/cart', 'plan --snapshot ./dump'),
+      ),
+  ).action(async (options: DiagnoseOptions, command: Command) => {
+    const session = createSession(command);
+    const { diagnosis, plans, unplanned, at } = await diagnoseOffline(resolveSource(options), parseScope(options), {
+      plans: true,
+      ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
+    });
+    if (session.format === 'json') printJson({ diagnosis, plans, unplanned });
     else {
       printDiagnosis(diagnosis, at, options.verbose);
       for (const { plan, policy } of plans)
-        line(
-          `\n${planText(plan, null, policy)}\n${paint('gray', '  not rehearsed: that needs a running home and the rehearser identity')}`,
+        printLine(
+          `\n${formatPlan(plan, null, policy)}\n${colorize('gray', '  Dry run skipped: requires a running server and the dry-run role.')}`,
         );
-      for (const { object, why } of unplanned) line(`\n  no plan for ${object}: ${why}`);
+      for (const { object, reason } of unplanned) printLine(`\n  No plan for ${object}: ${reason}`);
     }
     if (!diagnosis.healthy) process.exitCode = 1;
   });
 
-  withPrometheus(
+  addPrometheusOptions(
     program
       .command('snapshot <dir>')
-      .description('write what `diagnose --snapshot` reads, secrets removed')
-      .option('--kubeconfig <file>', 'kubeconfig to use')
-      .option('--context <name>', 'context of the kubeconfig')
-      .option('-n, --namespace <namespaces...>', 'only these namespaces'),
+      .description('Save a redacted cluster snapshot for offline diagnosis')
+      .addHelpText('after', formatExamples('snapshot ./dump --context prod -n shop payments'))
+      .option('--kubeconfig <file>', 'Path to the kubeconfig file')
+      .option('--context <name>', 'Kubeconfig context to use')
+      .option('-n, --namespace <namespaces...>', 'Include only these namespaces'),
   ).action(
     async (
       dir: string,
       options: PrometheusOptions & { kubeconfig?: string; context?: string; namespace?: string[] },
       command: Command,
     ) => {
-      const session = sessionOf(command);
-      const bar = progressBar();
-      keepHeapSmall();
-      const written = await (await offline())
-        .takeSnapshot(clusterOf(options, 'Give --context NAME of your kubeconfig.'), dir, options.namespace, bar.show)
-        .finally(bar.end);
-      if (session.format === 'json') return json(written);
-      line(`Wrote ${written.objects} objects and ${written.logs} logs to ${dir}.`);
-      for (const blind of written.unreadable) line(`  not read: ${blind.asked}: ${blind.why}`);
+      const session = createSession(command);
+      const bar = createProgressBar();
+      const written = await takeSnapshot(
+        resolveCluster(options, 'Specify a kubeconfig context with --context NAME.'),
+        dir,
+        options.namespace,
+        bar.show,
+      ).finally(bar.end);
+      if (session.format === 'json') return printJson(written);
+      printLine(`Wrote ${written.objects} objects and ${written.logs} logs to ${dir}.`);
+      for (const gap of written.unreadable) printLine(`  Could not read ${gap.source}: ${gap.reason}`);
     },
   );
 }
 
-/** Loaded when asked for: every other command starts without the diagnosis. */
-const offline = () => import('../../runtime/local/offline.ts');
+const addDiagnosisOptions = (command: Command): Command =>
+  addPrometheusOptions(command)
+    .option(
+      '--snapshot <dir>',
+      'Output of `mendgate snapshot` or `kubectl cluster-info dump`, or a directory of manifests',
+    )
+    .option('--kubeconfig <file>', 'Path to the kubeconfig file')
+    .option('--context <name>', 'Kubeconfig context to use')
+    .option('-n, --namespace <namespace>', 'Diagnose only this namespace')
+    .option('--object <kind/name>', 'Diagnose only this resource')
+    .option('--default-config <dir>', 'Directory that overrides the default configuration')
+    .option('--verbose', 'Show all evidence with full resource names');
 
-const where = (command: Command): Command =>
-  withPrometheus(command)
-    .option('--snapshot <dir>', 'a dump: kubectl cluster-info dump, mendgate snapshot, or any tree of manifests')
-    .option('--kubeconfig <file>', 'kubeconfig to use')
-    .option('--context <name>', 'context of the kubeconfig')
-    .option('-n, --namespace <namespace>', 'only this namespace')
-    .option('--object <kind/name>', 'only this object')
-    .option('--house-rules <dir>', 'other house rules than the shipped ones')
-    .option('--verbose', 'all evidence under its full names');
-
+/** Returns the first path in `KUBECONFIG`, or `~/.kube/config`. */
 export const defaultKubeconfig = (): string =>
   process.env.KUBECONFIG?.split(':')[0] ?? join(homedir(), '.kube', 'config');
 
-function placeOf(options: PrometheusOptions & Pick<Options, 'snapshot' | 'kubeconfig' | 'context'>): Place {
-  if (options.snapshot === undefined)
-    return clusterOf(options, 'Give --snapshot DIR, or --context NAME of your kubeconfig.');
-  if (prometheusOf(options).prometheus === undefined) return { snapshot: options.snapshot };
-  throw new Fault('Malformed', '--prometheus with --snapshot', 'Figures of a snapshot lie in it, as metrics.json.');
+function resolveSource(
+  options: PrometheusOptions & Pick<DiagnoseOptions, 'snapshot' | 'kubeconfig' | 'context'>,
+): DiagnosisTarget {
+  if (options.snapshot === undefined) return resolveCluster(options, 'Specify --snapshot DIR or --context NAME.');
+  if (parsePrometheusOptions(options).prometheus === undefined) return { snapshot: options.snapshot };
+  throw new MendgateError(
+    'InvalidInput',
+    '--prometheus cannot be used with --snapshot',
+    'Remove --prometheus. Snapshot metrics are read from metrics.json.',
+  );
 }
 
-/** A live cluster; `hint` is what to give when no context is named. */
-function clusterOf(options: PrometheusOptions & Pick<Options, 'kubeconfig' | 'context'>, hint: string): Place {
-  const figures = prometheusOf(options);
-  if (options.context === undefined) throw new Fault('Malformed', 'where to look is missing', hint);
-  return { kubeconfig: options.kubeconfig ?? defaultKubeconfig(), context: options.context, ...figures };
+/** Resolves the connection to a live cluster. `hint` is shown if `--context` is missing. */
+function resolveCluster(
+  options: PrometheusOptions & Pick<DiagnoseOptions, 'kubeconfig' | 'context'>,
+  hint: string,
+): DiagnosisTarget {
+  const metrics = parsePrometheusOptions(options);
+  if (options.context === undefined) throw new MendgateError('InvalidInput', 'no cluster specified', hint);
+  return { kubeconfig: options.kubeconfig ?? defaultKubeconfig(), context: options.context, ...metrics };
 }
 
-function scopeOf(options: Options) {
+function parseScope(options: DiagnoseOptions) {
   const namespace = options.namespace;
   if (options.object === undefined) return namespace === undefined ? {} : { namespace };
-  const [kindText = '', name = '', more] = options.object.split('/');
-  const kind = Kind.options.find((it) => it.toLowerCase() === kindText.toLowerCase());
-  if (kind === undefined || name === '' || more !== undefined)
-    throw new Fault(
-      'Malformed',
-      `--object ${options.object} is not KIND/NAME`,
-      `For example Deployment/cart. Kinds: ${Kind.options.join(', ')}.`,
+  const [kindText = '', name = '', extra] = options.object.split('/');
+  const kind = Kind.options.find((candidate) => candidate.toLowerCase() === kindText.toLowerCase());
+  if (kind === undefined || name === '' || extra !== undefined)
+    throw new MendgateError(
+      'InvalidInput',
+      `--object ${options.object} must have the form KIND/NAME`,
+      `Example: Deployment/cart. Supported kinds: ${Kind.options.join(', ')}.`,
     );
   return {
     ...(namespace !== undefined && { namespace }),
@@ -154,5 +178,5 @@ function scopeOf(options: Options) {
 }
 
 function printDiagnosis(diagnosis: OfflineDiagnosis, at: Instant, verbose = false): void {
-  line(diagnosisText(diagnosis, { at, width: columns(), verbose }));
+  printLine(formatDiagnosis(diagnosis, { at, width: getTerminalWidth(), verbose }));
 }

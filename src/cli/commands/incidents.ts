@@ -1,46 +1,55 @@
 import type { Command } from 'commander';
-import type { Incident } from '../../contracts/incident.ts';
-import { findIncident } from '../find.ts';
-import { incidentText } from '../incident-text.ts';
-import { ago, json, line, paint, statusStyle, table } from '../print.ts';
-import { sessionOf } from '../session.ts';
-import type { Listed, ShownIncident } from '../shown.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { IncidentResponse, ListResponse } from '../client/api-client.ts';
+import { findIncident } from '../client/lookup.ts';
+import { formatExamples } from '../options.ts';
+import { formatIncident } from '../output/incident.ts';
+import { colorize, printJson, printLine, printTable, statusStyle } from '../output/terminal.ts';
+import { formatAge } from '../output/time.ts';
+import { createSession } from '../session.ts';
 
-export function incidentCommands(program: Command): void {
-  program
+/** Registers `incidents list` and `incidents show`. */
+export function registerIncidentCommands(program: Command): void {
+  const incidents = program
     .command('incidents')
-    .description('list incidents, newest first')
-    .option('--limit <n>', 'how many', '50')
+    .description('List and inspect incidents')
+    .addHelpText('after', formatExamples('incidents', 'incidents show 01KJM6Q8Z3T4'));
+  incidents
+    .command('list', { isDefault: true })
+    .description('List incidents, newest first')
+    .addHelpText('after', formatExamples('incidents list --limit 10'))
+    .option('--limit <n>', 'Maximum number of incidents', '50')
     .action(async (options: { limit: string }, command: Command) => {
-      const session = sessionOf(command);
+      const session = createSession(command);
       const page = await session
         .client()
-        .get<Listed<Incident>>(`/api/v1/incidents?limit=${encodeURIComponent(options.limit)}`);
-      if (session.format === 'json') return json(page);
-      if (page.items.length === 0) return line('No incidents.');
+        .get<ListResponse<Incident>>(`/api/v1/incidents?limit=${encodeURIComponent(options.limit)}`);
+      if (session.format === 'json') return printJson(page);
+      if (page.items.length === 0) return printLine('No incidents found.');
       const now = Date.now();
-      table(
-        ['INCIDENT', 'STATUS', 'AGE', 'WHERE', 'TITLE', 'REASON'],
-        page.items.map((it) => [
-          it.id.slice(0, 12),
-          paint(statusStyle[it.status] ?? 'reset', it.status),
-          ago(it.openedAt, now),
-          `${it.cluster}/${it.namespace ?? '-'}`,
-          it.title,
-          it.reason,
+      printTable(
+        ['INCIDENT', 'STATUS', 'AGE', 'CLUSTER/NAMESPACE', 'TITLE', 'REASON'],
+        page.items.map((incident) => [
+          incident.id.slice(0, 12),
+          colorize(statusStyle[incident.status] ?? 'reset', incident.status),
+          formatAge(incident.openedAt, now),
+          `${incident.cluster}/${incident.namespace ?? '-'}`,
+          incident.title,
+          incident.reason,
         ]),
       );
     });
 
-  program
-    .command('incident <id>')
-    .description('everything about one incident')
+  incidents
+    .command('show <id>')
+    .description('Show an incident by ID or ID prefix')
+    .addHelpText('after', formatExamples('incidents show 01KJM6Q8Z3T4'))
     .action(async (id: string, _options: object, command: Command) => {
-      const session = sessionOf(command);
+      const session = createSession(command);
       const client = session.client();
-      const found = await findIncident(client, id);
-      const all = await client.get<ShownIncident>(`/api/v1/incidents/${found.id}`);
-      if (session.format === 'json') return json(all);
-      line(incidentText(all, session.called));
+      const match = await findIncident(client, id);
+      const details = await client.get<IncidentResponse>(`/api/v1/incidents/${match.id}`);
+      if (session.format === 'json') return printJson(details);
+      printLine(formatIncident(details, session.commandPrefix));
     });
 }

@@ -1,125 +1,135 @@
 import type { Command } from 'commander';
-import type { ClusterConfig } from '../../contracts/clusters.ts';
-import { asFault, Fault } from '../../contracts/fault.ts';
-import { line, remark } from '../print.ts';
-import { type PrometheusOptions, prometheusOf, withPrometheus } from '../prometheus-options.ts';
-import { sessionOf } from '../session.ts';
+import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
+import type { ClusterConfig } from '../../contracts/deployment/clusters.ts';
+import { startServer } from '../../runtime/local/start.ts';
+import { addPrometheusOptions, formatExamples, type PrometheusOptions, parsePrometheusOptions } from '../options.ts';
+import { printLine, printStderr } from '../output/terminal.ts';
+import { createSession } from '../session.ts';
 import { defaultKubeconfig } from './diagnose.ts';
 
-interface Options extends PrometheusOptions {
+interface StartOptions extends PrometheusOptions {
   port: string;
-  practice?: boolean;
-  practiceReset?: boolean;
+  demo?: boolean;
+  demoReset?: boolean;
   kubeconfig?: string;
   context?: string;
-  rehearserContext?: string;
+  dryRunContext?: string;
   executorContext?: string;
   cluster?: string;
-  houseRules?: string;
+  defaultConfig?: string;
   smtp?: string;
-  mailFrom?: string;
+  emailFrom?: string;
   url?: string;
 }
 
-export function startCommand(program: Command): void {
-  withPrometheus(program.command('start'))
-    .description('the one-machine home: takes alarms, investigates, asks you, mends')
-    .option('--port <port>', 'where it answers on 127.0.0.1; 0 takes any free one', '4650')
-    .option('--practice', 'play an outage in the built-in practice cluster (the default without --context)')
-    .option('--practice-reset', 'begin the practice outage anew')
-    .option('--kubeconfig <file>', 'kubeconfig to use')
-    .option('--context <name>', 'context to read a real cluster with: read-only until the others are named')
-    .option('--rehearser-context <name>', 'context for dry runs')
-    .option('--executor-context <name>', 'context that may change things, after a yes')
-    .option('--cluster <name>', 'what alarms call this cluster (default: the name of the context)')
-    .option('--house-rules <dir>', 'policy, limits and times of your own')
+/** Registers `start`, which runs the server in local mode until SIGINT or SIGTERM. */
+export function registerStartCommand(program: Command): void {
+  addPrometheusOptions(program.command('start'))
+    .description('Start the server (API, workers and web console)')
+    .addHelpText(
+      'after',
+      formatExamples(
+        'start --demo',
+        'start --context prod-reader --dry-run-context prod-dry-run --executor-context prod-executor',
+      ),
+    )
+    .option('--port <port>', 'Port to listen on at 127.0.0.1 (0 picks a free port)', '4650')
+    .option('--demo', 'Simulate an outage in the built-in demo cluster (default without --context)')
+    .option('--demo-reset', 'Reset the demo cluster and restart its outage')
+    .option('--kubeconfig <file>', 'Path to the kubeconfig file')
+    .option('--context <name>', 'Kubeconfig context for read-only access')
+    .option('--dry-run-context <name>', 'Kubeconfig context for dry runs')
+    .option('--executor-context <name>', 'Kubeconfig context for executing approved plans')
+    .option('--cluster <name>', 'Cluster name used in alerts (default: the context name)')
+    .option('--default-config <dir>', 'Directory that overrides the default configuration')
     .option(
       '--smtp <url>',
-      'mail server for letters: smtp://user@host:587 or smtps://; its password: MENDGATE_SMTP_PASSWORD',
+      'SMTP server, as smtp://user@host:587 or smtps://user@host (password: MENDGATE_SMTP_PASSWORD)',
     )
-    .option('--mail-from <address>', 'whom the letters are from')
-    .option('--url <url>', 'where people reach it, when a proxy stands before it: https://mendgate.example.com')
-    .action(async (options: Options, command: Command) => {
-      const session = sessionOf(command);
-      const cluster = clusterOf(options);
-      const practice = (options.practice ?? false) || (options.practiceReset ?? false) || cluster === undefined;
-      const { called } = session;
-      // With it comes all of Mendgate, which a command that only asks a home can do without.
-      const { startHome } = await import('../../runtime/local/start.ts');
-      const home = await startHome({
+    .option('--email-from <address>', 'Sender address for email notifications')
+    .option('--url <url>', 'External URL when running behind a proxy, such as https://mendgate.example.com')
+    .action(async (options: StartOptions, command: Command) => {
+      const session = createSession(command);
+      const cluster = resolveCluster(options);
+      const demo = (options.demo ?? false) || (options.demoReset ?? false) || cluster === undefined;
+      const { commandPrefix } = session;
+      const server = await startServer({
         data: session.data,
-        port: portOf(options.port),
-        practice,
-        practiceReset: options.practiceReset ?? false,
+        port: parsePort(options.port),
+        demo,
+        demoReset: options.demoReset ?? false,
         ...(cluster && { cluster }),
-        ...(options.houseRules !== undefined && { houseRules: options.houseRules }),
+        ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
         ...(options.smtp !== undefined && { smtp: options.smtp }),
-        ...(options.mailFrom !== undefined && { mailFrom: options.mailFrom }),
+        ...(options.emailFrom !== undefined && { emailFrom: options.emailFrom }),
         ...(process.env.MENDGATE_SMTP_PASSWORD !== undefined && { smtpPassword: process.env.MENDGATE_SMTP_PASSWORD }),
         ...(options.url !== undefined && { url: options.url }),
-        command: called,
-        say: line,
-        complain: (what, thrown) => remark(`${new Date().toISOString()} ${what}: ${asFault(thrown).message}`),
+        command: commandPrefix,
+        print: printLine,
+        onError: (context, error) =>
+          printStderr(`${new Date().toISOString()} ${context}: ${toMendgateError(error).message}`),
       });
-      line(`Mendgate answers at ${home.address}`);
-      line(`  data      ${session.data}`);
-      line(`  sign in   ${home.signIn}  (once, within ten minutes; another one: ${called} sign-in)`);
+      printLine(`Mendgate is listening on ${server.address}`);
+      printLine(`  data      ${session.data}`);
+      printLine(
+        `  sign in   ${server.signInUrl}  (single use, valid for 10 minutes; new link: ${commandPrefix} users sign-in-link)`,
+      );
       if (options.url?.startsWith('http:'))
-        remark('  --url without https: sessions and tokens travel readable to everybody on the way');
-      if (practice) line('  cluster   practice: a built-in stand-in; nothing real is touched');
+        printStderr('  Warning: --url does not use HTTPS, so sessions and tokens are sent unencrypted.');
+      if (demo) printLine('  cluster   demo (simulated; no real resources are changed)');
       if (cluster?.kind === 'kubeconfig')
-        line(
-          `  cluster   ${cluster.id}: ${cluster.executor === undefined ? 'read-only (name --executor-context to let approved plans run)' : `plans run as ${cluster.executor} after a yes`}`,
+        printLine(
+          `  cluster   ${cluster.id}: ${cluster.executor === undefined ? 'read-only (set --executor-context to execute approved plans)' : `approved plans run as ${cluster.executor}`}`,
         );
       if (options.smtp !== undefined)
-        line(`  letters   from ${options.mailFrom}, to approvers and owners with a mail address`);
-      if (home.defaulted.length > 0 && options.houseRules !== undefined)
-        line(`  defaults  ${home.defaulted.join(', ')}: not in ${options.houseRules}`);
-      // A home outlives the terminal or the pipe that shows it.
+        printLine(`  email     from ${options.emailFrom} to approvers and owners with an email address`);
+      if (server.defaulted.length > 0 && options.defaultConfig !== undefined)
+        printLine(`  defaults  ${server.defaulted.join(', ')} (not found in ${options.defaultConfig})`);
+      // Keep the server running if its terminal or output pipe closes.
       process.stdout.removeAllListeners('error').on('error', () => undefined);
-      line('  stop      Ctrl+C: everything is kept, and goes on at the next start');
-      line();
-      await untilSignal();
-      await home.stop();
+      printLine('  stop      Ctrl+C (state is saved, and work resumes on the next start)');
+      printLine();
+      await waitForShutdownSignal();
+      await server.stop();
     });
 }
 
-const untilSignal = (): Promise<void> =>
+const waitForShutdownSignal = (): Promise<void> =>
   new Promise((resolve) => {
-    // Something must keep the process alive beside the server, whose connections may all end.
-    const alive = setInterval(() => undefined, 2 ** 30);
+    // Keep the event loop alive even when there are no open connections.
+    const keepAlive = setInterval(() => undefined, 2 ** 30);
     for (const signal of ['SIGINT', 'SIGTERM'] as const)
       process.once(signal, () => {
-        clearInterval(alive);
+        clearInterval(keepAlive);
         resolve();
       });
   });
 
-function portOf(text: string): number {
+function parsePort(text: string): number {
   const port = Number(text);
   if (!Number.isInteger(port) || port < 0 || port > 65_535)
-    throw new Fault('Malformed', `--port ${text} is no port`, 'Use a number from 0 to 65535.');
+    throw new MendgateError('InvalidInput', `--port ${text} is not a valid port`, 'Use a number from 0 to 65535.');
   return port;
 }
 
-/** Whoever gives one of these means a real cluster, and is not to be shown the practice one. */
-const aboutACluster = [
+/** Options that imply a real cluster. Without `--context` they fail instead of starting the demo cluster. */
+const clusterOptions = [
   ['kubeconfig', '--kubeconfig'],
-  ['rehearserContext', '--rehearser-context'],
+  ['dryRunContext', '--dry-run-context'],
   ['executorContext', '--executor-context'],
   ['cluster', '--cluster'],
   ['prometheus', '--prometheus'],
 ] as const;
 
-function clusterOf(options: Options): ClusterConfig | undefined {
-  const figures = prometheusOf(options);
+function resolveCluster(options: StartOptions): ClusterConfig | undefined {
+  const metrics = parsePrometheusOptions(options);
   if (options.context === undefined) {
-    const meant = aboutACluster.find(([option]) => options[option] !== undefined);
-    if (meant === undefined) return undefined;
-    throw new Fault(
-      'Malformed',
-      `${meant[1]} without --context`,
-      'Name the context: Mendgate never guesses which cluster you mean.',
+    const specified = clusterOptions.find(([option]) => options[option] !== undefined);
+    if (specified === undefined) return undefined;
+    throw new MendgateError(
+      'InvalidInput',
+      `${specified[1]} requires --context`,
+      'Specify the kubeconfig context with --context NAME.',
     );
   }
   return {
@@ -127,8 +137,8 @@ function clusterOf(options: Options): ClusterConfig | undefined {
     id: options.cluster ?? options.context,
     path: options.kubeconfig ?? defaultKubeconfig(),
     reader: options.context,
-    ...(options.rehearserContext !== undefined && { rehearser: options.rehearserContext }),
+    ...(options.dryRunContext !== undefined && { dryRun: options.dryRunContext }),
     ...(options.executorContext !== undefined && { executor: options.executorContext }),
-    ...figures,
+    ...metrics,
   };
 }

@@ -1,26 +1,32 @@
 import type { Command } from 'commander';
-import { Fault } from '../../contracts/fault.ts';
-import { json, line, paint } from '../print.ts';
-import { sessionOf } from '../session.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { formatExamples } from '../options.ts';
+import { colorize, printJson, printLine } from '../output/terminal.ts';
+import { createSession } from '../session.ts';
 
-export function stopCommands(program: Command): void {
-  const stop = (name: string, stopped: boolean, description: string) =>
+/** Registers `stop` and `resume`, which control the kill switch. */
+export function registerKillSwitchCommands(program: Command): void {
+  const register = (name: string, stopped: boolean, description: string) =>
     program
       .command(name)
       .description(description)
-      .option('--all', 'everything: it is the only way there is')
+      .option('--all', 'Apply to all plans (the only supported scope)')
       .action(async (options: { all?: boolean }, command: Command) => {
         if (stopped && !options.all)
-          throw new Fault('Malformed', 'stop what?', 'mendgate stop --all stops everything that has not run yet.');
-        const session = sessionOf(command);
-        const { body } = await session.client().send<{ stopped: boolean }>('PUT', '/api/v1/stop', { stopped });
-        if (session.format === 'json') return json(body);
-        line(
+          throw new MendgateError(
+            'InvalidInput',
+            'stop requires --all',
+            'Run `mendgate stop --all` to block all further operations.',
+          );
+        const session = createSession(command);
+        const { body } = await session.client().send<{ stopped: boolean }>('PUT', '/api/v1/kill-switch', { stopped });
+        if (session.format === 'json') return printJson(body);
+        printLine(
           stopped
-            ? `${paint('red', 'Stopped')}: nothing new is run until \`${session.called} resume\`. A plan already approved whose turn comes meanwhile is not run: it is made anew and asked about again.`
-            : `${paint('green', 'Running')} again.`,
+            ? `${colorize('red', 'Stopped')}: no operations will run until \`${session.commandPrefix} resume\`. Approved plans that become due in the meantime are replanned and need a new approval.`
+            : `${colorize('green', 'Resumed')}: approved plans can run.`,
         );
       });
-  stop('stop', true, 'the kill switch: nothing new is run');
-  stop('resume', false, 'takes the kill switch back');
+  register('stop', true, 'Stop all plan execution (kill switch)').addHelpText('after', formatExamples('stop --all'));
+  register('resume', false, 'Resume plan execution').addHelpText('after', formatExamples('resume'));
 }

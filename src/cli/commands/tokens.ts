@@ -1,77 +1,97 @@
 import type { Command } from 'commander';
-import type { ShownToken, TokenEnded, TokenMade } from '../../contracts/api/tokens.ts';
-import { Fault } from '../../contracts/fault.ts';
-import { plainLine } from '../../contracts/plain-text.ts';
-import type { Client } from '../client.ts';
-import { signsInByLinks } from '../only-here.ts';
-import { everyPage } from '../pages.ts';
-import { json, line, table } from '../print.ts';
-import { sessionOf } from '../session.ts';
+import type { CreateTokenResponse, RevokeTokenResponse, TokenView } from '../../contracts/api/auth.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { sanitizeLine } from '../../contracts/common/text.ts';
+import { type ApiClient, fetchAllPages, requireLocalAuth } from '../client/api-client.ts';
+import { formatExamples } from '../options.ts';
+import { printJson, printLine, printTable } from '../output/terminal.ts';
+import { createSession } from '../session.ts';
 
-const kinds = { start: 'this home', person: 'token', 'sign-in': 'session' } as const;
+const tokenTypes = { start: 'server', user: 'token', 'sign-in': 'session' } as const;
 
-export function tokenCommands(program: Command): void {
+/** Registers `tokens list`, `add` and `revoke`. */
+export function registerTokenCommands(program: Command): void {
   const tokens = program
     .command('tokens')
-    .description('what speaks for people: tokens of programs, sessions of browsers');
+    .description('Manage API tokens and browser sessions')
+    .addHelpText('after', formatExamples('tokens list'));
   tokens
     .command('list')
-    .description('all that stand, none of them in words that open anything')
+    .description('List active tokens and sessions without their secrets')
+    .addHelpText('after', formatExamples('tokens list'))
     .action(async (_options: object, command: Command) => {
-      const session = sessionOf(command);
-      const items = await tokensOf(session.client());
-      if (session.format === 'json') return json({ items, cursor: null });
-      const rows = items.map((it) => [
-        it.id.slice(0, 12),
-        kinds[it.madeBy],
-        it.user,
-        it.name ?? '-',
-        it.seenAt ?? it.at ?? '-',
-        it.expiresAt ?? '-',
+      const session = createSession(command);
+      const items = await listTokens(session.client());
+      if (session.format === 'json') return printJson({ items, cursor: null });
+      const rows = items.map((token) => [
+        token.id.slice(0, 12),
+        tokenTypes[token.origin],
+        token.user,
+        token.name ?? '-',
+        token.lastUsedAt ?? token.at ?? '-',
+        token.expiresAt ?? '-',
       ]);
-      table(
-        ['ID', 'WHAT', 'USER', 'NAME', 'SEEN OR MADE', 'EXPIRES'],
-        rows.map((row) => row.map(plainLine)),
+      printTable(
+        ['ID', 'TYPE', 'USER', 'NAME', 'LAST ACTIVE', 'EXPIRES'],
+        rows.map((row) => row.map(sanitizeLine)),
       );
     });
   tokens
     .command('add <user>')
-    .description('a token that speaks for a user, for a program; shown this once')
-    .requiredOption('--name <name>', 'what it is for')
-    .option('--days <days>', 'how long it lives, at most 366', '90')
+    .description('Create an API token for a user')
+    .addHelpText('after', formatExamples('tokens add ada --name ci --days 30'))
+    .requiredOption('--name <name>', 'Name that describes the purpose of the token')
+    .option('--days <days>', 'Days until the token expires (1-366)', '90')
     .action(async (user: string, { name, days }: { name: string; days: string }, command: Command) => {
-      const session = sessionOf(command);
+      const session = createSession(command);
       const client = session.client();
-      await signsInByLinks(client);
-      const { body } = await client.send<TokenMade>('POST', '/api/v1/tokens', { user, name, days: daysOf(days) });
-      if (session.format === 'json') return json(body);
-      line(body.token);
-      line(`Speaks for ${body.user} until ${body.expiresAt}. It is not shown again.`);
+      await requireLocalAuth(client);
+      const { body } = await client.send<CreateTokenResponse>('POST', '/api/v1/tokens', {
+        user,
+        name,
+        days: parseDays(days),
+      });
+      if (session.format === 'json') return printJson(body);
+      printLine(body.token);
+      printLine(`Token for ${body.user}, valid until ${body.expiresAt}. Save it now; it is not shown again.`);
     });
   tokens
-    .command('end <id>')
-    .description('ends a token or a session, by the beginning of its id')
+    .command('revoke <id>')
+    .description('Revoke a token or session by ID or ID prefix')
+    .addHelpText('after', formatExamples('tokens revoke 3fa85f645717'))
     .action(async (id: string, _options: object, command: Command) => {
-      const session = sessionOf(command);
+      const session = createSession(command);
       const client = session.client();
-      const [match, ...others] = (await tokensOf(client)).filter((it) => it.id.startsWith(id.toLowerCase()));
+      const [match, ...others] = (await listTokens(client)).filter((token) => token.id.startsWith(id.toLowerCase()));
       if (match === undefined)
-        throw new Fault('NotFound', `no token is named ${id}`, `See what there is: ${session.called} tokens list.`);
+        throw new MendgateError(
+          'NotFound',
+          `token "${id}" not found`,
+          `To list tokens: ${session.commandPrefix} tokens list`,
+        );
       if (others.length > 0)
-        throw new Fault('Malformed', `${id} fits ${others.length + 1} tokens`, 'Give more of the id.');
-      const { body } = await client.send<TokenEnded>('DELETE', `/api/v1/tokens/${match.id}`);
-      if (session.format === 'json') return json(body);
-      line(`Ended: ${kinds[match.madeBy]} ${match.id.slice(0, 12)} of ${body.user}.`);
+        throw new MendgateError(
+          'InvalidInput',
+          `"${id}" matches ${others.length + 1} tokens`,
+          'Use a longer ID prefix.',
+        );
+      const { body } = await client.send<RevokeTokenResponse>('DELETE', `/api/v1/tokens/${match.id}`);
+      if (session.format === 'json') return printJson(body);
+      printLine(`Revoked ${tokenTypes[match.origin]} ${match.id.slice(0, 12)} for ${body.user}.`);
     });
 }
 
-async function tokensOf(client: Client): Promise<ShownToken[]> {
-  await signsInByLinks(client);
-  return everyPage(client, '/api/v1/tokens');
+async function listTokens(client: ApiClient): Promise<TokenView[]> {
+  await requireLocalAuth(client);
+  return fetchAllPages(client, '/api/v1/tokens');
 }
 
-function daysOf(text: string): number {
+function parseDays(text: string): number {
   const days = Number(text);
   if (Number.isInteger(days) && days >= 1 && days <= 366) return days;
-  throw new Fault('Malformed', `--days ${text} is no number of days`, 'Use a whole number from 1 to 366.');
+  throw new MendgateError(
+    'InvalidInput',
+    `--days ${text} is not a valid number of days`,
+    'Use an integer from 1 to 366.',
+  );
 }

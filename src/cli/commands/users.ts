@@ -1,109 +1,135 @@
 import type { Command } from 'commander';
-import type { Me, ShownUser, SignInLink, UserAdded } from '../../contracts/api/users.ts';
-import { plainLine } from '../../contracts/plain-text.ts';
-import { Role } from '../../contracts/user.ts';
-import { signsInByLinks } from '../only-here.ts';
-import { everyPage } from '../pages.ts';
-import { json, line, table } from '../print.ts';
-import { sessionOf } from '../session.ts';
+import type {
+  CreateUserRequest,
+  CreateUserResponse,
+  CurrentUser,
+  SignInLink,
+  UpdateUserRequest,
+  UserView,
+} from '../../contracts/api/users.ts';
+import { Role } from '../../contracts/auth/user.ts';
+import { sanitizeLine } from '../../contracts/common/text.ts';
+import { fetchAllPages, requireLocalAuth } from '../client/api-client.ts';
+import { collectValues, formatExamples } from '../options.ts';
+import { printJson, printLine, printTable } from '../output/terminal.ts';
+import { createSession } from '../session.ts';
 
-const collect = (value: string, so: string[] | undefined): string[] => [...(so ?? []), value];
-const roleHelp = `${Role.options.join(', ')}; may be given more than once`;
-const pathOf = (id: string): string => `/api/v1/users/${encodeURIComponent(id)}`;
+const roleHelp = `${Role.options.join(', ')} (repeatable)`;
+const getUserPath = (id: string): string => `/api/v1/users/${encodeURIComponent(id)}`;
 
-interface Adding {
-  role: string[];
+interface AddUserOptions {
+  role: Role[];
   name?: string;
-  mail?: string;
+  email?: string;
   subject?: string;
   issuer?: string;
 }
-interface Changing {
-  role?: string[];
+interface UpdateUserOptions {
+  role?: Role[];
   name?: string;
-  /** False: taken away. */
-  mail?: string | false;
+  /** False when `--no-email` is set. */
+  email?: string | false;
   remove?: true;
   signOut?: true;
 }
 
-export function userCommands(program: Command): void {
-  const users = program.command('users').description('who may come in, and as what');
+/** Registers `users list`, `add`, `update` and `sign-in-link`. */
+export function registerUserCommands(program: Command): void {
+  const users = program
+    .command('users')
+    .description('Manage users and roles')
+    .addHelpText('after', formatExamples('users list', 'users add ada --role approver'));
   users
     .command('list')
-    .description('everybody, those who were removed too')
+    .description('List users, including removed users')
+    .addHelpText('after', formatExamples('users list'))
     .action(async (_options: object, command: Command) => {
-      const session = sessionOf(command);
-      const items = await everyPage<ShownUser>(session.client(), '/api/v1/users');
-      if (session.format === 'json') return json({ items, cursor: null });
-      const rows = items.map((it) => [it.id, it.roles.join(', ') || '-', it.signIn, it.mail ?? '-', it.name]);
-      table(
-        ['ID', 'ROLES', 'SIGN-IN', 'MAIL', 'NAME'],
-        rows.map((row) => row.map(plainLine)),
+      const session = createSession(command);
+      const items = await fetchAllPages<UserView>(session.client(), '/api/v1/users');
+      if (session.format === 'json') return printJson({ items, cursor: null });
+      const rows = items.map((user) => [
+        user.id,
+        user.roles.join(', ') || '-',
+        user.signIn,
+        user.email ?? '-',
+        user.name,
+      ]);
+      printTable(
+        ['ID', 'ROLES', 'SIGN-IN', 'EMAIL', 'NAME'],
+        rows.map((row) => row.map(sanitizeLine)),
       );
     });
   users
     .command('add <id>')
-    .description('lets somebody in: prints their sign-in link, or until when their invitation stands')
-    .requiredOption('--role <role>', roleHelp, collect)
-    .option('--name <name>', 'as people call them (default: the id)')
-    .option('--mail <address>', 'where letters go; in AWS their first sign-in with it verified makes it them')
-    .option('--subject <subject>', 'in AWS: what the issuer calls them (the sub of their tokens)')
-    .option('--issuer <url>', 'in AWS: the issuer, when a wrong one is to be refused')
-    .action(async (id: string, { role, name, ...rest }: Adding, command: Command) => {
-      const session = sessionOf(command);
-      const asked = { id, name: name ?? id, roles: role, ...rest };
-      const { body } = await session.client().send<UserAdded>('POST', '/api/v1/users', asked);
-      if (session.format === 'json') return json(body);
-      line(`${body.user.id} is ${body.user.roles.join(', ')}.`);
-      if (body.signIn !== undefined) showLink(body.signIn);
+    .description('Add a user and print their sign-in link or invitation expiry')
+    .addHelpText('after', formatExamples('users add ada --role approver --email ada@example.com'))
+    .requiredOption('--role <role>', roleHelp, collectValues)
+    .option('--name <name>', 'Display name (default: the ID)')
+    .option('--email <address>', 'Email address for notifications; on AWS, also identifies the user at first sign-in')
+    .option('--subject <subject>', 'OIDC subject (the sub claim); AWS only')
+    .option('--issuer <url>', 'Expected OIDC issuer; AWS only')
+    .action(async (id: string, { role, name, email, ...rest }: AddUserOptions, command: Command) => {
+      const session = createSession(command);
+      const request: CreateUserRequest = {
+        id,
+        name: name ?? id,
+        roles: role,
+        ...(email !== undefined && { email }),
+        ...rest,
+      };
+      const { body } = await session.client().send<CreateUserResponse>('POST', '/api/v1/users', request);
+      if (session.format === 'json') return printJson(body);
+      printLine(`Added user ${body.user.id} with roles: ${body.user.roles.join(', ')}`);
+      if (body.signIn !== undefined) printSignInLink(body.signIn);
       if (body.user.invitedUntil !== undefined)
-        line(
-          `Invited: their first sign-in with the verified mail ${body.user.mail} until ${body.user.invitedUntil} is theirs.`,
+        printLine(
+          `Invited: the user can sign in with the verified email ${body.user.email} until ${body.user.invitedUntil}.`,
         );
     });
   users
-    .command('change <id>')
-    .description('other roles, mail or name; what is not named stays')
-    .option('--role <role>', `all the roles they have from now on: ${roleHelp}`, collect)
-    .option('--name <name>', 'as people call them')
-    .option('--mail <address>', 'another address; where they are only invited, the invitation begins anew')
-    .option('--no-mail', 'takes the address away, and an invitation with it')
-    .option('--remove', 'takes every role away: they can do nothing any more')
-    .option('--sign-out', 'ends all their sessions and tokens')
-    .action(async (id: string, { role, name, mail, remove, signOut }: Changing, command: Command) => {
-      const session = sessionOf(command);
+    .command('update <id>')
+    .description("Update a user's roles, email or name")
+    .addHelpText('after', formatExamples('users update ada --role owner', 'users update ada --remove --sign-out'))
+    .option('--role <role>', `Replace the user's roles: ${roleHelp}`, collectValues)
+    .option('--name <name>', 'Display name')
+    .option('--email <address>', 'New email address; renews a pending invitation')
+    .option('--no-email', 'Remove the email address and any pending invitation')
+    .option('--remove', 'Remove all roles, which revokes access')
+    .option('--sign-out', "Revoke all of the user's sessions and tokens")
+    .action(async (id: string, { role, name, email, remove, signOut }: UpdateUserOptions, command: Command) => {
+      const session = createSession(command);
       const client = session.client();
-      const { version } = await client.get<ShownUser>(pathOf(id));
-      const edit = {
+      const { version } = await client.get<UserView>(getUserPath(id));
+      const update: UpdateUserRequest = {
         ...(remove ? { roles: [] } : role !== undefined && { roles: role }),
         ...(name !== undefined && { name }),
-        ...(mail !== undefined && { mail: mail === false ? null : mail }),
+        ...(email !== undefined && { email: email === false ? null : email }),
         ...(signOut && { signOut }),
       };
-      const { body } = await client.send<ShownUser>('PUT', pathOf(id), edit, { 'if-match': `"${version}"` });
-      if (session.format === 'json') return json(body);
-      line(`${body.id}: ${body.roles.join(', ') || 'removed'}, ${body.signIn}${body.mail ? `, ${body.mail}` : ''}`);
+      const { body } = await client.send<UserView>('PUT', getUserPath(id), update, { 'if-match': `"${version}"` });
+      if (session.format === 'json') return printJson(body);
+      printLine(
+        `${body.id}: ${body.roles.join(', ') || 'removed'}, ${body.signIn}${body.email ? `, ${body.email}` : ''}`,
+      );
     });
 
-  program
-    .command('sign-in')
-    .description(
-      'prints an address that opens the console once, signed in; for this machine’s owner unless --user is given',
-    )
-    .option('--user <id>', 'whom it signs in')
+  users
+    .command('sign-in-link')
+    .description('Create a single-use sign-in link for the web console')
+    .addHelpText('after', formatExamples('users sign-in-link', 'users sign-in-link --user ada'))
+    .option('--user <id>', 'User to sign in as (default: the current user)')
     .action(async ({ user }: { user?: string }, command: Command) => {
-      const session = sessionOf(command);
+      const session = createSession(command);
       const client = session.client();
-      await signsInByLinks(client);
-      const id = user ?? (await client.get<Me>('/api/v1/me')).id;
-      const { body } = await client.send<SignInLink>('POST', `${pathOf(id)}/sign-in-link`, '');
-      if (session.format === 'json') return json(body);
-      showLink(body);
+      await requireLocalAuth(client);
+      const id = user ?? (await client.get<CurrentUser>('/api/v1/me')).id;
+      const { body } = await client.send<SignInLink>('POST', `${getUserPath(id)}/sign-in-link`, '');
+      if (session.format === 'json') return printJson(body);
+      printSignInLink(body);
     });
 }
 
-function showLink({ link, user, expiresAt }: SignInLink): void {
-  line(link);
-  line(`Whoever opens it first, until ${expiresAt}, is signed in as ${user}. It is not shown again.`);
+function printSignInLink({ link, user, expiresAt }: SignInLink): void {
+  printLine(link);
+  printLine(`Single-use link for ${user}, valid until ${expiresAt}. Keep it secret; it is not shown again.`);
 }

@@ -1,109 +1,124 @@
 import type { Command } from 'commander';
-import type { Incident } from '../../contracts/incident.ts';
-import { type LogEntry, tenantLog } from '../../contracts/log.ts';
-import type { Client } from '../client.ts';
-import { findIncident } from '../find.ts';
-import { type LogReader, logPage, logReader } from '../log-reader.ts';
-import { logLine } from '../log-text.ts';
-import { line, paint, remark } from '../print.ts';
-import { type Session, sessionOf } from '../session.ts';
-import type { Listed, ShownIncident } from '../shown.ts';
-import { type Told, type Watching, whenever } from '../whenever.ts';
+import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { ApiClient, IncidentResponse, ListResponse } from '../client/api-client.ts';
+import { createLogReader, fetchLogPage, type LogReader } from '../client/log-reader.ts';
+import { findIncident } from '../client/lookup.ts';
+import { type IncidentChanges, type WatchOptions, watchServer } from '../client/watcher.ts';
+import { formatExamples } from '../options.ts';
+import { formatLogEntry } from '../output/log-entry.ts';
+import { colorize, printLine, printStderr } from '../output/terminal.ts';
+import { createSession, type Session } from '../session.ts';
 
-const ended = new Set(['recovered', 'escalated', 'closed']);
-/** What still holds the process when people want it to end: a home that does not say goodbye. */
-const goodbyeMs = 1_000;
+const terminalStatuses = new Set(['recovered', 'escalated', 'closed']);
+/** How long to wait for the server to close the connection after Ctrl+C. */
+const shutdownTimeoutMs = 1_000;
 
-export function watchCommand(program: Command): void {
+/** Registers `watch`. */
+export function registerWatchCommand(program: Command): void {
   program
     .command('watch [id]')
+    .summary('Stream incident events')
     .description(
-      'follow what happens, live: one incident from its beginning until it ends, or everything until Ctrl+C; ' +
-        '--format json prints one entry a line',
+      'Stream events for one incident until it ends, or for all incidents until Ctrl+C ' +
+        '(JSON Lines with --format json)',
     )
+    .addHelpText('after', formatExamples('watch', 'watch 01KJM6Q8Z3T4 --format json'))
     .action(async (id: string | undefined, _options: object, command: Command) => {
-      const session = sessionOf(command);
-      const found = id === undefined ? undefined : await findIncident(session.client(), id);
-      const look = found === undefined ? lookAtAll(session) : lookAt(session, found.id);
-      await untilInterrupted((stop) => whenever({ open: () => session.client(), stop, look, lost: waiting }));
+      const session = createSession(command);
+      const incident = id === undefined ? undefined : await findIncident(session.client(), id);
+      const sync = incident === undefined ? createGlobalSync(session) : createIncidentSync(session, incident.id);
+      await runUntilInterrupted((signal) =>
+        watchServer({ createClient: () => session.client(), signal, sync, onDisconnect: reportDisconnect }),
+      );
     });
 }
 
-const waiting = (why: string): void => remark(`${why}; waiting for it`);
+const reportDisconnect = (reason: string): void => printStderr(`${reason}; retrying`);
 
-/** Ctrl+C is how a watch ends: nothing went wrong. */
-async function untilInterrupted(work: (stop: AbortSignal) => Promise<void>): Promise<void> {
+/** Runs `work` and treats SIGINT as a normal exit. */
+async function runUntilInterrupted(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
   const controller = new AbortController();
-  const end = (): void => {
+  const onInterrupt = (): void => {
     controller.abort();
-    setTimeout(() => process.exit(), goodbyeMs).unref();
+    setTimeout(() => process.exit(), shutdownTimeoutMs).unref();
   };
-  process.once('SIGINT', end);
+  process.once('SIGINT', onInterrupt);
   try {
     await work(controller.signal);
   } finally {
-    process.off('SIGINT', end);
+    process.off('SIGINT', onInterrupt);
   }
 }
 
-function lookAt(session: Session, id: string): Watching['look'] {
-  const log = logReader((entry) => line(session.format === 'json' ? JSON.stringify(entry) : logLine(entry)));
-  return async (client, told) => {
-    if (told !== undefined && !told.has(id)) return false;
-    // Asked before the log is read: what made it end is then in the log.
-    const { incident } = await client.get<ShownIncident>(`/api/v1/incidents/${id}`);
-    await log.readOn(client, id);
-    return ended.has(incident.status);
+function createIncidentSync(session: Session, id: string): WatchOptions['sync'] {
+  const log = createLogReader((entry) =>
+    printLine(session.format === 'json' ? JSON.stringify(entry) : formatLogEntry(entry)),
+  );
+  return async (client, changes) => {
+    if (changes !== undefined && !changes.has(id)) return false;
+    // Read the status first, so that the log of a finished incident includes its final entries.
+    const { incident } = await client.get<IncidentResponse>(`/api/v1/incidents/${id}`);
+    await log.readNew(client, id);
+    return terminalStatuses.has(incident.status);
   };
 }
 
-function lookAtAll({ format }: Session): Watching['look'] {
-  const tell = (entry: LogEntry): void =>
-    line(
-      format === 'json' ? JSON.stringify(entry) : `${paint('gray', entry.incident.slice(0, 12))}  ${logLine(entry)}`,
+function createGlobalSync({ format }: Session): WatchOptions['sync'] {
+  const printEntry = (entry: AuditEntry): void =>
+    printLine(
+      format === 'json'
+        ? JSON.stringify(entry)
+        : `${colorize('gray', entry.incident.slice(0, 12))}  ${formatLogEntry(entry)}`,
     );
-  const log = logReader(tell);
-  /** Those that had ended before: where they stood is not known, and needs not be. */
-  let over: Set<string> | undefined;
-  return async (client, told) => {
-    over ??= await beginIn(client, log);
-    if (told !== undefined) await readTold(client, log, told, over);
-    else await readAll(client, log, over);
+  const log = createLogReader(printEntry);
+  /** Finished incidents, whose logs are not polled. */
+  let finished: Set<string> | undefined;
+  return async (client, changes) => {
+    finished ??= await initializePositions(client, log);
+    if (changes !== undefined) await readChangedLogs(client, log, changes, finished);
+    else await readAllLogs(client, log, finished);
     return false;
   };
 }
 
-const listed = async (client: Client): Promise<Incident[]> =>
-  (await client.get<Listed<Incident>>('/api/v1/incidents?limit=200')).items;
+const listIncidents = async (client: ApiClient): Promise<Incident[]> =>
+  (await client.get<ListResponse<Incident>>('/api/v1/incidents?limit=200')).items;
 
-/** From now on, except for the newest that goes on: what it is about is in its first entries. */
-async function beginIn(client: Client, log: LogReader): Promise<Set<string>> {
-  const [newest, ...others] = await listed(client);
-  const running = others.filter(({ status }) => !ended.has(status)).map(({ id }) => id);
-  for (const id of [...running, tenantLog]) log.skipTo(id, (await logPage(client, id, 0, 1)).seq);
+/**
+ * Skips existing log entries, except those of the newest incident, which provide context.
+ *
+ * @returns The IDs of incidents that have already finished.
+ */
+async function initializePositions(client: ApiClient, log: LogReader): Promise<Set<string>> {
+  const [newest, ...others] = await listIncidents(client);
+  const running = others.filter(({ status }) => !terminalStatuses.has(status)).map(({ id }) => id);
+  for (const id of [...running, tenantLogId]) log.skipTo(id, (await fetchLogPage(client, id, 0, 1)).seq);
   return new Set(
-    [newest, ...others].filter((it) => it !== undefined && ended.has(it.status)).map((it) => it?.id ?? ''),
+    [newest, ...others]
+      .filter((incident) => incident !== undefined && terminalStatuses.has(incident.status))
+      .map((incident) => incident?.id ?? ''),
   );
 }
 
-async function readAll(client: Client, log: LogReader, over: Set<string>): Promise<void> {
-  for (const { id, status } of await listed(client)) {
-    if (over.has(id)) continue;
-    await log.readOn(client, id);
-    if (ended.has(status)) over.add(id);
+async function readAllLogs(client: ApiClient, log: LogReader, finished: Set<string>): Promise<void> {
+  for (const { id, status } of await listIncidents(client)) {
+    if (finished.has(id)) continue;
+    await log.readNew(client, id);
+    if (terminalStatuses.has(status)) finished.add(id);
   }
-  await log.readOn(client, tenantLog);
+  await log.readNew(client, tenantLogId);
 }
 
-async function readTold(
-  client: Client,
+async function readChangedLogs(
+  client: ApiClient,
   log: LogReader,
-  told: NonNullable<Told>,
-  over: ReadonlySet<string>,
+  changes: NonNullable<IncidentChanges>,
+  finished: ReadonlySet<string>,
 ): Promise<void> {
-  for (const [id, { seq }] of told) {
-    // One that had ended goes on: from here.
-    if (over.has(id) && !log.knows(id)) log.skipTo(id, seq - 1);
-    await log.readOn(client, id);
+  for (const [id, { seq }] of changes) {
+    // A finished incident has new activity. Start reading at this event.
+    if (finished.has(id) && !log.hasPosition(id)) log.skipTo(id, seq - 1);
+    await log.readNew(client, id);
   }
 }

@@ -1,28 +1,152 @@
 import * as z from 'zod';
-import { IncidentStatus } from '../incident.ts';
-import { HoldStatus } from '../remediation.ts';
+import { Problem } from '../common/errors.ts';
+import { IncidentStatus } from '../incidents/incident.ts';
+import { DryRunResult } from '../remediation/plan.ts';
+import { PolicyDecision } from '../remediation/policy.ts';
+import { Alternative, ApprovalStatus, Decision, Proposal } from '../remediation/remediation.ts';
+import { pageSchema } from './common.ts';
+import { ApprovalRequestView } from './incidents.ts';
+
+/** An answer to the open question on an approval request. It does not approve or reject the plan. */
+export const AnswerRequest = z.strictObject({
+  message: z.string().trim().min(1, 'the answer must not be empty').max(2000),
+});
+export type AnswerRequest = z.infer<typeof AnswerRequest>;
+
+/** The state of an approval request after its question was answered. */
+export const AnswerResponse = z.strictObject({
+  approvalRequest: z.string(),
+  status: ApprovalStatus,
+  question: z.string(),
+  by: z.string(),
+});
+export type AnswerResponse = z.infer<typeof AnswerResponse>;
 
 const count = z.int().min(0);
 /**
- * How an incident's approvals stand. The flags speak of what people were asked and still stands for itself: a plan that was
- * withdrawn or made anew is neither approved nor rejected, and with nothing asked both flags are false.
+ * The approval status of an incident. `all_approved` and `any_rejected` ignore withdrawn and superseded requests, and
+ * are both false if there are no requests.
  */
-export const Approvals = z.strictObject({
+export const ApprovalSummary = z.strictObject({
   incident: z.string(),
   status: IncidentStatus,
-  counts: z.record(HoldStatus, count),
+  counts: z.record(ApprovalStatus, count),
   all_approved: z.boolean(),
   any_rejected: z.boolean(),
-  holds: z.array(
+  approvalRequests: z.array(
     z.strictObject({
-      hold: z.string(),
+      approvalRequest: z.string(),
       proposal: z.string(),
       title: z.string(),
-      status: HoldStatus,
+      status: ApprovalStatus,
       approvals: count,
-      needed: z.int().min(1),
+      requiredApprovals: z.int().min(1),
       expiresAt: z.string(),
     }),
   ),
 });
-export type Approvals = z.infer<typeof Approvals>;
+export type ApprovalSummary = z.infer<typeof ApprovalSummary>;
+
+/** The signed token after `/decide#` in an approval link. This schema does not verify the signature. */
+export const ApprovalLinkToken = z.string().min(1).max(2048);
+export type ApprovalLinkToken = z.infer<typeof ApprovalLinkToken>;
+
+/** The hash that binds a decision to the plan that was reviewed. */
+const PlanHash = z.string().regex(/^[0-9a-f]{64}$/, 'must be the SHA-256 of the plan (64 hex digits)');
+
+/** A decision on the plan with the given hash. */
+export const DecisionRequest = z
+  .strictObject({
+    verdict: Decision.shape.verdict,
+    planHash: PlanHash,
+    reason: z.string().max(2000).optional(),
+    /** If set, it must match the signed-in user. */
+    by: z.string().max(256).optional(),
+    /** The token from an approval email. It must match the request, plan and user, and can be used once. */
+    link: ApprovalLinkToken.optional(),
+  })
+  .refine((request) => request.verdict !== 'need_more_info' || (request.reason ?? '').trim() !== '', {
+    path: ['reason'],
+    message: 'the question must not be empty',
+  });
+export type DecisionRequest = z.infer<typeof DecisionRequest>;
+
+/** The state of an approval request after a decision. */
+export const DecisionResponse = z.strictObject({
+  approvalRequest: z.string(),
+  status: ApprovalStatus,
+  approvals: z.int().min(0),
+  requiredApprovals: z.int().min(1),
+  by: z.string(),
+});
+export type DecisionResponse = z.infer<typeof DecisionResponse>;
+
+/**
+ * One decision for several plans of an incident. Each is listed with its hash, so that only reviewed plans are
+ * affected.
+ */
+export const BatchDecisionRequest = z.strictObject({
+  verdict: z.enum(['approved', 'rejected']),
+  reason: z.string().max(2000).optional(),
+  approvalRequests: z
+    .array(z.strictObject({ approvalRequest: z.string().min(1).max(200), planHash: PlanHash }))
+    .min(1)
+    .max(100)
+    .refine(
+      (requests) => new Set(requests.map(({ approvalRequest }) => approvalRequest)).size === requests.length,
+      'contains a duplicate approval request',
+    ),
+});
+export type BatchDecisionRequest = z.infer<typeof BatchDecisionRequest>;
+
+/** Errors that skip one request in a batch without failing the others. */
+export const SkippableErrorCode = z.enum(['Conflict', 'PreconditionFailed', 'NotFound', 'Forbidden']);
+
+/** The requests that a batch decided, and those it skipped with the reason. */
+export const BatchDecisionResponse = z.strictObject({
+  decided: z.array(DecisionResponse),
+  skipped: z.array(z.strictObject({ approvalRequest: z.string(), code: SkippableErrorCode, reason: z.string() })),
+});
+export type BatchDecisionResponse = z.infer<typeof BatchDecisionResponse>;
+
+/** Selects an alternative to the plan with the given hash. */
+export const AlternativeRequest = z.strictObject({ action: z.string().min(1).max(100), planHash: PlanHash });
+export type AlternativeRequest = z.infer<typeof AlternativeRequest>;
+
+/** Confirms that the approval request is closed. The plan for `action` gets a new one. */
+export const AlternativeResponse = z.strictObject({ approvalRequest: z.string(), action: z.string(), by: z.string() });
+export type AlternativeResponse = z.infer<typeof AlternativeResponse>;
+
+/**
+ * An approval request with everything needed to review it. `name` (INCIDENT.APPROVAL) identifies it in URLs. `planHash`
+ * is the hash of the stored plan, not of the redacted copy returned here.
+ */
+export const ApprovalDetails = ApprovalRequestView.extend({
+  name: z.string(),
+  cluster: z.string(),
+  plan: Proposal.shape.plan,
+  /** Other fixes for the same finding, best first. */
+  alternatives: z.array(Alternative),
+  dryRun: DryRunResult.nullable(),
+  policy: PolicyDecision.nullable(),
+});
+export type ApprovalDetails = z.infer<typeof ApprovalDetails>;
+
+/** All pending requests, highest risk first. `cursor` is always null. */
+export const ApprovalList = pageSchema(ApprovalDetails);
+export type ApprovalList = z.infer<typeof ApprovalList>;
+
+/** The route always returns an error, because approved plans run automatically. */
+export const RunProposalResponse = z.never();
+export type RunProposalResponse = z.infer<typeof RunProposalResponse>;
+
+/** The problem document returned when execution is requested for a plan that still needs approval. */
+export const ApprovalRequired = Problem.extend({
+  error: z.literal('approval_required'),
+  message: z.string(),
+  policy_band: z.string(),
+  can_auto_apply: z.boolean(),
+  requires_approval: z.boolean(),
+  incident_id: z.string(),
+});
+export type ApprovalRequired = z.infer<typeof ApprovalRequired>;

@@ -1,19 +1,21 @@
 import * as z from 'zod';
-import { Instant } from '../instant.ts';
-import { Report } from '../report.ts';
-import { pageOf } from './page.ts';
+import { Instant } from '../common/time.ts';
+import { Report } from '../diagnosis/report.ts';
+import { pageSchema } from './common.ts';
 
-export const ReportSummary = Report.omit({ diagnosis: true, more: true }).extend({
+/** A stored diagnosis as it appears in lists. */
+export const ReportSummary = Report.omit({ diagnosis: true, omittedFindings: true }).extend({
   healthy: z.boolean(),
   findings: z.int(),
-  /** Title and object of the first finding. */
-  first: z.string().optional(),
+  /** The title and object of the highest-ranked finding. */
+  topFinding: z.string().optional(),
 });
 export type ReportSummary = z.infer<typeof ReportSummary>;
-export const ReportList = pageOf(ReportSummary);
+/** A page of stored diagnoses, newest first. */
+export const ReportList = pageSchema(ReportSummary);
 
-/** How a pod stands now. */
-export const PodState = z.strictObject({
+/** The current status of a pod and its containers. */
+export const PodSummary = z.strictObject({
   at: Instant,
   namespace: z.string(),
   name: z.string(),
@@ -27,9 +29,9 @@ export const PodState = z.strictObject({
       ready: z.boolean(),
       restarts: z.int(),
       state: z.string(),
-      /** Why it waits or how it ended. */
-      says: z.string(),
+      /** The reason that the container is waiting or has terminated. */
+      message: z.string(),
     }),
   ),
 });
-export type PodState = z.infer<typeof PodState>;
+export type PodSummary = z.infer<typeof PodSummary>;

@@ -1,29 +1,44 @@
 import * as z from 'zod';
-import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../incident.ts';
-import { Decision, EffectRecord, Hold, Proposal, Remediation } from '../remediation.ts';
-import { pageOf } from './page.ts';
+import { AuditEntry } from '../incidents/audit-log.ts';
+import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../incidents/incident.ts';
+import { ApprovalRequest, Decision, OperationRecord, Proposal, Remediation } from '../remediation/remediation.ts';
+import { pageSchema } from './common.ts';
 
-export const IncidentList = pageOf(Incident);
+/** A page of incidents, newest first. */
+export const IncidentList = pageSchema(Incident);
 export type IncidentList = z.infer<typeof IncidentList>;
 
-/** An alarm with how often it was sent. */
-export const SeenAlert = AlertRecord.extend({ seen: z.int().min(1) });
-export type SeenAlert = z.infer<typeof SeenAlert>;
+/** An alert and the number of times it was received. */
+export const AlertView = AlertRecord.extend({ count: z.int().min(1) });
+export type AlertView = z.infer<typeof AlertView>;
 
-/** A hold without the token its machine waits with, which nobody is shown. */
-export const OpenHold = Hold.omit({ sealedToken: true });
-export type OpenHold = z.infer<typeof OpenHold>;
+/** An approval request without its task token, which the API never returns. */
+export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true });
+export type ApprovalRequestView = z.infer<typeof ApprovalRequestView>;
 
-/** Everything about one incident. Secret values of workloads stand in it as pseudonyms. */
-export const IncidentPage = z.strictObject({
+/** An incident with all related records. Secret values are redacted. */
+export const IncidentDetails = z.strictObject({
   incident: Incident,
-  alerts: z.array(SeenAlert),
+  alerts: z.array(AlertView),
   evidence: z.array(EvidenceRecord),
   findings: z.array(FindingRecord),
   remediations: z.array(Remediation),
   proposals: z.array(Proposal),
-  holds: z.array(OpenHold),
+  approvalRequests: z.array(ApprovalRequestView),
   decisions: z.array(Decision),
-  effects: z.array(EffectRecord),
+  operations: z.array(OperationRecord),
 });
-export type IncidentPage = z.infer<typeof IncidentPage>;
+export type IncidentDetails = z.infer<typeof IncidentDetails>;
+
+const sequenceNumber = z.coerce.number().int().min(0).max(9_999_999_999);
+/** Selects audit entries with a sequence number above `after`. `cursor` is an alias for generic pagination clients. */
+export const AuditLogQuery = z.object({
+  after: sequenceNumber.default(0),
+  cursor: sequenceNumber.optional(),
+  limit: z.coerce.number().int().min(1).max(500).default(200),
+});
+export type AuditLogQuery = z.infer<typeof AuditLogQuery>;
+
+/** A page of audit entries, oldest first. `seq` is the last sequence number in the log at the time of the request. */
+export const AuditLogPage = pageSchema(AuditEntry).extend({ seq: z.int().min(1) });
+export type AuditLogPage = z.infer<typeof AuditLogPage>;

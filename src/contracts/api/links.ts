@@ -1,24 +1,23 @@
 import * as z from 'zod';
-import { Finding } from '../diagnosis.ts';
-import { Incident } from '../incident.ts';
-import { Instant } from '../instant.ts';
-import { LinkText } from '../link.ts';
-import { HoldStatus, Remediation } from '../remediation.ts';
-import { ShownHold } from './holds.ts';
+import { Instant } from '../common/time.ts';
+import { Finding } from '../diagnosis/diagnosis.ts';
+import { Incident } from '../incidents/incident.ts';
+import { ApprovalStatus, Remediation } from '../remediation/remediation.ts';
+import { ApprovalDetails, ApprovalLinkToken } from './approvals.ts';
 
-export const OpenLinkRequest = z.strictObject({ link: LinkText });
+/** The token from the link in an approval email. */
+export const OpenLinkRequest = z.strictObject({ link: ApprovalLinkToken });
 export type OpenLinkRequest = z.infer<typeof OpenLinkRequest>;
 
-const Person = z.strictObject({ id: z.string(), name: z.string() });
+const UserRef = z.strictObject({ id: z.string(), name: z.string() });
 
 /**
- * What whoever holds a genuine link is shown, signed in or not: the plan with all it rests on, and how it stands. Secret
- * values of workloads stand in it as pseudonyms. A decision names `hold.name`, `hold.planHash` and, unless it was used, the
- * link.
+ * The plan, evidence and status that a valid approval link gives access to without sign-in. Secret values are redacted.
+ * A decision must include the request's `name` and `planHash`, and the link if it is still unused.
  */
-export const OpenedLink = z.strictObject({
-  /** With the plan: the exact diff, the blast radius, the risk, the rehearsal and the way back. */
-  hold: ShownHold,
+export const OpenLinkResponse = z.strictObject({
+  /** Includes the diff, blast radius, risk, dry run result and rollback. */
+  approvalRequest: ApprovalDetails,
   incident: Incident.pick({
     id: true,
     title: true,
@@ -29,25 +28,25 @@ export const OpenedLink = z.strictObject({
     workload: true,
     openedAt: true,
   }).extend({ severity: z.string().nullable(), category: z.string().nullable() }),
-  /** What is broken, with its evidence and its victims, as it was diagnosed. */
+  /** The finding with its evidence and affected workloads. */
   finding: Finding.nullable(),
-  /** Whose link it is: only they can decide with it, and only signed in. */
-  sentTo: Person,
-  /** When the link was used for an answer; from then on its owner decides without it. */
+  /** The recipient. Only this user can decide with the link, and only when signed in. */
+  sentTo: UserRef,
+  /** When the link was used. Later decisions are submitted without it. */
   usedAt: Instant.nullable(),
-  /** Whether an answer is still taken. */
+  /** Whether decisions are still accepted. */
   open: z.boolean(),
-  /** What became of the question; null while it is open. */
+  /** The outcome of the request, or null while it is open. */
   ended: z
     .strictObject({
-      status: HoldStatus,
-      /** Whoever answered, in order. */
-      by: z.array(Person),
+      status: ApprovalStatus,
+      /** The users who decided, in chronological order. */
+      by: z.array(UserRef),
       at: Instant.nullable(),
       reason: z.string().nullable(),
     })
     .nullable(),
-  /** And what became of the mending itself. */
+  /** The progress of the remediation. */
   remediation: Remediation.pick({ status: true, outcome: true, reason: true, attempt: true }),
 });
-export type OpenedLink = z.infer<typeof OpenedLink>;
+export type OpenLinkResponse = z.infer<typeof OpenLinkResponse>;

@@ -1,42 +1,50 @@
 import * as z from 'zod';
-import { SettingName, settingDocuments } from '../settings.ts';
-import { SettingVersion } from '../stored.ts';
+import { SettingName, settingSchemas } from '../config/settings.ts';
+import { KillSwitch, SettingVersion } from '../store/items.ts';
 
-const effective = <N extends SettingName, D extends z.ZodType>(name: N, document: D) =>
+const effectiveSetting = <N extends SettingName, D extends z.ZodType>(name: N, document: D) =>
   z.strictObject({
     name: z.literal(name),
-    /** 0: the house rule, nobody has edited it. */
+    /** 0 if the default configuration applies. */
     version: z.int().min(0),
     sha256: z.string(),
     document,
   });
 
-/** A document as it decides now: the newest version, else the house rule. */
+/** The effective value of a setting: the latest saved version, or the default. */
 export const Setting = z.discriminatedUnion('name', [
-  effective('policy', settingDocuments.policy),
-  effective('workflow', settingDocuments.workflow),
-  effective('recovery', settingDocuments.recovery),
-  effective('diagnosis', settingDocuments.diagnosis),
-  effective('guardrails', settingDocuments.guardrails),
-  effective('triage', settingDocuments.triage),
-  effective('letters', settingDocuments.letters),
+  effectiveSetting('policy', settingSchemas.policy),
+  effectiveSetting('workflow', settingSchemas.workflow),
+  effectiveSetting('recovery', settingSchemas.recovery),
+  effectiveSetting('diagnosis', settingSchemas.diagnosis),
+  effectiveSetting('guardrails', settingSchemas.guardrails),
+  effectiveSetting('triage', settingSchemas.triage),
+  effectiveSetting('emails', settingSchemas.emails),
 ]);
 export type Setting = z.infer<typeof Setting>;
 
-/** The document of the setting that the address names, whole. */
+/** The complete document of the setting named in the path. */
 export const SettingDocument = z.union([
-  settingDocuments.policy,
-  settingDocuments.workflow,
-  settingDocuments.recovery,
-  settingDocuments.diagnosis,
-  settingDocuments.guardrails,
-  settingDocuments.triage,
-  settingDocuments.letters,
+  settingSchemas.policy,
+  settingSchemas.workflow,
+  settingSchemas.recovery,
+  settingSchemas.diagnosis,
+  settingSchemas.guardrails,
+  settingSchemas.triage,
+  settingSchemas.emails,
 ]);
 export type SettingDocument = z.infer<typeof SettingDocument>;
 
-/** The version an edit has become. */
-export const SettingSaved = SettingVersion.pick({ version: true, sha256: true }).extend({
+/** The version created by an update. */
+export const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true }).extend({
   name: SettingName,
 });
-export type SettingSaved = z.infer<typeof SettingSaved>;
+export type UpdateSettingResponse = z.infer<typeof UpdateSettingResponse>;
+
+/** Turns the kill switch on or off. */
+export const KillSwitchRequest = z.strictObject({ stopped: z.boolean() });
+export type KillSwitchRequest = z.infer<typeof KillSwitchRequest>;
+
+/** The state of the kill switch. `by` and `at` are omitted if it has never been changed. */
+export const KillSwitchState = KillSwitch.partial({ by: true, at: true });
+export type KillSwitchState = z.infer<typeof KillSwitchState>;

@@ -1,81 +1,94 @@
 import * as z from 'zod';
-import { Instant } from '../instant.ts';
-import { plainLine } from '../plain-text.ts';
-import { Role, User } from '../user.ts';
-import { pageOf } from './page.ts';
+import { Role, User } from '../auth/user.ts';
+import { sanitizeLine } from '../common/text.ts';
+import { Instant } from '../common/time.ts';
+import { pageSchema } from './common.ts';
 
-/** Part of addresses and keys, typed by people and read aloud: no letter may pass for another. */
+/** A user ID. It appears in URLs and keys, so it is limited to lowercase ASCII. */
 export const UserId = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9._@-]{0,63}$/, 'lower-case letters, digits and . _ @ -, at most 64, a letter or digit first');
+  .regex(
+    /^[a-z0-9][a-z0-9._@-]{0,63}$/,
+    'must be at most 64 lowercase letters, digits or . _ @ -, and start with a letter or digit',
+  );
 
-const line = (most: number) =>
+const singleLine = (maxLength: number) =>
   z
     .string()
     .min(1)
-    .max(most)
-    .refine((text) => text.trim() !== '' && plainLine(text) === text, 'one line without control characters');
-/** As mail servers everywhere take it: in ASCII, so that no look-alike passes for another's. */
-const Mail = z.email().max(254);
+    .max(maxLength)
+    .refine(
+      (text) => text.trim() !== '' && sanitizeLine(text) === text,
+      'must be a single line without control characters',
+    );
+/** ASCII only, to prevent look-alike addresses. */
+const EmailAddress = z.email().max(254);
 const Roles = z
   .array(Role)
   .max(Role.options.length)
-  .refine((roles) => new Set(roles).size === roles.length, 'a role is named twice');
+  .refine((roles) => new Set(roles).size === roles.length, 'contains a duplicate role');
 
-/** Somebody who may sign in. Where an issuer signs tokens they are known by their subject there, or invited by their mail. */
-export const NewUser = z
+/** A request to create a user. With OIDC, the user is identified by `subject` or invited by `email`. */
+export const CreateUserRequest = z
   .strictObject({
     id: UserId,
-    name: line(100),
-    mail: Mail.optional(),
+    name: singleLine(100),
+    email: EmailAddress.optional(),
     roles: Roles.min(1),
-    /** The issuer of this deployment when it is left out. */
+    /** Defaults to the deployment's issuer. */
     issuer: z.string().min(1).max(512).optional(),
     subject: z.string().min(1).max(256).optional(),
   })
   .refine(({ issuer, subject }) => issuer === undefined || subject !== undefined, {
     path: ['subject'],
-    message: 'an issuer says nothing without the subject it knows them by',
+    message: 'subject is required when issuer is set',
   });
-export type NewUser = z.infer<typeof NewUser>;
+export type CreateUserRequest = z.infer<typeof CreateUserRequest>;
 
-/** What is to change; the rest stays. No roles at all: removed, and whatever spoke for them is void. */
-export const UserEdit = z
+/** A partial update of a user. An empty `roles` list removes the user and revokes their tokens and sessions. */
+export const UpdateUserRequest = z
   .strictObject({
-    name: line(100).optional(),
-    /** Named anew, an invitation begins anew; null takes it away. */
-    mail: Mail.nullable().optional(),
+    name: singleLine(100).optional(),
+    /** Setting an address renews the invitation. Null removes the address. */
+    email: EmailAddress.nullable().optional(),
     roles: Roles.optional(),
-    /** Ends every session and token of theirs. */
+    /** Revokes all of the user's sessions and tokens. */
     signOut: z.literal(true).optional(),
   })
-  .refine((edit) => Object.values(edit).some((value) => value !== undefined), 'it names nothing to change');
-export type UserEdit = z.infer<typeof UserEdit>;
+  .refine((edit) => Object.values(edit).some((value) => value !== undefined), 'must change at least one field');
+export type UpdateUserRequest = z.infer<typeof UpdateUserRequest>;
 
 /**
- * How they come in: `link` by a sign-in link of this home, `bound` as a subject of the issuer, `invited` when they first sign
- * in with their verified mail, `expired` when they did not in time, `removed` not at all.
+ * Whether and how a user can sign in:
+ *
+ * - `link`: with a sign-in link.
+ * - `active`: with their OIDC identity.
+ * - `invited`: the first sign-in with their verified email address is pending.
+ * - `expired`: the invitation has expired.
+ * - `removed`: the user has no roles.
  */
-export const SignInState = z.enum(['link', 'bound', 'invited', 'expired', 'removed']);
+export const SignInState = z.enum(['link', 'active', 'invited', 'expired', 'removed']);
 export type SignInState = z.infer<typeof SignInState>;
 
-export const ShownUser = User.omit({ tokensFrom: true }).extend({
+/** A user as returned to owners. */
+export const UserView = User.omit({ tokensValidAfter: true }).extend({
   signIn: SignInState,
-  /** What an edit names in `If-Match`, in quotes. */
+  /** The value to send, in quotes, in `If-Match`. */
   version: z.int().min(1),
 });
-export type ShownUser = z.infer<typeof ShownUser>;
-export const UserList = pageOf(ShownUser);
+export type UserView = z.infer<typeof UserView>;
+/** A page of users. */
+export const UserList = pageSchema(UserView);
 export type UserList = z.infer<typeof UserList>;
 
-/** Opens the home once, as the user it was made for. Whoever has it is them: it is shown once and kept nowhere. */
+/** A single-use link that signs in as the user. It is returned only once and is not stored. */
 export const SignInLink = z.strictObject({ link: z.url(), user: z.string(), expiresAt: Instant });
 export type SignInLink = z.infer<typeof SignInLink>;
 
-/** With the link to hand on, where the home signs in by links. */
-export const UserAdded = z.strictObject({ user: ShownUser, signIn: SignInLink.optional() });
-export type UserAdded = z.infer<typeof UserAdded>;
+/** The new user, with a sign-in link if the server uses them. */
+export const CreateUserResponse = z.strictObject({ user: UserView, signIn: SignInLink.optional() });
+export type CreateUserResponse = z.infer<typeof CreateUserResponse>;
 
-/** Who is asking, as the console shows them. */
-export const Me = User.pick({ id: true, name: true, roles: true, tenant: true, mail: true });
-export type Me = z.infer<typeof Me>;
+/** The signed-in user. */
+export const CurrentUser = User.pick({ id: true, name: true, roles: true, tenant: true, email: true });
+export type CurrentUser = z.infer<typeof CurrentUser>;

@@ -1,62 +1,76 @@
-import type { OpenApi } from '../api/described.ts';
-import type { Route } from '../route.ts';
-import { operationOf, pathOf } from './operation.ts';
-import { problemExamples, sharedResponses } from './problems.ts';
-import { componentSchemas } from './schemas.ts';
+import type { Route } from '../api/routes/route.ts';
+import type { OpenApi } from '../api/system.ts';
+import { EventName } from '../incidents/audit-log.ts';
+import { buildSharedResponses, problemExamples } from './errors.ts';
+import { toOpenApiOperation, toOpenApiPath } from './operation.ts';
+import { buildComponentSchemas } from './schemas.ts';
 import { securitySchemes } from './security.ts';
 
-const description = `Alarms come in at a hook, a plan waits for a person, and what happened stands in a log.
+const description = `Receive alerts, review and approve remediation plans, and read the audit log.
 
-- Every error is a problem document (RFC 9457). Its \`title\` is one of a few words, its \`hint\` says what to do.
-- A list answers \`items\` and \`cursor\`; with that cursor it answers the next page, and null was the last one.
-- A POST that does something takes an \`Idempotency-Key\`: sent again within a day it is not done again.
-- What can be edited has an \`ETag\`, and an edit names it by \`If-Match\`: nobody is overwritten unseen.
-- What stands here changes only by adding: an answer may gain fields. What is sent may not have others than these.`;
+- Every error is a problem document (RFC 9457). Its \`title\` is the error code and its \`hint\` suggests what to do.
+- Lists return \`items\` and \`cursor\`. Pass the cursor to get the next page; it is null on the last page.
+- POST requests with side effects accept an \`Idempotency-Key\`, which deduplicates retries for 24 hours.
+- Editable resources have an \`ETag\`. Send it in \`If-Match\` to avoid overwriting concurrent changes.
+- API changes are additive: responses may gain fields. Requests with unknown fields are rejected.`;
 
-/** What the headers of several routes mean. */
+/** Request headers shared by several routes. */
 const headerParameters = {
   IdempotencyKey: {
     name: 'Idempotency-Key',
     in: 'header',
-    description:
-      'Names what is to be done, so that it is done once: 1 to 255 visible ASCII characters, new for each thing.',
+    description: 'A unique key that makes the request safe to retry: 1 to 255 visible ASCII characters.',
     schema: { type: 'string', minLength: 1, maxLength: 255, pattern: '^[\\x21-\\x7e]+$' },
   },
   IfMatch: {
     name: 'If-Match',
     in: 'header',
-    description: 'The `ETag` of the version the edit was made on. Without it the edit is taken whatever stands.',
+    description: 'The `ETag` of the version being updated. If omitted, the update is unconditional.',
     schema: { type: 'string' },
   },
-  IfMatchNeeded: {
+  IfMatchRequired: {
     name: 'If-Match',
     in: 'header',
     required: true,
-    description: 'The `ETag` of the version the edit was made on.',
+    description: 'The `ETag` of the version being updated.',
     schema: { type: 'string' },
   },
 } as const;
 
-/** The API in OpenAPI 3.1, made from the table of routes. The same table makes the same document, byte for byte. */
-export function openApi(routes: readonly Route[]): OpenApi {
+/** OpenAPI cannot describe WebSocket messages, so they are documented in prose. */
+const eventStreamDescription = `### Live events
+
+Get a single-use ticket from \`POST /api/v1/live/tickets\` and open a WebSocket at \`/live?ticket=…\` within a minute.
+Each message is JSON with \`event\`, \`tenant\`, \`incident\`, \`seq\`, \`subject\` and \`at\`. Send \`ping\` to keep the connection open.
+After reconnecting, fetch missed events from \`GET /api/v1/incidents/{incident}/log?after={seq}\`.
+
+Event names: ${EventName.options.join(', ')}.`;
+
+/** Generates the OpenAPI 3.1 document from the route table. The output is deterministic. */
+export function buildOpenApiDocument(routes: readonly Route[]): OpenApi {
   const paths: OpenApi['paths'] = {};
   for (const route of routes) {
-    const path = pathOf(route);
-    paths[path] = { ...paths[path], [route.method.toLowerCase()]: operationOf(route) };
+    const path = toOpenApiPath(route);
+    paths[path] = { ...paths[path], [route.method.toLowerCase()]: toOpenApiOperation(route) };
   }
   return {
     openapi: '3.1.1',
-    info: { title: 'Mendgate', version: '1', description, license: { name: 'Apache-2.0', identifier: 'Apache-2.0' } },
+    info: {
+      title: 'Mendgate',
+      version: '1',
+      description: `${description}\n\n${eventStreamDescription}`,
+      license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
+    },
     servers: [{ url: '/' }],
     tags: [...new Set(routes.map((route) => route.group))].map((name) => ({ name })),
     paths,
     components: {
-      schemas: componentSchemas(routes.flatMap((route) => route.body ?? [])),
-      responses: sharedResponses(routes),
+      schemas: buildComponentSchemas(routes.flatMap((route) => route.body ?? [])),
+      responses: buildSharedResponses(routes),
       examples: problemExamples,
       parameters: headerParameters,
       headers: {
-        ETag: { description: 'Which version this is.', schema: { type: 'string', examples: ['"3"'] } },
+        ETag: { description: 'The version of the resource.', schema: { type: 'string', examples: ['"3"'] } },
       },
       securitySchemes,
     },

@@ -1,41 +1,41 @@
-import { Bytes } from '../api/bytes.ts';
-import { parameters } from '../api/parameters.ts';
-import type { Route } from '../route.ts';
-import { refusalOf, refusalsOf } from './problems.ts';
-import { type JsonSchema, schemaOf } from './schemas.ts';
-import { securityOf } from './security.ts';
+import { Bytes } from '../api/common.ts';
+import type { Route } from '../api/routes/route.ts';
+import { pathParameters } from './components.ts';
+import { buildErrorResponses, findErrorResponse } from './errors.ts';
+import { type JsonSchema, toJsonSchema } from './schemas.ts';
+import { getSecurityRequirements } from './security.ts';
 
-/** `/api/v1/holds/{hold}`: how the document names an address. */
-export const pathOf = (route: Pick<Route, 'path'>): string => route.path.replace(/:(\w+)/g, '{$1}');
+/** Converts a route path to OpenAPI syntax, such as `/api/v1/users/{user}`. */
+export const toOpenApiPath = (route: Pick<Route, 'path'>): string => route.path.replace(/:(\w+)/g, '{$1}');
 
-/** One row of the table as an operation. Facts that OpenAPI has no word for are named `x-…`. */
-export function operationOf(route: Route): { operationId: string; [field: string]: unknown } {
+/** Converts a route to an OpenAPI operation. Details that OpenAPI has no field for become `x-` extensions. */
+export function toOpenApiOperation(route: Route): { operationId: string; [field: string]: unknown } {
   return {
     operationId: route.id,
     summary: route.summary,
-    ...(route.says !== undefined && { description: route.says }),
+    ...(route.description !== undefined && { description: route.description }),
     tags: [route.group],
-    security: securityOf(route),
-    parameters: [...inPath(route), ...inQuery(route), ...inHeaders(route)],
-    ...bodyOf(route),
-    responses: responsesOf(route),
+    security: getSecurityRequirements(route),
+    parameters: [...buildPathParameters(route), ...buildQueryParameters(route), ...buildHeaderParameters(route)],
+    ...buildRequestBody(route),
+    responses: buildResponses(route),
     'x-roles': route.roles,
-    'x-body-at-most': route.bodyAtMost,
+    'x-max-body-bytes': route.maxBodyBytes,
     ...(route.only !== undefined && { 'x-only': route.only }),
   };
 }
 
-function inPath(route: Route): object[] {
+function buildPathParameters(route: Route): object[] {
   return [...route.path.matchAll(/:(\w+)/g)].map(([, name = '']) => {
-    const known = parameters[name];
-    const schema = known === undefined ? { type: 'string' } : schemaOf(known.schema);
-    return { name, in: 'path', required: true, schema, ...(known && { description: known.says }) };
+    const parameter = pathParameters[name];
+    const schema = parameter === undefined ? { type: 'string' } : toJsonSchema(parameter.schema);
+    return { name, in: 'path', required: true, schema, ...(parameter && { description: parameter.description }) };
   });
 }
 
-function inQuery(route: Route): object[] {
+function buildQueryParameters(route: Route): object[] {
   if (route.query === undefined) return [];
-  const { properties = {}, required = [] } = schemaOf(route.query) as {
+  const { properties = {}, required = [] } = toJsonSchema(route.query) as {
     properties?: Record<string, JsonSchema>;
     required?: string[];
   };
@@ -47,36 +47,36 @@ function inQuery(route: Route): object[] {
   }));
 }
 
-function inHeaders(route: Route): object[] {
-  const named: object[] = [];
-  if (route.once !== undefined && route.once !== 'needless')
-    named.push({ $ref: '#/components/parameters/IdempotencyKey' });
-  if (route.ifMatch === 'needed') named.push({ $ref: '#/components/parameters/IfMatchNeeded' });
-  if (route.ifMatch === 'taken') named.push({ $ref: '#/components/parameters/IfMatch' });
-  return named;
+function buildHeaderParameters(route: Route): object[] {
+  const headers: object[] = [];
+  if (route.idempotency !== undefined && route.idempotency !== 'inherent')
+    headers.push({ $ref: '#/components/parameters/IdempotencyKey' });
+  if (route.ifMatch === 'required') headers.push({ $ref: '#/components/parameters/IfMatchRequired' });
+  if (route.ifMatch === 'optional') headers.push({ $ref: '#/components/parameters/IfMatch' });
+  return headers;
 }
 
-function bodyOf(route: Route): { requestBody?: object } {
+function buildRequestBody(route: Route): { requestBody?: object } {
   if (route.body !== undefined)
-    return { requestBody: { required: true, content: { 'application/json': { schema: schemaOf(route.body) } } } };
-  // Whatever a sender sends: its own documentation says what that is.
-  return route.bodyAtMost === 0 ? {} : { requestBody: { content: { 'application/json': { schema: {} } } } };
+    return { requestBody: { required: true, content: { 'application/json': { schema: toJsonSchema(route.body) } } } };
+  // The alert source defines the payload format.
+  return route.maxBodyBytes === 0 ? {} : { requestBody: { content: { 'application/json': { schema: {} } } } };
 }
 
-function responsesOf(route: Route): Record<string, object> {
-  const responses: Record<string, object> = refusalsOf(route);
+function buildResponses(route: Route): Record<string, object> {
+  const responses: Record<string, object> = buildErrorResponses(route);
   for (const status of route.statuses) {
-    // A status may be both: not ready is an answer, and so is a home that cannot be reached.
-    const refused = refusalOf(route, status);
+    // A status can have both kinds of body: 503 is a readiness result or an Unavailable error.
+    const errorResponse = findErrorResponse(route, status);
     responses[status] = {
-      ...refused,
-      description: refused?.description ?? route.summary,
+      ...errorResponse,
+      description: errorResponse?.description ?? route.summary,
       ...(route.etag && { headers: { ETag: { $ref: '#/components/headers/ETag' } } }),
-      content: { ...contentOf(route), ...refused?.content },
+      content: { ...buildContent(route), ...errorResponse?.content },
     };
   }
   return responses;
 }
 
-const contentOf = ({ answer }: Route): object =>
-  answer === Bytes ? { 'application/octet-stream': {} } : { 'application/json': { schema: schemaOf(answer) } };
+const buildContent = ({ response }: Route): object =>
+  response === Bytes ? { 'application/octet-stream': {} } : { 'application/json': { schema: toJsonSchema(response) } };

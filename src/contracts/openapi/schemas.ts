@@ -1,71 +1,76 @@
 import * as z from 'zod';
-import { nouns } from '../api/nouns.ts';
+import { namedSchemas } from './components.ts';
 
-/** A JSON Schema (2020-12) as far as it is touched here. */
+/** A JSON Schema (draft 2020-12). */
 export type JsonSchema = { [key: string]: unknown };
 
-const place = (name: string): string => `#/components/schemas/${name}`;
-const names = new Map<z.ZodType, string>(Object.entries(nouns).map(([name, [schema]]) => [schema, name]));
-/** By what name a shape is known; undefined for one that stands only where it is used. */
-export const nameOf = (schema: z.ZodType): string | undefined => names.get(schema);
+const toSchemaRef = (name: string): string => `#/components/schemas/${name}`;
+const names = new Map<z.ZodType, string>(Object.entries(namedSchemas).map(([name, [schema]]) => [schema, name]));
+/** Returns the component name of a schema, or undefined if it is inlined. */
+export const getSchemaName = (schema: z.ZodType): string | undefined => names.get(schema);
 
-/** A shape where it is used: its name, when it has one. */
-export function schemaOf(schema: z.ZodType): JsonSchema {
-  const name = nameOf(schema);
-  return name === undefined ? tidied(z.toJSONSchema(schema, { io: 'input' })) : { $ref: place(name) };
+/** Returns a `$ref` for a named schema and an inline JSON Schema otherwise. */
+export function toJsonSchema(schema: z.ZodType): JsonSchema {
+  const name = getSchemaName(schema);
+  return name === undefined
+    ? stripRedundantKeywords(z.toJSONSchema(schema, { io: 'input' }))
+    : { $ref: toSchemaRef(name) };
 }
 
 /**
- * Every shape that has a name. Answers may gain fields, so they are described open; what is taken is described closed, as it
- * is read: `bodies` are the shapes that are sent.
+ * Builds `components.schemas`. Response schemas allow additional properties, because responses may gain fields.
+ *
+ * @param bodies - The request body schemas. These and the schemas they reference stay strict.
  */
-export function componentSchemas(bodies: readonly z.ZodType[]): Record<string, JsonSchema> {
-  const answers = generated('output');
-  const requests = generated('input');
-  const sent = reachable(
+export function buildComponentSchemas(bodies: readonly z.ZodType[]): Record<string, JsonSchema> {
+  const responses = generateSchemas('output');
+  const requests = generateSchemas('input');
+  const requestNames = findReachable(
     requests,
-    bodies.map(nameOf).filter((name) => name !== undefined),
+    bodies.map(getSchemaName).filter((name) => name !== undefined),
   );
   return Object.fromEntries(
-    Object.entries(nouns).map(([name, [, description]]) => {
-      const schema = sent.has(name) ? requests[name] : opened(answers[name]);
+    Object.entries(namedSchemas).map(([name, [, description]]) => {
+      const schema = requestNames.has(name) ? requests[name] : allowAdditionalProperties(responses[name]);
       return [name, { description, ...(schema as JsonSchema) }];
     }),
   );
 }
 
-function generated(io: 'input' | 'output'): Record<string, JsonSchema> {
+function generateSchemas(io: 'input' | 'output'): Record<string, JsonSchema> {
   const registry = z.registry<{ id: string }>();
   for (const [schema, name] of names) registry.add(schema, { id: name });
-  const { schemas } = z.toJSONSchema(registry, { io, uri: place });
-  return Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, tidied(schema)]));
+  const { schemas } = z.toJSONSchema(registry, { io, uri: toSchemaRef });
+  return Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, stripRedundantKeywords(schema)]));
 }
 
-/** Without what says nothing: where it came from, and bounds that are those of every integer. */
-function tidied(schema: unknown): JsonSchema {
-  return mapped(schema, ({ $schema: _schema, $id: _id, ...rest }) => {
+/** Removes `$schema`, `$id` and the safe-integer bounds that zod adds to every integer. */
+function stripRedundantKeywords(schema: unknown): JsonSchema {
+  return mapSchema(schema, ({ $schema: _schema, $id: _id, ...rest }) => {
     if (rest.minimum === Number.MIN_SAFE_INTEGER) delete rest.minimum;
     if (rest.maximum === Number.MAX_SAFE_INTEGER) delete rest.maximum;
     return rest;
   });
 }
 
-const opened = (schema: unknown): JsonSchema =>
-  mapped(schema, ({ additionalProperties, ...rest }) => ({
+const allowAdditionalProperties = (schema: unknown): JsonSchema =>
+  mapSchema(schema, ({ additionalProperties, ...rest }) => ({
     ...rest,
     ...(additionalProperties !== undefined && additionalProperties !== false && { additionalProperties }),
   }));
 
-function mapped(value: unknown, change: (schema: JsonSchema) => JsonSchema): JsonSchema {
-  const inner = (part: unknown): unknown => {
-    if (Array.isArray(part)) return part.map(inner);
+function mapSchema(value: unknown, transform: (schema: JsonSchema) => JsonSchema): JsonSchema {
+  const visit = (part: unknown): unknown => {
+    if (Array.isArray(part)) return part.map(visit);
     if (typeof part !== 'object' || part === null) return part;
-    return Object.fromEntries(Object.entries(change(part as JsonSchema)).map(([name, it]) => [name, inner(it)]));
+    return Object.fromEntries(
+      Object.entries(transform(part as JsonSchema)).map(([name, child]) => [name, visit(child)]),
+    );
   };
-  return inner(value) as JsonSchema;
+  return visit(value) as JsonSchema;
 }
 
-function reachable(schemas: Record<string, JsonSchema>, from: readonly string[]): Set<string> {
+function findReachable(schemas: Record<string, JsonSchema>, roots: readonly string[]): Set<string> {
   const seen = new Set<string>();
   const visit = (name: string): void => {
     if (seen.has(name)) return;
@@ -73,6 +78,6 @@ function reachable(schemas: Record<string, JsonSchema>, from: readonly string[])
     for (const [, next] of JSON.stringify(schemas[name]).matchAll(/"#\/components\/schemas\/(\w+)"/g))
       visit(next ?? '');
   };
-  for (const name of from) visit(name);
+  for (const name of roots) visit(name);
   return seen;
 }

@@ -1,48 +1,54 @@
-import type { Route } from '../route.ts';
+import type { Route } from '../api/routes/route.ts';
 
+/** The authentication methods of the API. */
 export const securitySchemes = {
   bearer: {
     type: 'http',
     scheme: 'bearer',
-    description:
-      "A person's token: of the OIDC issuer that `/config.json` names, or one that a home on one machine gave out.",
+    description: 'A token from the OIDC issuer listed in `/config.json`, or an API token in local mode.',
   },
   session: {
     type: 'apiKey',
     in: 'cookie',
     name: 'mendgate_session',
     description:
-      'A home on one machine only, for its console. Everything but GET also needs an equal `Origin` and the header `x-mendgate: console`.',
+      'The console session in local mode. Requests other than GET also need a matching `Origin` and the header `x-mendgate: console`.',
   },
-  hookBearer: {
+  webhookBearer: {
     type: 'http',
     scheme: 'bearer',
-    description: "The hook's secret, for senders that send a bearer token.",
+    description: 'The webhook secret as a bearer token.',
   },
-  hookBasic: { type: 'http', scheme: 'basic', description: "The hook's user and, as password, its secret." },
-  hookHeader: {
+  webhookBasic: {
+    type: 'http',
+    scheme: 'basic',
+    description: 'The webhook user name, with the secret as the password.',
+  },
+  webhookHeader: {
     type: 'apiKey',
     in: 'header',
     name: 'x-mendgate-secret',
-    description: "The hook's secret in a header; which one it is, the hook's record says.",
+    description: 'The webhook secret in the custom header configured for the webhook.',
   },
   ticket: {
     type: 'apiKey',
     in: 'query',
     name: 'ticket',
-    description: 'A ticket of one use that a signed-in person has asked for.',
+    description: 'A single-use WebSocket ticket issued to a signed-in user.',
   },
 } as const;
 
-/** Any one of these is enough. A route that is open to anybody asks for none. */
-export function securityOf({ auth }: Pick<Route, 'auth'>): Partial<Record<keyof typeof securitySchemes, []>>[] {
+/** Returns the alternative security requirements of a route. The list is empty for public routes. */
+export function getSecurityRequirements({
+  auth,
+}: Pick<Route, 'auth'>): Partial<Record<keyof typeof securitySchemes, []>>[] {
   switch (auth) {
-    case 'person':
+    case 'user':
       return [{ bearer: [] }, { session: [] }];
-    // A hook for topics of Amazon SNS takes neither: there the signature in each message is the proof.
-    case 'hook':
-      return [{ hookBearer: [] }, { hookBasic: [] }, { hookHeader: [] }];
-    // A link proves itself in the body, where OpenAPI knows no proof.
+    // SNS webhooks use message signatures instead of these.
+    case 'webhook':
+      return [{ webhookBearer: [] }, { webhookBasic: [] }, { webhookHeader: [] }];
+    // OpenAPI cannot describe credentials in the request body.
     case 'link':
     case 'none':
       return [];

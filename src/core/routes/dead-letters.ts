@@ -1,76 +1,82 @@
-import { Paging } from '../../contracts/api/page.ts';
-import { Fault } from '../../contracts/fault.ts';
-import { tenantLog } from '../../contracts/log.ts';
-import type { QueuedDelivery } from '../incident/arrival.ts';
-import { toBase64 } from '../intake/base64.ts';
-import { parseDelivery } from '../intake/parse-delivery.ts';
-import { commit } from '../ledger/commit.ts';
-import { sha256Hex } from '../ledger/digest.ts';
-import { keys, lists } from '../ledger/keys.ts';
-import { load, need } from '../ledger/load.ts';
-import { change, readAs, shapes } from '../ledger/shapes.ts';
-import { handlers, ok, paramOf, personOf, queryOf } from './route.ts';
+import { PageQuery } from '../../contracts/api/common.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import type { QueuedDelivery } from '../alerts/incoming.ts';
+import { parseDelivery } from '../alerts/parse-delivery.ts';
+import { commit } from '../store/commit.ts';
+import { sha256Hex } from '../store/hash.ts';
+import { indexes, keys } from '../store/keys.ts';
+import { loadItem, requireItem } from '../store/read.ts';
+import { parseItem, schemas, updateItem } from '../store/schemas.ts';
+import { defineHandlers, getCaller, getPathParam, ok, parseQuery } from './handler.ts';
 
-export const deadLetters = handlers('dead-letters', {
-  'list-dead-letters': async ({ records }, request) => {
-    const { limit, cursor } = queryOf(request, Paging);
-    const page = await records.browse({
-      list: lists.deadLetters(personOf(request).tenant),
+/** Handlers for reading and replaying dead letters. */
+export const deadLetterHandlers = defineHandlers('dead-letters', {
+  'list-dead-letters': async ({ store }, request) => {
+    const { limit, cursor } = parseQuery(request, PageQuery);
+    const page = await store.queryIndex({
+      list: indexes.deadLetters(getCaller(request).tenant),
       newestFirst: true,
       limit,
       ...(cursor !== undefined && { cursor }),
     });
-    return ok({ items: page.items.map((item) => readAs(shapes.deadLetter, item).value), cursor: page.cursor ?? null });
+    return ok({
+      items: page.items.map((item) => parseItem(schemas.deadLetter, item).value),
+      cursor: page.cursor ?? null,
+    });
   },
-  'get-dead-letter': async ({ records, objects }, request) => {
-    const id = paramOf(request, 'letter');
-    const letter = await need(
-      records,
-      shapes.deadLetter,
-      keys.deadLetter(personOf(request).tenant, id),
+  'get-dead-letter': async ({ store, objects }, request) => {
+    const id = getPathParam(request, 'deadLetter');
+    const deadLetter = await requireItem(
+      store,
+      schemas.deadLetter,
+      keys.deadLetter(getCaller(request).tenant, id),
       `dead letter ${id}`,
     );
-    const bytes = await objects.get(letter.value.raw);
-    return ok({ ...letter.value, text: bytes === undefined ? null : new TextDecoder().decode(bytes) });
+    const bytes = await objects.get(deadLetter.value.raw);
+    return ok({ ...deadLetter.value, text: bytes === undefined ? null : new TextDecoder().decode(bytes) });
   },
-  /** Takes it again: as it came, or as the body of this request when a person has mended it. */
-  'replay-dead-letter': async ({ records, objects, alerts, clock, ids }, request) => {
-    const id = paramOf(request, 'letter');
-    const { tenant } = personOf(request);
-    const letter = await need(records, shapes.deadLetter, keys.deadLetter(tenant, id), `dead letter ${id}`);
-    const { hook: hookId, source, contentType, raw } = letter.value;
+  /** Queues the original payload again, or the request body if the user supplies a corrected one. */
+  'replay-dead-letter': async ({ store, objects, alerts, clock, ids }, request) => {
+    const id = getPathParam(request, 'deadLetter');
+    const { tenant } = getCaller(request);
+    const deadLetter = await requireItem(store, schemas.deadLetter, keys.deadLetter(tenant, id), `dead letter ${id}`);
+    const { webhook: webhookId, source, contentType, raw } = deadLetter.value;
     const bytes = request.body.length > 0 ? request.body : await objects.get(raw);
-    const hook = await load(records, shapes.hook, keys.hook(hookId));
-    if (bytes === undefined || hook === undefined)
-      throw new Fault('Impossible', 'its bytes or its hook are gone', 'Send the alarm again from its source.');
+    const webhook = await loadItem(store, schemas.webhook, keys.webhook(webhookId));
+    if (bytes === undefined || webhook === undefined)
+      throw new MendgateError(
+        'Unprocessable',
+        'the payload or webhook of this dead letter no longer exists',
+        'Send the alert again from its source.',
+      );
     const receivedAt = clock.now();
-    // Still unreadable: the person hears it now, and nothing new is kept.
+    // If the payload is still invalid, the error goes to the caller and no new dead letter is created.
     const parsed = parseDelivery({ source, bytes, contentType: contentType || 'application/json', receivedAt });
     const delivery: QueuedDelivery = {
       id: ids.next(),
       tenant,
-      hook: hookId,
+      webhook: webhookId,
       source,
-      cluster: hook.value.cluster,
+      cluster: webhook.value.cluster,
       receivedAt,
       contentType: contentType || 'application/json',
-      bytes: toBase64(bytes),
+      bytes: Buffer.from(bytes).toString('base64'),
     };
-    // Noted before it is done: whoever puts an alarm in by hand stands in the audit, whatever happens in between. Until the
-    // queue has it nobody is told that it was taken, and may do it again.
-    await commit<null>(records, { tenant, incident: tenantLog }, async () => {
-      const now = await need(records, shapes.deadLetter, keys.deadLetter(tenant, id), `dead letter ${id}`);
+    // Write the audit entry first, so that no replay goes unrecorded. If queuing then fails, the caller can retry.
+    await commit<null>(store, { tenant, incident: tenantLogId }, async () => {
+      const current = await requireItem(store, schemas.deadLetter, keys.deadLetter(tenant, id), `dead letter ${id}`);
       return {
         output: null,
-        writes: [change(shapes.deadLetter, now, { ...now.value, replayedAt: receivedAt })],
+        writes: [updateItem(schemas.deadLetter, current, { ...current.value, replayedAt: receivedAt })],
         log: [
           {
             at: receivedAt,
-            actor: { kind: 'person', id: personOf(request).id },
+            actor: { kind: 'user', id: getCaller(request).id },
             event: 'dead_letter_replayed',
-            about: id,
+            subject: id,
             detail: {
-              hook: hookId,
+              webhook: webhookId,
               delivery: delivery.id,
               corrected: request.body.length > 0,
               sha256: sha256Hex(bytes),

@@ -1,88 +1,109 @@
-import type { PodState, ReportSummary } from '../../contracts/api/diagnoses.ts';
-import { Paging } from '../../contracts/api/page.ts';
-import { Fault } from '../../contracts/fault.ts';
-import type { Instant } from '../../contracts/instant.ts';
-import { type KubeObject, Pod } from '../../contracts/kube.ts';
-import { plainLine } from '../../contracts/plain-text.ts';
-import { DiagnosisRequest, type Report } from '../../contracts/report.ts';
-import { ownCluster } from '../access/own-cluster.ts';
-import { diagnose } from '../diagnosis/diagnose.ts';
-import { containersOf, isReady } from '../diagnosis/pods/pod-state.ts';
-import { collectWorld } from '../evidence/collect.ts';
-import { keys, lists } from '../ledger/keys.ts';
-import { need } from '../ledger/load.ts';
-import { create, readAs, shapes } from '../ledger/shapes.ts';
-import { suggestionsFor } from '../planning/propose.ts';
-import { redactText } from '../policy/redact-text.ts';
-import { bodyOf, handlers, ok, paramOf, personOf, queryOf } from './route.ts';
+import { PageQuery } from '../../contracts/api/common.ts';
+import type { PodSummary, ReportSummary } from '../../contracts/api/diagnoses.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { sanitizeLine } from '../../contracts/common/text.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import { DiagnosisRequest, type Report } from '../../contracts/diagnosis/report.ts';
+import { type KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
+import { assertTenantCluster } from '../auth/webhooks.ts';
+import { collectClusterState } from '../diagnosis/engine/collect/collect.ts';
+import { diagnose } from '../diagnosis/engine/diagnose.ts';
+import { isReady, listContainers } from '../diagnosis/model/pods/pod-state.ts';
+import { suggestRemediations } from '../planning/suggestions.ts';
+import { redactText } from '../policy/redaction.ts';
+import { indexes, keys } from '../store/keys.ts';
+import { requireItem } from '../store/read.ts';
+import { createItem, parseItem, schemas } from '../store/schemas.ts';
+import { defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
 
-const findingsAtMost = 25;
+const maxFindings = 25;
 
-/** Diagnoses that somebody asks for: no alarm, no incident, nothing planned or changed. Each is kept. */
-export const diagnoses = handlers('diagnoses', {
-  'make-diagnosis': async ({ clock, ids, records, clusters, settings }, request) => {
-    const { tenant, id: by } = personOf(request);
-    const asked = bodyOf(request, DiagnosisRequest);
+/** Handlers for on-demand diagnoses. Results are stored, but no incident is opened and the cluster is not changed. */
+export const diagnosisHandlers = defineHandlers('diagnoses', {
+  'create-diagnosis': async ({ clock, ids, store, clusters, settings }, request) => {
+    const { tenant, id: by } = getCaller(request);
+    const input = parseBody(request, DiagnosisRequest);
     const at = clock.now();
-    const { cluster: source, namespace, object } = asked;
-    await ownCluster(records, tenant, source);
-    const within = namespace === undefined ? {} : { namespace };
-    const scope = { ...within, ...(object !== undefined && { object: { ...object, ...within } }) };
+    const { cluster: source, namespace, object } = input;
+    await assertTenantCluster(store, tenant, source);
+    const namespaceScope = namespace === undefined ? {} : { namespace };
+    const scope = { ...namespaceScope, ...(object !== undefined && { object: { ...object, ...namespaceScope } }) };
     const id = ids.next();
     const cluster = await clusters.open(source, 'reader', { session: id });
-    const rules = (await settings.read(tenant, 'diagnosis')).value;
-    const bounds = (await settings.read(tenant, 'guardrails')).value;
-    const world = await collectWorld({ cluster, source, at, scope, settings: rules, inItsTime: true });
-    const { diagnosis } = diagnose(world, scope, (judgement) => suggestionsFor(judgement, bounds, world));
-    const findings = diagnosis.findings.slice(0, findingsAtMost);
-    const more = diagnosis.findings.length - findings.length;
-    const report: Report = { id, at, by, asked, diagnosis: { ...diagnosis, findings }, more };
-    await records.write([create(shapes.report, keys.report(tenant, id), { tenant, ...report })]);
+    const diagnosisSettings = (await settings.read(tenant, 'diagnosis')).value;
+    const guardrails = (await settings.read(tenant, 'guardrails')).value;
+    const clusterState = await collectClusterState({
+      cluster,
+      source,
+      at,
+      scope,
+      settings: diagnosisSettings,
+      useClusterClock: true,
+    });
+    const { diagnosis } = diagnose(clusterState, scope, (analysis) =>
+      suggestRemediations(analysis, guardrails, clusterState),
+    );
+    const findings = diagnosis.findings.slice(0, maxFindings);
+    const omitted = diagnosis.findings.length - findings.length;
+    const report: Report = {
+      id,
+      at,
+      by,
+      request: input,
+      diagnosis: { ...diagnosis, findings },
+      omittedFindings: omitted,
+    };
+    await store.write([createItem(schemas.report, keys.report(tenant, id), { tenant, ...report })]);
     return { status: 201, body: report };
   },
-  'list-diagnoses': async ({ records }, request) => {
-    const { limit, cursor } = queryOf(request, Paging);
-    const list = lists.reports(personOf(request).tenant);
-    const page = await records.browse({ list, newestFirst: true, limit, ...(cursor !== undefined && { cursor }) });
-    const items = page.items.map((item) => summaryOf(readAs(shapes.report, item).value));
+  'list-diagnoses': async ({ store }, request) => {
+    const { limit, cursor } = parseQuery(request, PageQuery);
+    const list = indexes.reports(getCaller(request).tenant);
+    const page = await store.queryIndex({ list, newestFirst: true, limit, ...(cursor !== undefined && { cursor }) });
+    const items = page.items.map((item) => summarizeReport(parseItem(schemas.report, item).value));
     return ok({ items, cursor: page.cursor ?? null });
   },
-  'get-diagnosis': async ({ records }, request) => {
-    const id = paramOf(request, 'diagnosis');
-    const stored = await need(records, shapes.report, keys.report(personOf(request).tenant, id), `diagnosis ${id}`);
+  'get-diagnosis': async ({ store }, request) => {
+    const id = getPathParam(request, 'diagnosis');
+    const stored = await requireItem(
+      store,
+      schemas.report,
+      keys.report(getCaller(request).tenant, id),
+      `diagnosis ${id}`,
+    );
     const { tenant: _, ...report } = stored.value;
     return ok(report);
   },
-  'get-pod': async ({ clock, ids, records, clusters }, request) => {
-    const [source, namespace] = [paramOf(request, 'cluster'), paramOf(request, 'namespace')];
-    const name = paramOf(request, 'pod');
-    await ownCluster(records, personOf(request).tenant, source);
+  'get-pod': async ({ clock, ids, store, clusters }, request) => {
+    const [source, namespace] = [getPathParam(request, 'cluster'), getPathParam(request, 'namespace')];
+    const name = getPathParam(request, 'pod');
+    await assertTenantCluster(store, getCaller(request).tenant, source);
     const cluster = await clusters.open(source, 'reader', { session: ids.next() });
-    const found = await cluster.get({ kind: 'Pod', namespace, name });
-    if (found === undefined)
-      throw new Fault(
+    const pod = await cluster.get({ kind: 'Pod', namespace, name });
+    if (pod === undefined)
+      throw new MendgateError(
         'NotFound',
-        `there is no pod ${namespace}/${name}`,
-        'It may have another name by now: list them.',
+        `pod ${namespace}/${name} not found`,
+        'The pod may have been replaced. List the pods to find its current name.',
       );
-    return ok(podState(found, clock.now()));
+    return ok(summarizePod(pod, clock.now()));
   },
 });
 
-function summaryOf({ id, at, by, asked, diagnosis, more }: Report): ReportSummary {
+function summarizeReport({ id, at, by, request: input, diagnosis, omittedFindings: omitted }: Report): ReportSummary {
   const [first] = diagnosis.findings;
   return {
     id,
     at,
     by,
-    asked,
+    request: input,
     healthy: diagnosis.healthy,
-    findings: diagnosis.findings.length + more,
-    ...(first !== undefined && { first: `${first.cause.title}: ${first.object.kind} ${first.object.name}` }),
+    findings: diagnosis.findings.length + omitted,
+    ...(first !== undefined && { topFinding: `${first.cause.title}: ${first.object.kind} ${first.object.name}` }),
   };
 }
 
-function podState(object: KubeObject, at: Instant): PodState {
+function summarizePod(object: KubeObject, at: Instant): PodSummary {
   const pod = Pod.parse(object);
   return {
     at,
@@ -91,18 +112,22 @@ function podState(object: KubeObject, at: Instant): PodState {
     phase: pod.status?.phase ?? 'Unknown',
     ready: isReady(pod),
     ...(pod.spec.nodeName !== undefined && { node: pod.spec.nodeName }),
-    containers: containersOf(pod).map(({ spec, status }) => {
-      const [state, how] = Object.entries(status.state ?? {})[0] ?? ['unknown', {}];
-      const { reason = '', message = '', exitCode } = how as { reason?: string; message?: string; exitCode?: number };
+    containers: listContainers(pod).map(({ spec, status }) => {
+      const [state, details] = Object.entries(status.state ?? {})[0] ?? ['unknown', {}];
+      const {
+        reason = '',
+        message = '',
+        exitCode,
+      } = details as { reason?: string; message?: string; exitCode?: number };
       const parts = [reason, exitCode === undefined ? '' : `exit ${exitCode}`, message].filter((part) => part !== '');
-      const says = redactText(plainLine(parts.join(', '))).slice(0, 300);
+      const summary = redactText(sanitizeLine(parts.join(', '))).slice(0, 300);
       return {
         name: spec.name,
         image: spec.image ?? '',
         ready: status.ready,
         restarts: status.restartCount,
         state,
-        says,
+        message: summary,
       };
     }),
   };

@@ -1,78 +1,82 @@
-import { LogPaging } from '../../contracts/api/log.ts';
-import { Paging } from '../../contracts/api/page.ts';
-import { Fault } from '../../contracts/fault.ts';
-import { approvalsOf } from '../approvals/standing.ts';
-import { everythingOf } from '../incident/everything.ts';
-import { holdName } from '../incident/find-hold.ts';
-import { keys, lists, partitionOf, prefixes } from '../ledger/keys.ts';
-import { load, loadAll, need } from '../ledger/load.ts';
-import { readAs, shapes } from '../ledger/shapes.ts';
-import { handlers, ok, paramOf, personOf, queryOf } from './route.ts';
+import { PageQuery } from '../../contracts/api/common.ts';
+import { AuditLogQuery } from '../../contracts/api/incidents.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { formatApprovalName } from '../approvals/requests.ts';
+import { summarizeApprovals } from '../approvals/views.ts';
+import { loadIncidentDetails } from '../incidents/details.ts';
+import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../store/read.ts';
+import { parseItem, schemas } from '../store/schemas.ts';
+import { defineHandlers, getCaller, getPathParam, ok, parseQuery } from './handler.ts';
 
-export const incidents = handlers('incidents', {
-  'list-incidents': async ({ records }, request) => {
-    const { limit, cursor } = queryOf(request, Paging);
-    const page = await records.browse({
-      list: lists.incidents(personOf(request).tenant),
+/** Handlers for reading incidents, their audit logs and their alerts. */
+export const incidentHandlers = defineHandlers('incidents', {
+  'list-incidents': async ({ store }, request) => {
+    const { limit, cursor } = parseQuery(request, PageQuery);
+    const page = await store.queryIndex({
+      list: indexes.incidents(getCaller(request).tenant),
       newestFirst: true,
       limit,
       ...(cursor !== undefined && { cursor }),
     });
-    return ok({ items: page.items.map((item) => readAs(shapes.incident, item).value), cursor: page.cursor ?? null });
+    return ok({
+      items: page.items.map((item) => parseItem(schemas.incident, item).value),
+      cursor: page.cursor ?? null,
+    });
   },
-  'get-incident': async ({ records }, request) => {
-    const { tenant } = personOf(request);
-    const id = paramOf(request, 'incident');
-    const head = await need(records, shapes.incident, keys.incident(tenant, id), `incident ${id}`);
-    return ok(await everythingOf(records, head.value), { etag: `"${head.rev}"` });
+  'get-incident': async ({ store }, request) => {
+    const { tenant } = getCaller(request);
+    const id = getPathParam(request, 'incident');
+    const head = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
+    return ok(await loadIncidentDetails(store, head.value), { etag: `"${head.rev}"` });
   },
-  'get-incident-approvals': async ({ records }, request) => {
-    const { tenant } = personOf(request);
-    const id = paramOf(request, 'incident');
-    const { value: incident } = await need(records, shapes.incident, keys.incident(tenant, id), `incident ${id}`);
-    const pk = partitionOf(tenant, id);
-    const [holds, proposals] = await Promise.all([
-      loadAll(records, shapes.hold, pk, prefixes.hold),
-      loadAll(records, shapes.proposal, pk, prefixes.proposal),
+  'get-incident-approvals': async ({ store }, request) => {
+    const { tenant } = getCaller(request);
+    const id = getPathParam(request, 'incident');
+    const { value: incident } = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
+    const pk = incidentPartition(tenant, id);
+    const [approvalRequests, proposals] = await Promise.all([
+      loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest),
+      loadItems(store, schemas.proposal, pk, prefixes.proposal),
     ]);
     return ok(
-      approvalsOf({
+      summarizeApprovals({
         incident,
-        holds: holds.map(({ value }) => value),
+        approvalRequests: approvalRequests.map(({ value }) => value),
         proposals: proposals.map(({ value }) => value),
-        nameOf: holdName,
+        formatName: formatApprovalName,
       }),
     );
   },
-  'get-incident-log': async ({ records }, request) => {
-    const { tenant } = personOf(request);
-    const id = paramOf(request, 'incident');
-    const { after, cursor, limit } = queryOf(request, LogPaging);
-    const head = await load(records, shapes.logHead, keys.logHead(tenant, id));
+  'get-incident-log': async ({ store }, request) => {
+    const { tenant } = getCaller(request);
+    const id = getPathParam(request, 'incident');
+    const { after, cursor, limit } = parseQuery(request, AuditLogQuery);
+    const head = await loadItem(store, schemas.logHead, keys.logHead(tenant, id));
     if (head === undefined)
-      throw new Fault('NotFound', `there is no incident ${id}`, 'Check the id: `mendgate incidents` lists them.');
-    const page = await records.query({
-      pk: partitionOf(tenant, id),
+      throw new MendgateError('NotFound', `incident ${id} not found`, 'Run `mendgate incidents list` to find the ID.');
+    const page = await store.query({
+      pk: incidentPartition(tenant, id),
       prefix: prefixes.log,
       after: keys.log(tenant, id, cursor ?? after).sk,
       limit,
     });
-    const items = page.items.map((item) => readAs(shapes.log, item).value);
-    const more = page.cursor === undefined ? undefined : items.at(-1);
-    return ok({ items, cursor: more === undefined ? null : String(more.seq), seq: head.value.seq });
+    const items = page.items.map((item) => parseItem(schemas.log, item).value);
+    const lastEntry = page.cursor === undefined ? undefined : items.at(-1);
+    return ok({ items, cursor: lastEntry === undefined ? null : String(lastEntry.seq), seq: head.value.seq });
   },
-  'get-alert-raw': async ({ records, objects }, request) => {
-    const { tenant } = personOf(request);
-    const [incident, alert] = [paramOf(request, 'incident'), paramOf(request, 'alert')];
-    const record = await load(records, shapes.alert, keys.alert(tenant, incident, alert));
+  'get-alert-raw': async ({ store, objects }, request) => {
+    const { tenant } = getCaller(request);
+    const [incident, alert] = [getPathParam(request, 'incident'), getPathParam(request, 'alert')];
+    const record = await loadItem(store, schemas.alert, keys.alert(tenant, incident, alert));
     const bytes = record && (await objects.get(record.value.raw));
     if (bytes === undefined)
-      throw new Fault(
+      throw new MendgateError(
         'NotFound',
         `incident ${incident} has no alert ${alert}`,
-        'Check the ids: `mendgate incident ID` lists its alerts.',
+        'Run `mendgate incidents show ID` to list its alerts.',
       );
-    // Never as the type it claims: what arrived is data, and a browser must not run it.
+    // Ignore the sender's content type, so that a browser never executes the untrusted payload.
     return ok(bytes, {
       'content-type': 'application/octet-stream',
       'content-disposition': 'attachment',

@@ -1,62 +1,84 @@
-import { type OpenedLink, OpenLinkRequest } from '../../contracts/api/links.ts';
-import { Fault } from '../../contracts/fault.ts';
-import type { FindingRecord } from '../../contracts/incident.ts';
-import type { Decision, Hold } from '../../contracts/remediation.ts';
-import { anotherPlan, expired, forged } from '../approvals/check-link.ts';
-import { type HoldLink, linksSecret, readLink } from '../approvals/link.ts';
-import { mayDecide } from '../incident/approvers.ts';
-import { noteKey } from '../incident/notices.ts';
-import { shownHold } from '../incident/shown-hold.ts';
-import { keys, partitionOf, prefixes } from '../ledger/keys.ts';
-import { load, loadAll, need } from '../ledger/load.ts';
-import { shapes } from '../ledger/shapes.ts';
-import { withoutSecrets } from '../policy/secret-value.ts';
-import type { Records } from '../ports.ts';
-import { bodyOf, handlers, ok } from './route.ts';
+import { OpenLinkRequest, type OpenLinkResponse } from '../../contracts/api/links.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { FindingRecord } from '../../contracts/incidents/incident.ts';
+import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
+import { canApprove } from '../approvals/approvers.ts';
+import {
+  type ApprovalLink,
+  expiredLinkError,
+  invalidLinkError,
+  linkSecretName,
+  outdatedLinkError,
+  parseApprovalLink,
+} from '../approvals/link.ts';
+import { getNotificationKey } from '../approvals/notification-records.ts';
+import { toApprovalView } from '../approvals/views.ts';
+import { redactJson } from '../policy/redaction.ts';
+import type { Store } from '../ports.ts';
+import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import { defineHandlers, ok, parseBody } from './handler.ts';
 
 /**
- * What the page behind a letter shows. It reads and writes nothing, whoever asks and however often: mail programs, scanners
- * and previews open what they find. The link is in the body, for addresses are kept in logs along the way.
+ * Serves the data for the approval link page. It has no side effects, because email scanners and previews open links
+ * automatically. The token is sent in the body to keep it out of access logs.
  */
-export const links = handlers('links', {
-  'open-link': async ({ records, clock, secrets }, request) => {
+export const linkHandlers = defineHandlers('links', {
+  'open-link': async ({ store, clock, secrets }, request) => {
     const now = clock.now();
-    const asked = bodyOf(request, OpenLinkRequest);
-    const read = readLink(asked.link, await secrets.read(linksSecret), now);
-    if (read.is === 'forged') throw forged('Unauthorized');
-    if (read.is === 'expired') throw expired(read.link);
-    return ok(await openedLink(records, read.link, now));
+    const input = parseBody(request, OpenLinkRequest);
+    const parsed = parseApprovalLink(input.link, await secrets.read(linkSecretName), now);
+    if (parsed.is === 'forged') throw invalidLinkError('Unauthorized');
+    if (parsed.is === 'expired') throw expiredLinkError(parsed.link);
+    return ok(await loadLinkDetails(store, parsed.link, now));
   },
 });
 
-async function openedLink(records: Records, link: HoldLink, now: string): Promise<OpenedLink> {
+async function loadLinkDetails(store: Store, link: ApprovalLink, now: string): Promise<OpenLinkResponse> {
   const { tenant, incident } = link;
-  const hold = (await load(records, shapes.hold, keys.hold(tenant, incident, link.hold)))?.value;
-  if (hold === undefined || hold.planHash !== link.planHash) throw anotherPlan();
-  const owner = (await load(records, shapes.user, keys.user(tenant, link.approver)))?.value;
-  if (owner === undefined || !mayDecide(owner))
-    throw new Fault(
+  const approvalRequest = (
+    await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, link.approvalRequest))
+  )?.value;
+  if (approvalRequest === undefined || approvalRequest.planHash !== link.planHash) throw outdatedLinkError();
+  const recipient = (await loadItem(store, schemas.user, keys.user(tenant, link.approver)))?.value;
+  if (recipient === undefined || !canApprove(recipient))
+    throw new MendgateError(
       'Forbidden',
-      'whoever this link was sent to may not decide here any more',
-      'Ask an owner, if that is a mistake.',
-      { because: 'no_approver' },
+      'the recipient of this link is no longer an approver',
+      'Contact an owner if this is unexpected.',
+      { reason: 'no_approver' },
     );
-  const pk = partitionOf(tenant, incident);
-  const [head, proposal, remediation, notice, decisions] = await Promise.all([
-    need(records, shapes.incident, keys.incident(tenant, incident), `incident ${incident}`),
-    need(records, shapes.proposal, keys.proposal(tenant, incident, hold.proposal), `proposal ${hold.proposal}`),
-    need(records, shapes.remediation, keys.remediation(tenant, incident, hold.remediation), 'remediation'),
-    load(records, shapes.notice, noteKey(hold, owner.id)),
-    loadAll(records, shapes.decision, pk, prefixes.decision),
+  const pk = incidentPartition(tenant, incident);
+  const [storedIncident, proposal, remediation, notification, decisions] = await Promise.all([
+    requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
+    requireItem(
+      store,
+      schemas.proposal,
+      keys.proposal(tenant, incident, approvalRequest.proposal),
+      `proposal ${approvalRequest.proposal}`,
+    ),
+    requireItem(
+      store,
+      schemas.remediation,
+      keys.remediation(tenant, incident, approvalRequest.remediation),
+      'remediation',
+    ),
+    loadItem(store, schemas.notification, getNotificationKey(approvalRequest, recipient.id)),
+    loadItems(store, schemas.decision, pk, prefixes.decision),
   ]);
-  const record = await load(records, shapes.finding, keys.finding(tenant, incident, remediation.value.finding));
-  const answers = decisions.map(({ value }) => value).filter((it) => it.hold === hold.id);
-  const open = (hold.status === 'pending' || hold.status === 'info_needed') && hold.expiresAt > now;
-  const { id, title, status, reason, cluster, namespace, workload, openedAt, triage } = head.value;
-  const { status: moved, outcome, reason: why, attempt } = remediation.value;
-  // Whoever holds the link need be nobody of ours: texts of senders and of people are shown as the letter shows them.
-  return withoutSecrets<OpenedLink>({
-    hold: shownHold(hold, proposal.value),
+  const record = await loadItem(store, schemas.finding, keys.finding(tenant, incident, remediation.value.finding));
+  const requestDecisions = decisions
+    .map(({ value }) => value)
+    .filter((item) => item.approvalRequest === approvalRequest.id);
+  const open =
+    (approvalRequest.status === 'pending' || approvalRequest.status === 'info_needed') &&
+    approvalRequest.expiresAt > now;
+  const { id, title, status, reason, cluster, namespace, workload, openedAt, triage } = storedIncident.value;
+  const { status: remediationStatus, outcome, reason: remediationReason, attempt } = remediation.value;
+  // The caller may not be signed in, so apply the same redaction as in the email.
+  return redactJson<OpenLinkResponse>({
+    approvalRequest: toApprovalView(approvalRequest, proposal.value),
     incident: {
       id,
       title,
@@ -69,49 +91,54 @@ async function openedLink(records: Records, link: HoldLink, now: string): Promis
       severity: triage?.severity ?? null,
       category: triage?.category ?? null,
     },
-    finding: record === undefined ? null : findingOf(record.value, head.value.diagnosis?.findings),
-    sentTo: { id: owner.id, name: owner.name },
-    usedAt: notice?.value.usedAt ?? null,
+    finding: record === undefined ? null : toFinding(record.value, storedIncident.value.diagnosis?.findings),
+    sentTo: { id: recipient.id, name: recipient.name },
+    usedAt: notification?.value.usedAt ?? null,
     open,
-    ended: open ? null : await endOf(records, hold, answers),
-    remediation: { status: moved, outcome, reason: why, attempt },
+    ended: open ? null : await loadOutcome(store, approvalRequest, requestDecisions),
+    remediation: { status: remediationStatus, outcome, reason: remediationReason, attempt },
   });
 }
 
-/** As the diagnosis shows it: of the judgement alone nobody knows whom it hurts. */
-function findingOf(record: FindingRecord, found: readonly Finding[] = []): Finding {
-  const { object, cause, confidence, evidence } = record.judgement;
-  const same = found.find((it) => it.cause.id === cause.id && JSON.stringify(it.object) === JSON.stringify(object));
+/** Converts a stored finding, taking the affected workloads from the incident's diagnosis. */
+function toFinding(record: FindingRecord, findings: readonly Finding[] = []): Finding {
+  const { object, cause, confidence, evidence } = record.analysis;
+  const match = findings.find(
+    (item) => item.cause.id === cause.id && JSON.stringify(item.object) === JSON.stringify(object),
+  );
   return {
     rank: record.rank,
     object,
     cause,
     confidence,
-    evidence: evidence.map(({ from, says }, at) => ({ id: `e${at + 1}`, from, says })),
-    victims: same?.victims ?? [],
-    actions: record.actions,
+    evidence: evidence.map(({ from, message }, index) => ({ id: `e${index + 1}`, from, message })),
+    affected: match?.affected ?? [],
+    actions: record.actions.map((action) => ({ ...action, executable: true })),
   };
 }
-type Finding = NonNullable<OpenedLink['finding']>;
+type Finding = NonNullable<OpenLinkResponse['finding']>;
 
-async function endOf(
-  records: Records,
-  hold: Hold,
-  answers: readonly Decision[],
-): Promise<NonNullable<OpenedLink['ended']>> {
-  const status = hold.status === 'pending' || hold.status === 'info_needed' ? 'expired' : hold.status;
-  const given = answers
+async function loadOutcome(
+  store: Store,
+  approvalRequest: ApprovalRequest,
+  requestDecisions: readonly Decision[],
+): Promise<NonNullable<OpenLinkResponse['ended']>> {
+  const status =
+    approvalRequest.status === 'pending' || approvalRequest.status === 'info_needed'
+      ? 'expired'
+      : approvalRequest.status;
+  const verdicts = requestDecisions
     .filter(({ verdict }) => verdict !== 'need_more_info')
     .toSorted((a, b) => (a.at < b.at ? -1 : 1));
-  const last = given.at(-1);
-  const named = async ({ by }: Decision) => {
-    const user = await load(records, shapes.user, keys.user(hold.tenant, by));
+  const last = verdicts.at(-1);
+  const loadUserRef = async ({ by }: Decision) => {
+    const user = await loadItem(store, schemas.user, keys.user(approvalRequest.tenant, by));
     return { id: by, name: user?.value.name ?? by };
   };
   return {
     status,
-    by: await Promise.all(given.map(named)),
-    at: status === 'expired' ? hold.expiresAt : (last?.at ?? null),
+    by: await Promise.all(verdicts.map(loadUserRef)),
+    at: status === 'expired' ? approvalRequest.expiresAt : (last?.at ?? null),
     reason: last?.reason ?? null,
   };
 }

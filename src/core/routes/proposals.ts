@@ -1,29 +1,29 @@
-import { Fault } from '../../contracts/fault.ts';
-import { keys } from '../ledger/keys.ts';
-import { need } from '../ledger/load.ts';
-import { shapes } from '../ledger/shapes.ts';
-import { handlers, paramOf, personOf } from './route.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { keys } from '../store/keys.ts';
+import { requireItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import { defineHandlers, getCaller, getPathParam } from './handler.ts';
 
 /**
- * Asking for a run never runs anything: the machine does, once policy and people allow it. What this answers is why it does
- * not run yet, in the words clients of such systems know.
+ * Responds to execution requests with an error that explains the plan's state. Only the workflow executes plans, after
+ * policy evaluation and approval.
  */
-export const proposals = handlers('proposals', {
-  'run-proposal': async ({ records }, request) => {
-    const { tenant } = personOf(request);
-    const name = paramOf(request, 'proposal');
+export const proposalHandlers = defineHandlers('proposals', {
+  'run-proposal': async ({ store }, request) => {
+    const { tenant } = getCaller(request);
+    const name = getPathParam(request, 'proposal');
     const [incident = '', id = ''] = name.split('.');
-    const { value } = await need(
-      records,
-      shapes.proposal,
+    const { value } = await requireItem(
+      store,
+      schemas.proposal,
       keys.proposal(tenant, incident, id),
-      `proposal ${name} (named INCIDENT.PROPOSAL)`,
+      `proposal ${name} (expected format: INCIDENT.PROPOSAL)`,
     );
     if (value.status === 'drafted' || value.status === 'waiting') {
       const flags = value.policy?.flags ?? { can_auto_apply: false, requires_approval: true };
-      throw new Fault(
+      throw new MendgateError(
         'Forbidden',
-        'this plan needs an approval before it runs',
+        'this plan requires approval before it can run',
         `Approve it: mendgate approve ${incident}`,
         {
           error: 'approval_required',
@@ -35,10 +35,10 @@ export const proposals = handlers('proposals', {
         },
       );
     }
-    throw new Fault(
+    throw new MendgateError(
       'Conflict',
       `this plan is ${value.status}`,
-      'An approved plan runs by itself, once; nothing was started here.',
+      'Approved plans run automatically. This request did not start an execution.',
     );
   },
 });

@@ -1,65 +1,97 @@
-import { Source } from '../../contracts/alert.ts';
-import { asFault, Fault } from '../../contracts/fault.ts';
-import type { QueuedDelivery } from '../incident/arrival.ts';
-import { authenticates } from '../intake/authenticate.ts';
-import { toBase64 } from '../intake/base64.ts';
-import { cutText } from '../intake/cut-text.ts';
-import { glanceAtDelivery } from '../intake/parse-delivery.ts';
-import { topicMessageOf } from '../intake/topic-message.ts';
-import { keys } from '../ledger/keys.ts';
-import { load } from '../ledger/load.ts';
-import { shapes } from '../ledger/shapes.ts';
-import { hearTopic } from './hear-topic.ts';
-import { handlers, paramOf } from './route.ts';
+import { AlertSource } from '../../contracts/alerts/alert.ts';
+import type { SnsMessage } from '../../contracts/alerts/sns.ts';
+import type { DeliveryResponse } from '../../contracts/api/webhooks.ts';
+import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
+import { truncateText } from '../../contracts/common/text.ts';
+import { isWebhookAuthenticated, parseSnsMessage } from '../alerts/authenticate.ts';
+import type { QueuedDelivery } from '../alerts/incoming.ts';
+import { validateDelivery } from '../alerts/parse-delivery.ts';
+import { isSubscriptionChangeRecorded } from '../incidents/subscription-change.ts';
+import type { Ports } from '../ports.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import { defineHandlers, getPathParam } from './handler.ts';
+
+const describeUnsubscribe = (topic: string) =>
+  `the subscription to topic ${topic} was removed, so its alerts are no longer received. If this was not intended, subscribe the webhook again.`;
 
 /**
- * The front door. Not authentic: kept nowhere. Authentic: the bytes are on the queue before anybody hears 202, and when they
- * cannot be read they are there too, so that people see it, before the sender hears 400.
+ * Handles an SNS subscription message once. A subscription is confirmed. An unsubscribe becomes a dead letter and an
+ * incident, because missing alerts would otherwise look like a healthy system.
  */
-export const receiveWebhook = handlers('receive-webhook', {
+async function handleSubscriptionChange(
+  ports: Pick<Ports, 'store' | 'alerts' | 'sns'>,
+  message: SnsMessage,
+  delivery: QueuedDelivery,
+): Promise<DeliveryResponse> {
+  const { Type, TopicArn, MessageId } = message;
+  const isSubscribing = Type === 'SubscriptionConfirmation';
+  const acknowledge = (reason: string): DeliveryResponse => ({
+    delivery: MessageId,
+    alerts: 0,
+    ignored: [{ item: Type, reason }],
+  });
+  const subscription = { topic: TopicArn, messageId: MessageId, active: isSubscribing };
+  if (await isSubscriptionChangeRecorded(ports.store, delivery, subscription))
+    return acknowledge('the message was already processed');
+
+  if (isSubscribing) await ports.sns.confirm(message);
+  // The queue consumer writes the audit entry, so that the webhook receiver needs no write access to the store.
+  await ports.alerts.send(
+    JSON.stringify({ ...delivery, subscription, ...(!isSubscribing && { unreadable: describeUnsubscribe(TopicArn) }) }),
+  );
+  return acknowledge(isSubscribing ? 'the subscription is confirmed' : 'the unsubscribe is reported as an incident');
+}
+
+/**
+ * Receives webhook deliveries. Unauthenticated requests are discarded, and 202 is returned only after the delivery is
+ * queued. An authenticated but invalid payload is queued as a dead letter before 400 is returned.
+ */
+export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
   'receive-webhook': async (ports, request) => {
-    const source = Source.safeParse(paramOf(request, 'source'));
-    const hookId = paramOf(request, 'hook');
-    const hook = (await load(ports.records, shapes.hook, keys.hook(hookId)))?.value;
-    if (!source.success || hook === undefined || hook.source !== source.data) throw unknown();
+    const source = AlertSource.safeParse(getPathParam(request, 'source'));
+    const webhookId = getPathParam(request, 'webhook');
+    const webhook = (await loadItem(ports.store, schemas.webhook, keys.webhook(webhookId)))?.value;
+    if (!source.success || webhook === undefined || webhook.source !== source.data) throw unauthorizedError();
     const receivedAt = ports.clock.now();
-    const message = hook.auth.kind === 'sns' ? topicMessageOf(request, hook.auth.topics, receivedAt) : undefined;
-    const proven =
-      hook.auth.kind === 'sns'
-        ? message !== undefined && (await ports.topics.verify(message)) === 'genuine'
-        : authenticates(hook, request.headers, await ports.secrets.read(hook.secret));
-    if (!proven) throw unknown();
+    const message = webhook.auth.kind === 'sns' ? parseSnsMessage(request, webhook.auth.topics, receivedAt) : undefined;
+    const isAuthenticated =
+      webhook.auth.kind === 'sns'
+        ? message !== undefined && (await ports.sns.verify(message)) === 'valid'
+        : isWebhookAuthenticated(webhook, request.headers, await ports.secrets.read(webhook.secret));
+    if (!isAuthenticated) throw unauthorizedError();
 
     const contentType = request.headers['content-type'] ?? '';
     const delivery: QueuedDelivery = {
       id: ports.ids.next(),
-      tenant: hook.tenant,
-      hook: hook.id,
-      source: hook.source,
-      cluster: hook.cluster,
+      tenant: webhook.tenant,
+      webhook: webhook.id,
+      source: webhook.source,
+      cluster: webhook.cluster,
       receivedAt,
       contentType,
-      bytes: toBase64(request.body),
+      bytes: Buffer.from(request.body).toString('base64'),
     };
     if (message !== undefined && message.Type !== 'Notification')
-      return { status: 202, body: await hearTopic(ports, hook, message, delivery) };
+      return { status: 202, body: await handleSubscriptionChange(ports, message, delivery) };
     try {
-      const parsed = glanceAtDelivery({ source: hook.source, bytes: request.body, contentType });
+      const parsed = validateDelivery({ source: webhook.source, bytes: request.body, contentType });
       await ports.alerts.send(JSON.stringify(delivery));
       return { status: 202, body: { delivery: delivery.id, alerts: parsed.alerts.length, ignored: parsed.ignored } };
     } catch (thrown) {
-      const fault = asFault(thrown);
-      if (fault.word === 'Malformed')
-        await ports.alerts.send(JSON.stringify({ ...delivery, unreadable: cutText(fault.message, 1000) }));
-      throw fault;
+      const error = toMendgateError(thrown);
+      if (error.code === 'InvalidInput')
+        await ports.alerts.send(JSON.stringify({ ...delivery, unreadable: truncateText(error.message, 1000) }));
+      throw error;
     }
   },
 });
 
-/** Unknown hook, other source and wrong secret answer alike: whoever has no secret learns nothing. */
-const unknown = (): Fault =>
-  new Fault(
+/** An unknown webhook, wrong source and wrong secret get the same error, to prevent enumeration. */
+const unauthorizedError = (): MendgateError =>
+  new MendgateError(
     'Unauthorized',
-    'this hook does not know you',
-    'Check the address and the secret: `mendgate hooks` prints what the sender must send.',
+    'webhook authentication failed',
+    'Check the URL and secret. Run `mendgate webhooks list` to see the expected settings.',
   );

@@ -1,26 +1,26 @@
-import { Paging } from '../../contracts/api/page.ts';
-import { NewToken } from '../../contracts/api/tokens.ts';
-import { endToken, makeToken, shownToken } from '../access/token.ts';
-import { lists } from '../ledger/keys.ts';
-import { readAs, shapes } from '../ledger/shapes.ts';
-import { bodyOf, handlers, ok, paramOf, personOf, queryOf } from './route.ts';
+import { CreateTokenRequest } from '../../contracts/api/auth.ts';
+import { PageQuery } from '../../contracts/api/common.ts';
+import { createToken, revokeToken, toTokenView } from '../auth/tokens.ts';
+import { indexes } from '../store/keys.ts';
+import { parseItem, schemas } from '../store/schemas.ts';
+import { defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
 
-/** What speaks for people in a home that signs in by links: tokens of programs, and sessions of browsers. */
-export const tokens = handlers('tokens', {
-  'list-tokens': async ({ records }, request) => {
-    const { limit, cursor } = queryOf(request, Paging);
-    const list = lists.tokens(personOf(request).tenant);
-    const page = await records.browse({ list, limit, ...(cursor !== undefined && { cursor }) });
-    const items = page.items.map((item) => shownToken(readAs(shapes.token, item).value));
+/** Handlers for managing API tokens and sessions in local mode. */
+export const tokenHandlers = defineHandlers('tokens', {
+  'list-tokens': async ({ store }, request) => {
+    const { limit, cursor } = parseQuery(request, PageQuery);
+    const list = indexes.tokens(getCaller(request).tenant);
+    const page = await store.queryIndex({ list, limit, ...(cursor !== undefined && { cursor }) });
+    const items = page.items.map((item) => toTokenView(parseItem(schemas.token, item).value));
     return ok({ items, cursor: page.cursor ?? null });
   },
-  'make-token': async (ports, request) => {
-    const { tenant, id } = personOf(request);
-    const asked = bodyOf(request, NewToken);
-    return { status: 201, body: await makeToken(ports, { tenant, by: { kind: 'person', id }, asked }) };
+  'create-token': async (ports, request) => {
+    const { tenant, id } = getCaller(request);
+    const input = parseBody(request, CreateTokenRequest);
+    return { status: 201, body: await createToken(ports, { tenant, by: { kind: 'user', id }, input }) };
   },
-  'end-token': async (ports, request) => {
-    const { tenant, id } = personOf(request);
-    return ok(await endToken(ports, { tenant, by: { kind: 'person', id }, id: paramOf(request, 'token') }));
+  'revoke-token': async (ports, request) => {
+    const { tenant, id } = getCaller(request);
+    return ok(await revokeToken(ports, { tenant, by: { kind: 'user', id }, id: getPathParam(request, 'token') }));
   },
 });

@@ -1,65 +1,84 @@
-import { Paging } from '../../contracts/api/page.ts';
-import { NewUser, type SignInLink, UserEdit, UserId } from '../../contracts/api/users.ts';
-import { Fault } from '../../contracts/fault.ts';
-import { addUser } from '../access/add-user.ts';
-import { changeUser, userTag } from '../access/change-user.ts';
-import { shownUser } from '../access/shown-user.ts';
-import { makeSignInCode, ownCodeSeconds, sentCodeSeconds } from '../access/sign-in-code.ts';
-import { keys, lists } from '../ledger/keys.ts';
-import { need } from '../ledger/load.ts';
-import { readAs, shapes } from '../ledger/shapes.ts';
-import { ifMatch } from './if-match.ts';
-import { bodyOf, handlers, ok, paramOf, personOf, queryOf, type Request, type RouteUses } from './route.ts';
+import { PageQuery } from '../../contracts/api/common.ts';
+import { CreateUserRequest, type SignInLink, UpdateUserRequest, UserId } from '../../contracts/api/users.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { createSignInCode, ownSignInCodeTtlSeconds, sharedSignInCodeTtlSeconds } from '../auth/tokens.ts';
+import { addUser, getUserEtag, toUserView, updateUser } from '../auth/users.ts';
+import { indexes, keys } from '../store/keys.ts';
+import { requireItem } from '../store/read.ts';
+import { parseItem, schemas } from '../store/schemas.ts';
+import {
+  type ApiRequest,
+  assertIfMatch,
+  defineHandlers,
+  getCaller,
+  getPathParam,
+  ok,
+  parseBody,
+  parseQuery,
+  type RoutePorts,
+} from './handler.ts';
 
-export const users = handlers('users', {
-  'list-users': async ({ records, clock, site }, request) => {
-    const { limit, cursor } = queryOf(request, Paging);
-    const list = lists.users(personOf(request).tenant);
-    const page = await records.browse({ list, limit, ...(cursor !== undefined && { cursor }) });
-    const { kind } = site.facts().signIn;
+/** Serves the profile of the signed-in user. */
+export const currentUserHandlers = defineHandlers('me', {
+  'get-me': async (_ports, request) => {
+    const { id, name, roles, tenant, email } = getCaller(request);
+    return ok({ id, name, roles, tenant, email });
+  },
+});
+
+/** Handlers for managing users and their sign-in links. */
+export const userHandlers = defineHandlers('users', {
+  'list-users': async ({ store, clock, site }, request) => {
+    const { limit, cursor } = parseQuery(request, PageQuery);
+    const list = indexes.users(getCaller(request).tenant);
+    const page = await store.queryIndex({ list, limit, ...(cursor !== undefined && { cursor }) });
+    const { kind } = site.getConfig().signIn;
     const now = clock.now();
-    const items = page.items.map((item) => shownUser(readAs(shapes.user, item), kind, now));
+    const items = page.items.map((item) => toUserView(parseItem(schemas.user, item), kind, now));
     return ok({ items, cursor: page.cursor ?? null });
   },
-  'get-user': async ({ records, clock, site }, request) => {
-    const id = idOf(request);
-    const stored = await need(records, shapes.user, keys.user(personOf(request).tenant, id), `user ${id}`);
-    return ok(shownUser(stored, site.facts().signIn.kind, clock.now()), { etag: userTag(stored) });
+  'get-user': async ({ store, clock, site }, request) => {
+    const id = getUserIdParam(request);
+    const stored = await requireItem(store, schemas.user, keys.user(getCaller(request).tenant, id), `user ${id}`);
+    return ok(toUserView(stored, site.getConfig().signIn.kind, clock.now()), { etag: getUserEtag(stored) });
   },
   'add-user': async (ports, request) => {
-    const { tenant, id } = personOf(request);
-    const asked = bodyOf(request, NewUser);
-    const user = await addUser(ports, { tenant, by: { kind: 'person', id }, asked });
-    const links = ports.site.facts().signIn.kind === 'link';
+    const { tenant, id } = getCaller(request);
+    const input = parseBody(request, CreateUserRequest);
+    const user = await addUser(ports, { tenant, by: { kind: 'user', id }, input });
+    const usesSignInLinks = ports.site.getConfig().signIn.kind === 'link';
     return {
       status: 201,
-      body: { user, ...(links && { signIn: await linkFor(ports, request, user.id) }) },
+      body: { user, ...(usesSignInLinks && { signIn: await createSignInLink(ports, request, user.id) }) },
       headers: { etag: `"${user.version}"` },
     };
   },
-  'change-user': async (ports, request) => {
-    const { tenant, id: by } = personOf(request);
-    const edit = bodyOf(request, UserEdit);
-    const id = idOf(request);
-    const fits = (tag: string) => ifMatch(request, tag, 'needed');
-    const user = await changeUser(ports, { tenant, by: { kind: 'person', id: by }, id, edit, fits });
+  'update-user': async (ports, request) => {
+    const { tenant, id: by } = getCaller(request);
+    const edit = parseBody(request, UpdateUserRequest);
+    const id = getUserIdParam(request);
+    const assertVersion = (etag: string) => assertIfMatch(request, etag, 'required');
+    const user = await updateUser(ports, { tenant, by: { kind: 'user', id: by }, id, edit, assertVersion });
     return ok(user, { etag: `"${user.version}"` });
   },
-  'make-sign-in-link': async (ports, request) => ({ status: 201, body: await linkFor(ports, request, idOf(request)) }),
+  'create-sign-in-link': async (ports, request) => ({
+    status: 201,
+    body: await createSignInLink(ports, request, getUserIdParam(request)),
+  }),
 });
 
-/** What cannot be anybody's id is nobody's: it is not looked up. */
-function idOf(request: Request): string {
-  const id = UserId.safeParse(paramOf(request, 'user'));
-  if (!id.success) throw new Fault('NotFound', 'there is no such user', 'Check the id: lists print the ids in use.');
+/** Reports an invalid ID as `NotFound` without querying the store. */
+function getUserIdParam(request: ApiRequest): string {
+  const id = UserId.safeParse(getPathParam(request, 'user'));
+  if (!id.success) throw new MendgateError('NotFound', 'user not found', 'Run `mendgate users list` to find the ID.');
   return id.data;
 }
 
-/** An address of the console as whoever asked reaches it, unless the home was told where people do. */
-async function linkFor(ports: RouteUses<'users'>, request: Request, user: string): Promise<SignInLink> {
-  const { tenant, id } = personOf(request);
-  const seconds = user === id ? ownCodeSeconds : sentCodeSeconds;
-  const { code, expiresAt } = await makeSignInCode(ports, { tenant, user, seconds, by: { kind: 'person', id } });
-  const base = ports.site.facts().url ?? `http://${request.headers.host ?? 'localhost'}`;
+/** Builds the link from the configured public URL, or from the request's Host header if there is none. */
+async function createSignInLink(ports: RoutePorts<'users'>, request: ApiRequest, user: string): Promise<SignInLink> {
+  const { tenant, id } = getCaller(request);
+  const seconds = user === id ? ownSignInCodeTtlSeconds : sharedSignInCodeTtlSeconds;
+  const { code, expiresAt } = await createSignInCode(ports, { tenant, user, seconds, by: { kind: 'user', id } });
+  const base = ports.site.getConfig().url ?? `http://${request.headers.host ?? 'localhost'}`;
   return { link: `${base}/sign-in#${code}`, user, expiresAt };
 }

@@ -1,35 +1,47 @@
 import * as z from 'zod';
-import { StepInput } from '../incident/step-input.ts';
-import { commit } from '../ledger/commit.ts';
-import { entry } from '../ledger/entry.ts';
-import { keys } from '../ledger/keys.ts';
-import { load, need } from '../ledger/load.ts';
-import { change, remove, shapes } from '../ledger/shapes.ts';
-import { receiptOf, step } from './step.ts';
+import { StepInput } from '../incidents/workflow-state.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem, requireItem } from '../store/read.ts';
+import { deleteItem, schemas, updateItem } from '../store/schemas.ts';
+import { defineStep, getStepIdempotencyKey } from './step.ts';
 
-/** Ends an incident that needs nothing: a false alarm, or all healthy. The reason stands on it already. */
-export const closeIncident = step({
+/** Closes an incident that needs no remediation. An earlier step has already set the reason. */
+export const closeIncident = defineStep({
   id: 'close-incident',
   name: 'Close incident',
   input: z.strictObject({ ...StepInput.shape }),
-  async run({ records }, input) {
+  async run({ store }, input) {
     const { tenant, incident, now } = input;
     return commit<{ verdict: 'closed' | 'stale' }>(
-      records,
-      { tenant, incident, receipt: receiptOf('close-incident', input) },
+      store,
+      { tenant, incident, receipt: getStepIdempotencyKey('close-incident', input) },
       async () => {
-        const head = await need(records, shapes.incident, keys.incident(tenant, incident), `incident ${incident}`);
-        // An alarm joined since anybody looked: it is not closed over its head.
-        if (head.value.dirty) return { output: { verdict: 'stale' } };
-        const active = await load(records, shapes.active, keys.active(tenant, incident));
+        const storedIncident = await requireItem(
+          store,
+          schemas.incident,
+          keys.incident(tenant, incident),
+          `incident ${incident}`,
+        );
+        // A new alert joined and must be investigated first.
+        if (storedIncident.value.dirty) return { output: { verdict: 'stale' } };
+        const active = await loadItem(store, schemas.active, keys.active(tenant, incident));
         return {
           output: { verdict: 'closed' },
           writes: [
-            change(shapes.incident, head, { ...head.value, status: 'closed', closedAt: now, updatedAt: now }),
-            ...(active ? [remove(active)] : []),
+            updateItem(schemas.incident, storedIncident, {
+              ...storedIncident.value,
+              status: 'closed',
+              closedAt: now,
+              updatedAt: now,
+            }),
+            ...(active ? [deleteItem(active)] : []),
           ],
           log: [
-            entry('close-incident', now, 'incident_closed', incident, { status: 'closed', reason: head.value.reason }),
+            buildSystemEntry('close-incident', now, 'incident_closed', incident, {
+              status: 'closed',
+              reason: storedIncident.value.reason,
+            }),
           ],
         };
       },

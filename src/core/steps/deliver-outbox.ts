@@ -1,54 +1,67 @@
 import * as z from 'zod';
-import { tellPeople } from '../incident/tell-people.ts';
-import { keys } from '../ledger/keys.ts';
-import { load, need } from '../ledger/load.ts';
-import { remove, shapes } from '../ledger/shapes.ts';
-import { step } from './step.ts';
+import { notifyApprovers } from '../notifications/dispatch.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem, requireItem } from '../store/read.ts';
+import { deleteItem, schemas } from '../store/schemas.ts';
+import { defineStep } from './step.ts';
 
-/** A token that is gone may have been replaced while we looked: so often we read again before leaving it to the sweep. */
-const rereads = 3;
+/** A rejected task token may have just been replaced. After this many reads, the row is left for the sweep. */
+const maxTokenReads = 3;
 
 /**
- * Carries out one row of the outbox; may be called any number of times for the same row. A start ends when the execution
- * exists, a copy when the audit has it. A callback wakes the machine and stays: only Settle hold, having read the verdict,
- * takes the row away. An ask ends when everybody was told by mail.
+ * Delivers one outbox row. Safe to retry.
+ *
+ * The row is deleted once the execution has started, the audit entry is archived or the emails are sent. A callback row
+ * remains until the Read decision step has processed the decision.
  */
-export const deliverOutbox = step({
+export const deliverOutbox = defineStep({
   id: 'deliver-outbox',
   name: 'Deliver outbox',
   input: z.strictObject({ tenant: z.string(), incident: z.string(), id: z.string() }),
   async run(ports, { tenant, incident, id }) {
-    const { records, workflows, sealer, audit } = ports;
-    const row = await load(records, shapes.outbox, keys.outbox(tenant, incident, id));
-    if (row === undefined) return { told: 'gone' as const };
+    const { store, workflows, encryptor, audit } = ports;
+    const row = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, id));
+    if (row === undefined) return { result: 'gone' as const };
     if (row.value.kind === 'start') {
       const { machine, name, input } = row.value;
-      const told = await workflows.start(machine, name, input);
-      // Somebody else may have taken the row away meanwhile: then it is gone, which is what we want.
-      await records.write([remove(row)]);
-      return { told };
+      const result = await workflows.start(machine, name, input);
+      // Ignore a conflict: another worker may have deleted the row.
+      await store.write([deleteItem(row)]);
+      return { result };
     }
     if (row.value.kind === 'copy') {
       const { seq } = row.value;
-      const owed = await need(records, shapes.log, keys.log(tenant, incident, seq), `entry ${seq} of ${incident}`);
-      await audit.append(owed.value);
-      await records.write([remove(row)]);
-      return { told: 'copied' as const };
+      const logEntry = await requireItem(
+        store,
+        schemas.log,
+        keys.log(tenant, incident, seq),
+        `entry ${seq} of ${incident}`,
+      );
+      await audit.append(logEntry.value);
+      await store.write([deleteItem(row)]);
+      return { result: 'copied' as const };
     }
-    if (row.value.kind === 'ask') return { told: await tellPeople(ports, { ...row, value: row.value }) };
+    if (row.value.kind === 'notify') return { result: await notifyApprovers(ports, { ...row, value: row.value }) };
     let generation = 0;
-    for (let read = 0; read < rereads; read++) {
-      const hold = await load(records, shapes.hold, keys.hold(tenant, incident, row.value.hold));
-      if (hold === undefined || hold.value.settled) {
-        await records.write([remove(row)]);
-        return { told: 'settled' as const };
+    for (let attempt = 0; attempt < maxTokenReads; attempt++) {
+      const approvalRequest = await loadItem(
+        store,
+        schemas.approvalRequest,
+        keys.approvalRequest(tenant, incident, row.value.approvalRequest),
+      );
+      if (approvalRequest === undefined || approvalRequest.value.acknowledged) {
+        await store.write([deleteItem(row)]);
+        return { result: 'acknowledged' as const };
       }
-      if (hold.value.generation === generation) break;
-      generation = hold.value.generation;
-      const token = await sealer.open(hold.value.sealedToken, `hold:${hold.value.id}`);
-      // What we carry is ignored by the machine: it asks the database.
-      if ((await workflows.succeed(token, {})) === 'accepted') return { told: 'accepted' as const };
+      if (approvalRequest.value.generation === generation) break;
+      generation = approvalRequest.value.generation;
+      const token = await encryptor.decrypt(
+        approvalRequest.value.encryptedToken,
+        `approval:${approvalRequest.value.id}`,
+      );
+      // The workflow ignores the callback payload and reads the decision from the store.
+      if ((await workflows.succeed(token, {})) === 'accepted') return { result: 'accepted' as const };
     }
-    return { told: 'waiting' as const };
+    return { result: 'waiting' as const };
   },
 });

@@ -1,34 +1,42 @@
 import * as z from 'zod';
-import { failureOf } from '../incident/failure.ts';
-import { StepInput } from '../incident/step-input.ts';
-import { commit } from '../ledger/commit.ts';
-import { entry } from '../ledger/entry.ts';
-import { keys } from '../ledger/keys.ts';
-import { load, need } from '../ledger/load.ts';
-import { change, remove, shapes } from '../ledger/shapes.ts';
-import { receiptOf, step } from './step.ts';
+import { describeWorkflowFailure, StepInput } from '../incidents/workflow-state.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem, requireItem } from '../store/read.ts';
+import { deleteItem, schemas, updateItem } from '../store/schemas.ts';
+import { defineStep, getStepIdempotencyKey } from './step.ts';
 
-/** Hands an incident to people: no plan could be made, nobody could look, or a step failed for good. */
-export const escalateIncident = step({
+/** Escalates an incident when there is no plan, evidence is unavailable or a step has failed permanently. */
+export const escalateIncident = defineStep({
   id: 'escalate-incident',
   name: 'Escalate incident',
   input: z.strictObject({ ...StepInput.shape, state: z.unknown() }),
-  async run({ records }, input) {
+  async run({ store }, input) {
     const { tenant, incident, now } = input;
     return commit<{ status: 'escalated' }>(
-      records,
-      { tenant, incident, receipt: receiptOf('escalate-incident', input) },
+      store,
+      { tenant, incident, receipt: getStepIdempotencyKey('escalate-incident', input) },
       async () => {
-        const head = await need(records, shapes.incident, keys.incident(tenant, incident), `incident ${incident}`);
-        const active = await load(records, shapes.active, keys.active(tenant, incident));
-        const reason = failureOf(input.state) ?? head.value.reason;
+        const storedIncident = await requireItem(
+          store,
+          schemas.incident,
+          keys.incident(tenant, incident),
+          `incident ${incident}`,
+        );
+        const active = await loadItem(store, schemas.active, keys.active(tenant, incident));
+        const reason = describeWorkflowFailure(input.state) ?? storedIncident.value.reason;
         return {
           output: { status: 'escalated' },
           writes: [
-            change(shapes.incident, head, { ...head.value, status: 'escalated', reason, updatedAt: now }),
-            ...(active ? [remove(active)] : []),
+            updateItem(schemas.incident, storedIncident, {
+              ...storedIncident.value,
+              status: 'escalated',
+              reason,
+              updatedAt: now,
+            }),
+            ...(active ? [deleteItem(active)] : []),
           ],
-          log: [entry('escalate-incident', now, 'incident_escalated', incident, { reason })],
+          log: [buildSystemEntry('escalate-incident', now, 'incident_escalated', incident, { reason })],
         };
       },
     );

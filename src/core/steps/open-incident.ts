@@ -1,126 +1,155 @@
 import * as z from 'zod';
-import type { Incident } from '../../contracts/incident.ts';
-import { Instant } from '../../contracts/instant.ts';
-import type { Fingerprint } from '../../contracts/stored.ts';
-import { type Arrival, isLive, QueuedDelivery, type Told, withNews } from '../incident/arrival.ts';
-import { openUnreadable } from '../incident/open-unreadable.ts';
-import { placeAlert } from '../incident/place-alert.ts';
-import { wakeHolds } from '../incident/wake-holds.ts';
-import { fromBase64 } from '../intake/base64.ts';
-import { fingerprintOf } from '../intake/fingerprint.ts';
-import { parseDelivery } from '../intake/parse-delivery.ts';
-import { type Change, commit } from '../ledger/commit.ts';
-import { entry } from '../ledger/entry.ts';
-import { keys } from '../ledger/keys.ts';
-import { load } from '../ledger/load.ts';
-import { change, type Stored, shapes } from '../ledger/shapes.ts';
-import { step, type Uses } from './step.ts';
+import { Instant } from '../../contracts/common/time.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Fingerprint } from '../../contracts/store/items.ts';
+import { correlateAlert } from '../alerts/correlate.ts';
+import { recordDeadLetter } from '../alerts/dead-letters.ts';
+import { computeFingerprint } from '../alerts/fingerprint.ts';
+import { type IncomingAlert, type IngestResult, isUnresolved, markDirty, QueuedDelivery } from '../alerts/incoming.ts';
+import { parseDelivery } from '../alerts/parse-delivery.ts';
+import { queueRecheckCallbacks } from '../approvals/outbox.ts';
+import { isSubscriptionChangeRecorded, recordSubscriptionChange } from '../incidents/subscription-change.ts';
+import { buildSystemEntry, type ChangeSet, commit } from '../store/commit.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { defineStep, type StepPorts } from './step.ts';
 
 /**
- * Takes one delivery from the queue. Each alert in it opens an incident, joins one, or is counted. The queue may deliver
- * twice: ids come from the delivery, so nothing happens twice.
+ * Processes a queued webhook delivery. Each alert opens an incident, joins one or is counted as a duplicate. Ids are
+ * derived from the delivery, so redelivery has no effect.
  */
-export const openIncident = step({
+export const openIncident = defineStep({
   id: 'open-incident',
   name: 'Open incident',
   input: z.strictObject({ delivery: QueuedDelivery, now: Instant }),
   async run(ports, { delivery, now }) {
-    const bytes = fromBase64(delivery.bytes);
-    if (delivery.unreadable !== undefined)
-      return { told: [await openUnreadable(ports, delivery, bytes, delivery.unreadable, now)] };
+    const bytes = new Uint8Array(Buffer.from(delivery.bytes, 'base64'));
+    const { subscription, unreadable } = delivery;
+    const results: IngestResult[] = [];
+    if (subscription !== undefined && (await isSubscriptionChangeRecorded(ports.store, delivery, subscription)))
+      return { results };
+    if (unreadable !== undefined) results.push(await recordDeadLetter(ports, delivery, bytes, unreadable, now));
+    if (subscription !== undefined) await recordSubscriptionChange(ports.store, delivery, subscription, now);
+    if (subscription !== undefined || unreadable !== undefined) return { results };
     const { source, contentType, receivedAt } = delivery;
     const parsed = parseDelivery({ source, bytes, contentType, receivedAt });
-    const told: Told[] = [];
     for (const [ordinal, alert] of parsed.alerts.entries()) {
-      const hash = fingerprintOf(delivery.tenant, delivery.hook, alert);
-      told.push(
-        await takeAlert(ports, { delivery, bytes, alert, hash, mark: `${parsed.deliveryId}#${ordinal}`, ordinal, now }),
+      const hash = computeFingerprint(delivery.tenant, delivery.webhook, alert);
+      results.push(
+        await ingestAlert(ports, {
+          delivery,
+          bytes,
+          alert,
+          hash,
+          idempotencyKey: `${parsed.deliveryId}#${ordinal}`,
+          ordinal,
+          now,
+        }),
       );
     }
-    return { told };
+    return { results };
   },
 });
 
-async function takeAlert(ports: Uses<'open-incident'>, arrival: Arrival): Promise<Told> {
-  const { delivery, alert, hash, mark, now } = arrival;
+async function ingestAlert(ports: StepPorts<'open-incident'>, incoming: IncomingAlert): Promise<IngestResult> {
+  const { delivery, alert, hash, idempotencyKey, now } = incoming;
   const { tenant } = delivery;
   for (;;) {
-    const seen = await load(ports.records, shapes.fingerprint, keys.fingerprint(tenant, hash));
-    if (seen === undefined) return alert.status === 'resolved' ? 'ignored' : placeAlert(ports, arrival);
-    const head = await load(ports.records, shapes.incident, keys.incident(tenant, seen.value.incident));
-    const live = head !== undefined && isLive(head.value);
-    // Before anything else: an end that was told once must not end what began again since.
-    if (seen.value.deliveries.includes(mark)) return 'repeated';
-    if (alert.status === 'resolved') return live ? resolveAlert(ports, seen, head.value, mark, now) : 'ignored';
-    if (!live || seen.value.until <= now) return placeAlert(ports, arrival);
-    if (await refired(ports, seen, mark, now)) return 'joined';
-    // A repeat of a standing alarm costs exactly one write and keeps no bytes: storms are mostly repeats.
-    const deliveries = [...seen.value.deliveries, mark].slice(-64);
-    const counted = change(shapes.fingerprint, seen, { ...seen.value, count: seen.value.count + 1, deliveries });
-    if ((await ports.records.write([counted])).ok) return 'counted';
+    const storedFingerprint = await loadItem(ports.store, schemas.fingerprint, keys.fingerprint(tenant, hash));
+    if (storedFingerprint === undefined)
+      return alert.status === 'resolved' ? 'ignored' : correlateAlert(ports, incoming);
+    const storedIncident = await loadItem(
+      ports.store,
+      schemas.incident,
+      keys.incident(tenant, storedFingerprint.value.incident),
+    );
+    const unresolved = storedIncident !== undefined && isUnresolved(storedIncident.value);
+    // Check this first: a redelivered resolution must not resolve an alert that has fired again.
+    if (storedFingerprint.value.deliveries.includes(idempotencyKey)) return 'repeated';
+    if (alert.status === 'resolved')
+      return unresolved ? resolveAlert(ports, storedFingerprint, storedIncident.value, idempotencyKey, now) : 'ignored';
+    if (!unresolved || storedFingerprint.value.until <= now) return correlateAlert(ports, incoming);
+    if (await handleRefiredAlert(ports, storedFingerprint, idempotencyKey, now)) return 'joined';
+    // Alert storms are mostly duplicates, so a duplicate costs one write and its payload is not stored.
+    const deliveries = [...storedFingerprint.value.deliveries, idempotencyKey].slice(-64);
+    const counted = updateItem(schemas.fingerprint, storedFingerprint, {
+      ...storedFingerprint.value,
+      count: storedFingerprint.value.count + 1,
+      deliveries,
+    });
+    if ((await ports.store.write([counted])).ok) return 'counted';
   }
 }
 
-/** An alarm that had ended fires again: that is news, and nothing may be closed as if it had stayed ended. */
-async function refired(
-  ports: Uses<'open-incident'>,
-  seen: Stored<Fingerprint>,
-  mark: string,
+/**
+ * Reopens a resolved alert and marks its incident dirty so that it is not closed. Returns false if the alert was not
+ * resolved.
+ */
+async function handleRefiredAlert(
+  ports: StepPorts<'open-incident'>,
+  storedFingerprint: Stored<Fingerprint>,
+  idempotencyKey: string,
   now: string,
 ): Promise<boolean> {
-  const { tenant, incident, alert } = seen.value;
+  const { tenant, incident, alert } = storedFingerprint.value;
   const key = keys.alert(tenant, incident, alert);
-  if ((await load(ports.records, shapes.alert, key))?.value.resolvedAt === undefined) return false;
-  return commit<boolean>(ports.records, { tenant, incident }, async () => {
-    const [record, head, fingerprint] = await Promise.all([
-      load(ports.records, shapes.alert, key),
-      load(ports.records, shapes.incident, keys.incident(tenant, incident)),
-      load(ports.records, shapes.fingerprint, keys.fingerprint(tenant, seen.value.hash)),
+  if ((await loadItem(ports.store, schemas.alert, key))?.value.resolvedAt === undefined) return false;
+  return commit<boolean>(ports.store, { tenant, incident }, async () => {
+    const [record, storedIncident, fingerprint] = await Promise.all([
+      loadItem(ports.store, schemas.alert, key),
+      loadItem(ports.store, schemas.incident, keys.incident(tenant, incident)),
+      loadItem(ports.store, schemas.fingerprint, keys.fingerprint(tenant, storedFingerprint.value.hash)),
     ]);
-    if (record?.value.resolvedAt === undefined || head === undefined || fingerprint === undefined)
+    if (record?.value.resolvedAt === undefined || storedIncident === undefined || fingerprint === undefined)
       return { output: false };
     const { resolvedAt, ...firing } = record.value;
-    const deliveries = [...fingerprint.value.deliveries, mark].slice(-64);
+    const deliveries = [...fingerprint.value.deliveries, idempotencyKey].slice(-64);
     return {
       output: true,
       writes: [
-        change(shapes.alert, record, firing),
-        change(shapes.incident, head, { ...withNews(head.value), updatedAt: now }),
-        change(shapes.fingerprint, fingerprint, {
+        updateItem(schemas.alert, record, firing),
+        updateItem(schemas.incident, storedIncident, { ...markDirty(storedIncident.value), updatedAt: now }),
+        updateItem(schemas.fingerprint, fingerprint, {
           ...fingerprint.value,
           count: fingerprint.value.count + 1,
           deliveries,
         }),
       ],
-      log: [entry('open-incident', now, 'alert_refired', alert, { title: head.value.title, resolvedAt })],
+      log: [
+        buildSystemEntry('open-incident', now, 'alert_refired', alert, {
+          title: storedIncident.value.title,
+          resolvedAt,
+        }),
+      ],
     };
   });
 }
 
 async function resolveAlert(
-  ports: Uses<'open-incident'>,
-  seen: Stored<Fingerprint>,
-  head: Incident,
-  mark: string,
+  ports: StepPorts<'open-incident'>,
+  storedFingerprint: Stored<Fingerprint>,
+  storedIncident: Incident,
+  idempotencyKey: string,
   now: string,
-): Promise<Told> {
-  const { tenant, incident, alert } = seen.value;
-  return commit<Told>(ports.records, { tenant, incident }, async (): Promise<Change<Told>> => {
+): Promise<IngestResult> {
+  const { tenant, incident, alert } = storedFingerprint.value;
+  return commit<IngestResult>(ports.store, { tenant, incident }, async (): Promise<ChangeSet<IngestResult>> => {
     const [record, fingerprint] = await Promise.all([
-      load(ports.records, shapes.alert, keys.alert(tenant, incident, alert)),
-      load(ports.records, shapes.fingerprint, keys.fingerprint(tenant, seen.value.hash)),
+      loadItem(ports.store, schemas.alert, keys.alert(tenant, incident, alert)),
+      loadItem(ports.store, schemas.fingerprint, keys.fingerprint(tenant, storedFingerprint.value.hash)),
     ]);
     if (record === undefined || record.value.resolvedAt !== undefined || fingerprint === undefined)
       return { output: 'repeated' };
-    const deliveries = [...fingerprint.value.deliveries, mark].slice(-64);
+    const deliveries = [...fingerprint.value.deliveries, idempotencyKey].slice(-64);
     return {
       output: 'resolved',
       writes: [
-        change(shapes.alert, record, { ...record.value, resolvedAt: now }),
-        change(shapes.fingerprint, fingerprint, { ...fingerprint.value, deliveries }),
-        ...(await wakeHolds(ports.records, { tenant, incident, except: alert, now })),
+        updateItem(schemas.alert, record, { ...record.value, resolvedAt: now }),
+        updateItem(schemas.fingerprint, fingerprint, { ...fingerprint.value, deliveries }),
+        ...(await queueRecheckCallbacks(ports.store, { tenant, incident, except: alert, now })),
       ],
-      log: [entry('open-incident', now, 'alert_resolved', alert, { title: head.title })],
+      log: [buildSystemEntry('open-incident', now, 'alert_resolved', alert, { title: storedIncident.title })],
     };
   });
 }

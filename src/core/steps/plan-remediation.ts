@@ -1,103 +1,111 @@
 import * as z from 'zod';
-import type { FindingRecord, Incident } from '../../contracts/incident.ts';
-import type { Remediation } from '../../contracts/remediation.ts';
-import { draftProposal, planningObjects } from '../incident/draft-proposal.ts';
-import { isStale } from '../incident/is-stale.ts';
-import { StepInput } from '../incident/step-input.ts';
-import { commit } from '../ledger/commit.ts';
-import { derivedId } from '../ledger/digest.ts';
-import { entry } from '../ledger/entry.ts';
-import { keys, partitionOf, prefixes } from '../ledger/keys.ts';
-import { loadAll, need } from '../ledger/load.ts';
-import { change, create, shapes } from '../ledger/shapes.ts';
-import { receiptOf, step } from './step.ts';
+import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
+import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { hasStaleEvidence } from '../incidents/status.ts';
+import { StepInput } from '../incidents/workflow-state.ts';
+import { draftProposal, fetchPlanningObjects } from '../planning/proposal.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { deriveId } from '../store/hash.ts';
+import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { loadItems, requireItem } from '../store/read.ts';
+import { createItem, schemas, updateItem } from '../store/schemas.ts';
+import { defineStep, getStepIdempotencyKey } from './step.ts';
 
-/** More findings than this at once is a cluster-wide matter: people look first. */
-const remediationsAtMost = 10;
+/** More findings than this indicate a cluster-wide problem, which is escalated. */
+const maxRemediations = 10;
 
-/** Opens one remediation, with its first plan, for each finding the alarm is about. */
-export const planRemediation = step({
+/** Opens a remediation with an initial plan for each finding that is relevant to the alert. */
+export const planRemediation = defineStep({
   id: 'plan-remediation',
   name: 'Plan remediation',
   input: z.strictObject({ ...StepInput.shape }),
   async run(ports, input) {
     const { tenant, incident, now } = input;
-    const { records } = ports;
-    const bounds = (await ports.settings.read(tenant, 'guardrails')).value;
-    const first = await need(records, shapes.incident, keys.incident(tenant, incident), `incident ${incident}`);
-    const cluster = await ports.clusters.open(first.value.cluster, 'reader', { session: incident });
-    const findings = await findingsOf(records, first.value);
+    const { store } = ports;
+    const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
+    const initial = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
+    const cluster = await ports.clusters.open(initial.value.cluster, 'reader', { session: incident });
+    const findings = await listRelevantFindings(store, initial.value);
     const drafts = await Promise.all(
       findings.map(async (finding) => {
-        const remediation = derivedId(incident, 'remediation', finding.id);
-        const objects = await planningObjects(cluster, finding);
+        const remediation = deriveId(incident, 'remediation', finding.id);
+        const objects = await fetchPlanningObjects(cluster, finding);
         return {
           finding,
           remediation,
           draft: draftProposal({
-            incident: first.value,
+            incident: initial.value,
             remediation,
             finding,
             attempt: 1,
             objects,
-            bounds,
-            practice: cluster.practice,
+            guardrails,
+            demo: cluster.demo,
             now,
           }),
         };
       }),
     );
     return commit<{ verdict: 'planned' | 'none' | 'stale' }>(
-      records,
-      { tenant, incident, receipt: receiptOf('plan-remediation', input) },
+      store,
+      { tenant, incident, receipt: getStepIdempotencyKey('plan-remediation', input) },
       async () => {
-        const head = await need(records, shapes.incident, keys.incident(tenant, incident), `incident ${incident}`);
-        // What joined since the diagnosis is looked at before anybody is asked.
-        if (isStale(head.value, now)) return { output: { verdict: 'stale' } };
+        const storedIncident = await requireItem(
+          store,
+          schemas.incident,
+          keys.incident(tenant, incident),
+          `incident ${incident}`,
+        );
+        // Investigate alerts that joined since the diagnosis before requesting approval.
+        if (hasStaleEvidence(storedIncident.value, now)) return { output: { verdict: 'stale' } };
         const writes = [];
         const log = [];
         const opened: string[] = [];
         const refusals: string[] = [];
         for (const { finding, remediation, draft } of drafts) {
-          const object = `${finding.judgement.object.kind}/${finding.judgement.object.name}`;
-          const born = { id: remediation, incident, tenant, finding: finding.id, attempt: 1, openedAt: now };
+          const object = `${finding.analysis.object.kind}/${finding.analysis.object.name}`;
+          const base = { id: remediation, incident, tenant, finding: finding.id, attempt: 1, openedAt: now };
           if ('refused' in draft) {
-            // Kept as a remediation that ended: an incident with something nobody may mend is not recovered.
+            // Store a refused remediation, so that the incident cannot end as recovered with an unfixed finding.
             const reason = `${object}: ${draft.refused}`;
             refusals.push(reason);
             const refused: Remediation = {
-              ...born,
+              ...base,
               status: 'ended',
               outcome: 'refused',
               reason,
               proposal: 'none',
               endedAt: now,
             };
-            writes.push(create(shapes.remediation, keys.remediation(tenant, incident, remediation), refused));
+            writes.push(createItem(schemas.remediation, keys.remediation(tenant, incident, remediation), refused));
             log.push(
-              entry('plan-remediation', now, 'remediation_closed', remediation, { object, outcome: 'refused', reason }),
+              buildSystemEntry('plan-remediation', now, 'remediation_closed', remediation, {
+                object,
+                outcome: 'refused',
+                reason,
+              }),
             );
             continue;
           }
           const { proposal } = draft;
           const record: Remediation = {
-            ...born,
+            ...base,
             status: 'planning',
             outcome: 'pending',
-            reason: 'a plan is being made',
+            reason: 'planning in progress',
             proposal: proposal.id,
           };
           opened.push(remediation);
           writes.push(
-            create(shapes.remediation, keys.remediation(tenant, incident, remediation), record),
-            create(shapes.proposal, keys.proposal(tenant, incident, proposal.id), proposal),
+            createItem(schemas.remediation, keys.remediation(tenant, incident, remediation), record),
+            createItem(schemas.proposal, keys.proposal(tenant, incident, proposal.id), proposal),
           );
           log.push(
-            entry('plan-remediation', now, 'remediation_opened', remediation, {
+            buildSystemEntry('plan-remediation', now, 'remediation_opened', remediation, {
               object,
-              cause: finding.judgement.cause.id,
+              cause: finding.analysis.cause.id,
             }),
-            entry('plan-remediation', now, 'plan_made', proposal.id, {
+            buildSystemEntry('plan-remediation', now, 'plan_created', proposal.id, {
               action: proposal.plan.action.id,
               planHash: proposal.planHash,
               confidence: proposal.plan.confidence,
@@ -107,14 +115,19 @@ export const planRemediation = step({
         }
         const planned = opened.length > 0;
         const reason = planned
-          ? head.value.reason
-          : `no plan: ${refusals.join('; ') || 'what is sick here does not explain this alarm'}`;
-        if (!planned) log.push(entry('plan-remediation', now, 'plan_voided', incident, { refusals }));
+          ? storedIncident.value.reason
+          : `no plan: ${refusals.join('; ') || 'the findings do not explain this alert'}`;
+        if (!planned) log.push(buildSystemEntry('plan-remediation', now, 'plan_invalidated', incident, { refusals }));
         return {
           output: { verdict: planned ? ('planned' as const) : ('none' as const) },
           writes: [
             ...writes,
-            change(shapes.incident, head, { ...head.value, reason, remediations: opened, updatedAt: now }),
+            updateItem(schemas.incident, storedIncident, {
+              ...storedIncident.value,
+              reason,
+              remediations: opened,
+              updatedAt: now,
+            }),
           ],
           log,
         };
@@ -124,26 +137,33 @@ export const planRemediation = step({
 });
 
 /**
- * The findings of the newest diagnosis that this alarm is about: its workload's, or the ones it is a victim of. An alarm that
- * names only a namespace is about all that is sick there. Whatever else is sick belongs to other alarms: mending it would
- * answer this one with something it never asked.
+ * Lists the latest findings that are on the alert's workload or affect it. For an alert with only a namespace, lists
+ * all findings there. Unrelated findings are left to their own alerts.
  */
-async function findingsOf(records: Parameters<typeof loadAll>[0], incident: Incident): Promise<FindingRecord[]> {
-  const stored = await loadAll(records, shapes.finding, partitionOf(incident.tenant, incident.id), prefixes.finding);
-  const about = (incident.diagnosis?.findings ?? []).filter(({ object, victims }) =>
+async function listRelevantFindings(
+  store: Parameters<typeof loadItems>[0],
+  incident: Incident,
+): Promise<FindingRecord[]> {
+  const stored = await loadItems(
+    store,
+    schemas.finding,
+    incidentPartition(incident.tenant, incident.id),
+    prefixes.finding,
+  );
+  const relevant = (incident.diagnosis?.findings ?? []).filter(({ object, affected }) =>
     incident.workload === undefined
       ? incident.namespace !== undefined
-      : object.name === incident.workload || victims.some((victim) => victim.name === incident.workload),
+      : object.name === incident.workload || affected.some((workload) => workload.name === incident.workload),
   );
-  const found = about.flatMap((finding) => {
+  const found = relevant.flatMap((finding) => {
     const match = stored.findLast(
       ({ value }) =>
         value.rank === finding.rank &&
-        value.judgement.object.name === finding.object.name &&
-        value.judgement.cause.id === finding.cause.id,
+        value.analysis.object.name === finding.object.name &&
+        value.analysis.cause.id === finding.cause.id,
     );
     return match === undefined ? [] : [match.value];
   });
-  // More at once than people can judge is one question to them, not many: they look first.
-  return found.length > remediationsAtMost ? [] : found;
+  // Escalate once instead of flooding approvers with requests.
+  return found.length > maxRemediations ? [] : found;
 }

@@ -1,56 +1,60 @@
 import * as z from 'zod';
-import type { Outcome } from '../../contracts/remediation.ts';
-import { type Carried, carryOut } from '../incident/carry-out.ts';
-import { failureOf } from '../incident/failure.ts';
-import { onBehalf } from '../incident/on-behalf.ts';
-import { revokeEffect } from '../incident/revoke-effect.ts';
-import { moved, RemediationInput, standing } from '../incident/standing.ts';
-import { commit } from '../ledger/commit.ts';
-import { entry } from '../ledger/entry.ts';
-import { receiptOf, step } from './step.ts';
+import type { RemediationOutcome } from '../../contracts/remediation/remediation.ts';
+import { getExecutionAttribution } from '../approvals/approvers.ts';
+import { cancelOperation, executeOperation, type OperationResult } from '../execution/operations.ts';
+import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /**
- * Undoes what was done, last effect first, on the touched fields alone. Where somebody else's edit stands on a field of
- * ours, it stays, and people are told. The kill switch does not hold this back: it stops new runs, not the way out of one.
+ * Reverts the plan's operations in reverse order. If another client has changed a patched field, that edit is kept and
+ * the remediation fails. The kill switch does not block rollbacks.
  */
-export const rollBack = step({
+export const rollBack = defineStep({
   id: 'roll-back',
   name: 'Roll back',
   input: z.strictObject({ ...RemediationInput.shape, state: z.unknown() }),
   async run(ports, { state, ...input }) {
     const { tenant, incident, now } = input;
-    const { records } = ports;
-    const at = await standing(records, input);
-    const proposal = at.proposal.value;
-    const behalf = await onBehalf(records, proposal);
-    const cluster = await ports.clusters.open(proposal.cluster, 'executor', behalf);
-    const back: Carried[] = [];
-    let late = false;
-    for (const effect of proposal.plan.effects.toReversed()) {
-      const found = await revokeEffect(records, proposal, effect, now);
-      if (found === 'not_tried') continue;
-      const carried = await carryOut(ports, cluster, { proposal, effect, direction: 'back', by: 'roll-back', now });
-      // Nobody knows whether it was written, and the object stands as before: it may still arrive after us.
-      late ||= found === 'unknown' && carried.outcome === 'already_done';
-      back.push(carried);
+    const { store } = ports;
+    const context = await loadRemediationContext(store, input);
+    const proposal = context.proposal.value;
+    const attribution = await getExecutionAttribution(store, proposal);
+    const cluster = await ports.clusters.open(proposal.cluster, 'executor', attribution);
+    const results: OperationResult[] = [];
+    let mayApplyLate = false;
+    for (const operation of proposal.plan.operations.toReversed()) {
+      const priorState = await cancelOperation(store, proposal, operation, now);
+      if (priorState === 'not_attempted') continue;
+      const result = await executeOperation(ports, cluster, {
+        proposal,
+        operation,
+        direction: 'rollback',
+        by: 'roll-back',
+        now,
+      });
+      // The result is unknown and the object is unchanged, so the original patch may still be in flight.
+      mayApplyLate ||= priorState === 'unknown' && result.outcome === 'already_done';
+      results.push(result);
     }
-    const left = back.find((carried) => carried.outcome === 'left' || carried.outcome === 'refused');
-    const whole = left === undefined && !late;
-    return commit<{ verdict: 'rolled_back' | 'left' }>(
-      records,
-      { tenant, incident, receipt: receiptOf('roll-back', input) },
+    const conflict = results.find((result) => result.outcome === 'conflict' || result.outcome === 'refused');
+    const isComplete = conflict === undefined && !mayApplyLate;
+    return commit<{ verdict: 'rolled_back' | 'conflict' }>(
+      store,
+      { tenant, incident, receipt: getStepIdempotencyKey('roll-back', input) },
       async () => {
-        const fresh = await standing(records, input);
-        const because = failureOf(state) ?? fresh.remediation.value.reason;
-        const next = ending({ because, undone: back.length, left: left?.says, late });
+        const latest = await loadRemediationContext(store, input);
+        const cause = describeWorkflowFailure(state) ?? latest.remediation.value.reason;
+        const next = describeOutcome({ cause, undone: results.length, conflict: conflict?.message, mayApplyLate });
         return {
-          output: { verdict: whole ? ('rolled_back' as const) : ('left' as const) },
-          writes: await moved(records, fresh, now, next),
+          output: { verdict: isComplete ? ('rolled_back' as const) : ('conflict' as const) },
+          writes: await buildRemediationUpdate(store, latest, now, next),
           log: [
-            entry('roll-back', now, 'rolled_back', proposal.id, {
-              effects: back.length,
-              says: back.map((carried) => carried.says),
-              complete: whole,
+            buildSystemEntry('roll-back', now, 'rolled_back', proposal.id, {
+              operations: results.length,
+              message: results.map((result) => result.message),
+              complete: isComplete,
             }),
           ],
         };
@@ -59,14 +63,22 @@ export const rollBack = step({
   },
 });
 
-function ending(parts: { because: string; undone: number; left: string | undefined; late: boolean }): {
-  outcome: Outcome;
+function describeOutcome(options: {
+  cause: string;
+  undone: number;
+  conflict: string | undefined;
+  mayApplyLate: boolean;
+}): {
+  outcome: RemediationOutcome;
   reason: string;
 } {
-  const { because, undone, left, late } = parts;
-  if (left !== undefined) return { outcome: 'failed', reason: `${because}; the way back was not taken: ${left}` };
-  if (late)
-    return { outcome: 'failed', reason: `${because}; the change was not seen, but may still arrive: please look` };
-  if (undone === 0) return { outcome: 'failed', reason: `${because}; nothing had been changed` };
-  return { outcome: 'rolled_back', reason: `${because}; rolled back` };
+  const { cause, undone, conflict, mayApplyLate } = options;
+  if (conflict !== undefined) return { outcome: 'failed', reason: `${cause}; rollback failed: ${conflict}` };
+  if (mayApplyLate)
+    return {
+      outcome: 'failed',
+      reason: `${cause}; the change was not observed but may still be applied, so check the resource`,
+    };
+  if (undone === 0) return { outcome: 'failed', reason: `${cause}; nothing was changed` };
+  return { outcome: 'rolled_back', reason: `${cause}; rolled back` };
 }

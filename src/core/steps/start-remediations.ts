@@ -1,30 +1,34 @@
 import * as z from 'zod';
-import type { Outbox } from '../../contracts/stored.ts';
-import { StepInput } from '../incident/step-input.ts';
-import { commit } from '../ledger/commit.ts';
-import { derivedId } from '../ledger/digest.ts';
-import { entry } from '../ledger/entry.ts';
-import { keys } from '../ledger/keys.ts';
-import { need } from '../ledger/load.ts';
-import { create, shapes } from '../ledger/shapes.ts';
-import { receiptOf, step } from './step.ts';
+import type { OutboxRow } from '../../contracts/store/items.ts';
+import { StepInput } from '../incidents/workflow-state.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { deriveId } from '../store/hash.ts';
+import { keys } from '../store/keys.ts';
+import { requireItem } from '../store/read.ts';
+import { createItem, schemas } from '../store/schemas.ts';
+import { defineStep, getStepIdempotencyKey } from './step.ts';
 
-/** Asks for one machine per remediation, through the outbox: each runs by itself from here, so none waits for another. */
-export const startRemediations = step({
+/** Queues one independent workflow execution per remediation through the outbox. */
+export const startRemediations = defineStep({
   id: 'start-remediations',
   name: 'Start remediations',
   input: z.strictObject({ ...StepInput.shape }),
-  async run({ records }, input) {
+  async run({ store }, input) {
     const { tenant, incident, now } = input;
     return commit<{ started: number }>(
-      records,
-      { tenant, incident, receipt: receiptOf('start-remediations', input) },
+      store,
+      { tenant, incident, receipt: getStepIdempotencyKey('start-remediations', input) },
       async () => {
-        const head = await need(records, shapes.incident, keys.incident(tenant, incident), `incident ${incident}`);
-        const starts = head.value.remediations.map(
-          (remediation): Outbox => ({
+        const storedIncident = await requireItem(
+          store,
+          schemas.incident,
+          keys.incident(tenant, incident),
+          `incident ${incident}`,
+        );
+        const starts = storedIncident.value.remediations.map(
+          (remediation): OutboxRow => ({
             kind: 'start',
-            id: derivedId(remediation, 'remediation'),
+            id: deriveId(remediation, 'remediation'),
             tenant,
             incident,
             at: now,
@@ -35,9 +39,9 @@ export const startRemediations = step({
         );
         return {
           output: { started: starts.length },
-          writes: starts.map((start) => create(shapes.outbox, keys.outbox(tenant, incident, start.id), start)),
+          writes: starts.map((start) => createItem(schemas.outbox, keys.outbox(tenant, incident, start.id), start)),
           log: [
-            entry('start-remediations', now, 'remediations_started', incident, {
+            buildSystemEntry('start-remediations', now, 'remediations_started', incident, {
               started: starts.map((start) => (start.kind === 'start' ? start.name : '')),
             }),
           ],

@@ -1,32 +1,33 @@
-import type * as z from 'zod';
-import { Fault, issuesOf } from '../../contracts/fault.ts';
-import type { Json } from '../../contracts/json.ts';
-import { type StepId, stepWiring } from '../../contracts/wiring.ts';
-import type { StepInput } from '../incident/step-input.ts';
+import * as z from 'zod';
+import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import type { Json } from '../../contracts/common/json.ts';
+import { type StepId, stepWiring } from '../../contracts/deployment/wiring.ts';
+import type { StepInput } from '../incidents/workflow-state.ts';
 import type { Ports } from '../ports.ts';
 
-/** The ports a step may hold: its row of the wiring table, no more. */
-export type Uses<N extends StepId> = Pick<Ports, (typeof stepWiring)[N][number]>;
+/** The ports that a step is allowed to use. */
+export type StepPorts<N extends StepId> = Pick<Ports, (typeof stepWiring)[N][number]>;
 
+/** A unit of work that runs as a Lambda function on AWS and in-process in local mode. */
 export interface Step<N extends StepId, I, O extends Json> {
   readonly id: N;
   readonly name: string;
   readonly uses: readonly string[];
   readonly input: z.ZodType<I>;
-  run(ports: Uses<N>, input: I): Promise<O>;
-  /** The face both homes call: a payload as it came, parsed before anything happens. */
-  invoke(ports: Uses<N>, payload: unknown): Promise<O>;
+  run(ports: StepPorts<N>, input: I): Promise<O>;
+  /** Validates a raw payload and runs the step. */
+  invoke(ports: StepPorts<N>, payload: unknown): Promise<O>;
 }
 
 /**
- * One step. `name` is the state's name in the machine; the id is derived from it, and a test derives file, function and
- * placeholder names as well.
+ * Defines a step. `name` is its state name in the state machine. The id, file name and function name must be derived
+ * from it.
  */
-export function step<N extends StepId, I, O extends Json>(definition: {
+export function defineStep<N extends StepId, I, O extends Json>(definition: {
   id: N;
   name: string;
   input: z.ZodType<I>;
-  run(ports: Uses<N>, input: I): Promise<O>;
+  run(ports: StepPorts<N>, input: I): Promise<O>;
 }): Step<N, I, O> {
   return {
     ...definition,
@@ -34,15 +35,18 @@ export function step<N extends StepId, I, O extends Json>(definition: {
     async invoke(ports, payload) {
       const parsed = definition.input.safeParse(payload);
       if (!parsed.success)
-        throw new Fault(
-          'Malformed',
-          `${definition.name} was called with a wrong payload: ${issuesOf(parsed.error)}`,
-          'The state machine and the steps of this build do not fit together: deploy both from one build.',
+        throw new MendgateError(
+          'InvalidInput',
+          `${definition.name} was called with an invalid payload: ${formatIssues(parsed.error)}`,
+          'The state machine and the steps are incompatible. Deploy both from the same build.',
         );
       return definition.run(ports, parsed.data);
     },
   };
 }
 
-/** The receipt's name of one entry of a state: the same over retries, another one the next time the state is entered. */
-export const receiptOf = (id: StepId, input: StepInput): string => `${id}#${input.execution}#${input.now}`;
+/** Returns a key that is constant across retries of a state and changes when the state is entered again. */
+export const getStepIdempotencyKey = (id: StepId, input: StepInput): string => `${id}#${input.execution}#${input.now}`;
+
+/** The payload of a Task state: the state's name, which selects the step, alongside that step's input fields. */
+export const TaskPayload = z.looseObject({ step: z.string() });

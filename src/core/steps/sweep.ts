@@ -1,94 +1,93 @@
 import * as z from 'zod';
-import { asFault } from '../../contracts/fault.ts';
-import { plusSeconds } from '../../contracts/instant.ts';
-import type { Outbox } from '../../contracts/stored.ts';
-import { handOver } from '../incident/abandoned.ts';
-import { anchorLogs } from '../incident/anchor-logs.ts';
-import { type Trimmed, trimEnded } from '../incident/trim-ended.ts';
-import { everyItem } from '../ledger/every-item.ts';
-import { lists } from '../ledger/keys.ts';
-import { readAs, remove, shapes } from '../ledger/shapes.ts';
-import type { Records } from '../ports.ts';
+import { toMendgateError } from '../../contracts/common/errors.ts';
+import { addSeconds } from '../../contracts/common/time.ts';
+import type { OutboxRow } from '../../contracts/store/items.ts';
+import { anchorLogs } from '../audit/anchor-logs.ts';
+import { escalateIfAbandoned } from '../incidents/abandoned.ts';
+import { type PruneResult, pruneEndedIncidents } from '../incidents/retention.ts';
+import type { Store } from '../ports.ts';
+import { indexes } from '../store/keys.ts';
+import { iterateIndex } from '../store/read.ts';
+import { deleteItem, parseItem, schemas } from '../store/schemas.ts';
 import { deliverOutbox } from './deliver-outbox.ts';
-import { step } from './step.ts';
+import { defineStep } from './step.ts';
 
-/** Younger than this is still on its normal way. */
+/** Newer items are probably still being processed normally. */
 const graceSeconds = 60;
 
-const mailIsDown: ReadonlySet<string> = new Set(['Unavailable', 'Exhausted']);
+const transientEmailErrors: ReadonlySet<string> = new Set(['Unavailable', 'Throttled']);
 
 /**
- * The net under everything: delivers outbox rows that were left, and hands to people every incident whose machine is gone.
- * It finds by an index, which may lag, and decides by reading. Once a day it anchors the logs, once an hour it lets go of
- * what nobody needs any more.
+ * Runs periodic maintenance: redelivers leftover outbox rows, escalates incidents with no running workflow, deletes
+ * expired tickets, anchors audit logs daily and applies retention hourly.
  */
-export const sweep = step({
+export const sweep = defineStep({
   id: 'sweep',
   name: 'Sweep',
   input: z.strictObject({ tenant: z.string() }),
   async run(ports, { tenant }) {
-    const { records } = ports;
+    const { store } = ports;
     const now = ports.clock.now();
-    const before = plusSeconds(now, -graceSeconds);
-    // One row or incident that cannot be handled must not hold up those behind it; it is told of when all had their turn.
-    const failed: unknown[] = [];
+    const before = addSeconds(now, -graceSeconds);
+    // One failing item must not block the rest. The first error is thrown at the end.
+    const errors: unknown[] = [];
     const attempt = async (work: () => Promise<boolean>): Promise<number> => {
       try {
         return (await work()) ? 1 : 0;
       } catch (thrown) {
-        failed.push(thrown);
+        errors.push(thrown);
         return 0;
       }
     };
     let delivered = 0;
-    const deliver = async ({ incident, id }: Outbox): Promise<boolean> => {
+    const deliver = async ({ incident, id }: OutboxRow): Promise<boolean> => {
       await deliverOutbox.run(ports, { tenant, incident, id });
       return true;
     };
-    const asks: Outbox[] = [];
-    for await (const item of everyItem(records, { list: lists.outbox(tenant), limit: 100 })) {
+    const emailRows: OutboxRow[] = [];
+    for await (const item of iterateIndex(store, { list: indexes.outbox(tenant), limit: 100 })) {
       delivered += await attempt(async () => {
-        // Read in here: a row of a shape this build does not know must not hold up the others either.
-        const row = readAs(shapes.outbox, item).value;
+        // Parse inside the attempt, so that a row with an unknown schema does not block the rest.
+        const row = parseItem(schemas.outbox, item).value;
         if (row.at > before) return false;
-        if (row.kind !== 'ask') return deliver(row);
-        asks.push(row);
+        if (row.kind !== 'notify') return deliver(row);
+        emailRows.push(row);
         return false;
       });
     }
     let escalated = 0;
-    for await (const item of everyItem(records, { list: lists.active(tenant), limit: 100 })) {
-      const why = 'its workflow ended without an answer: please look';
+    for await (const item of iterateIndex(store, { list: indexes.active(tenant), limit: 100 })) {
+      const reason = 'the workflow ended without a result; investigate manually';
       escalated += await attempt(async () => {
-        const { incident, since } = readAs(shapes.active, item).value;
-        return since <= before && handOver(ports, { tenant, incident, now, why, by: 'sweep' });
+        const { incident, since } = parseItem(schemas.active, item).value;
+        return since <= before && escalateIfAbandoned(ports, { tenant, incident, now, reason, by: 'sweep' });
       });
     }
-    await attempt(() => forgetTickets(records, tenant, now));
-    await attempt(() => anchorLogs(records, tenant, now));
-    // Last, for mail servers may be slow; and when one does not answer, the other letters wait for the next time.
-    for (const row of asks) {
-      const before = failed.length;
+    await attempt(() => deleteExpiredTickets(store, tenant, now));
+    await attempt(() => anchorLogs(store, tenant, now));
+    // Send emails late because mail servers can be slow. If the server is down, leave the rest for the next sweep.
+    for (const row of emailRows) {
+      const before = errors.length;
       delivered += await attempt(() => deliver(row));
-      if (failed.slice(before).some((thrown) => mailIsDown.has(asFault(thrown).word))) break;
+      if (errors.slice(before).some((thrown) => transientEmailErrors.has(toMendgateError(thrown).code))) break;
     }
-    const last: { trimmed?: Trimmed } = {};
+    const retention: { trimmed?: PruneResult } = {};
     await attempt(async () => {
-      const trimmed = await trimEnded(ports, tenant, now);
-      if (trimmed !== undefined) last.trimmed = trimmed;
-      return trimmed !== undefined;
+      const pruned = await pruneEndedIncidents(ports, tenant, now);
+      if (pruned !== undefined) retention.trimmed = pruned;
+      return pruned !== undefined;
     });
-    if (failed.length > 0) throw failed[0];
-    return { delivered, escalated, ...last };
+    if (errors.length > 0) throw errors[0];
+    return { delivered, escalated, ...retention };
   },
 });
 
-/** Tickets nobody used: their time is over, so nobody can. The list begins with those that were over first. */
-async function forgetTickets(records: Records, tenant: string, now: string): Promise<boolean> {
-  for await (const item of everyItem(records, { list: lists.tickets(tenant), limit: 100 })) {
-    const ticket = readAs(shapes.ticket, item);
+/** Deletes unused tickets that have expired. The index is sorted by expiry time. */
+async function deleteExpiredTickets(store: Store, tenant: string, now: string): Promise<boolean> {
+  for await (const item of iterateIndex(store, { list: indexes.tickets(tenant), limit: 100 })) {
+    const ticket = parseItem(schemas.ticket, item);
     if (ticket.value.expiresAt > now) break;
-    await records.write([remove(ticket)]);
+    await store.write([deleteItem(ticket)]);
   }
   return true;
 }

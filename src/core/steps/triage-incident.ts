@@ -1,52 +1,58 @@
 import * as z from 'zod';
-import { StepInput } from '../incident/step-input.ts';
-import { commit } from '../ledger/commit.ts';
-import { entry } from '../ledger/entry.ts';
-import { keys, partitionOf, prefixes } from '../ledger/keys.ts';
-import { loadAll, need } from '../ledger/load.ts';
-import { change, shapes } from '../ledger/shapes.ts';
-import { triageAlerts } from '../triage/triage-alerts.ts';
-import { receiptOf, step } from './step.ts';
+import { StepInput } from '../incidents/workflow-state.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { loadItems, requireItem } from '../store/read.ts';
+import { schemas, updateItem } from '../store/schemas.ts';
+import { triageAlerts } from '../triage/triage.ts';
+import { defineStep, getStepIdempotencyKey } from './step.ts';
 
-/** Judges by rules how bad it is, what it is about, and whether it is real. */
-export const triageIncident = step({
+/** Determines the incident's severity and category, and whether it is actionable. */
+export const triageIncident = defineStep({
   id: 'triage-incident',
   name: 'Triage incident',
   input: z.strictObject({ ...StepInput.shape }),
   async run(ports, input) {
     const { tenant, incident, now } = input;
-    const { records } = ports;
-    return commit<{ verdict: 'real' | 'noise' }>(
-      records,
-      { tenant, incident, receipt: receiptOf('triage-incident', input) },
+    const { store } = ports;
+    return commit<{ verdict: 'actionable' | 'noise' }>(
+      store,
+      { tenant, incident, receipt: getStepIdempotencyKey('triage-incident', input) },
       async () => {
-        const head = await need(records, shapes.incident, keys.incident(tenant, incident), `incident ${incident}`);
-        const alerts = await loadAll(records, shapes.alert, partitionOf(tenant, incident), prefixes.alert);
+        const storedIncident = await requireItem(
+          store,
+          schemas.incident,
+          keys.incident(tenant, incident),
+          `incident ${incident}`,
+        );
+        const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
         const settings = await ports.settings.read(tenant, 'triage');
-        // An alert that ended by itself is judged as resolved, whatever it said when it came.
-        const now_ = alerts.map(({ value }) =>
+        // The stored alert has its original status, so apply any later resolution.
+        const currentAlerts = alerts.map(({ value }) =>
           value.resolvedAt === undefined ? value.alert : { ...value.alert, status: 'resolved' as const },
         );
-        const triage = triageAlerts(now_, settings.value);
+        const triage = triageAlerts(currentAlerts, settings.value);
         const next = {
-          ...head.value,
+          ...storedIncident.value,
           triage,
-          // All that joined so far is judged here, and looked at next.
+          // This triage and the following evidence collection cover all alerts so far.
           dirty: false,
           updatedAt: now,
-          ...(!triage.real && { reason: triage.reasons.join('; ') }),
+          ...(!triage.actionable && { reason: triage.reasons.join('; ') }),
         };
         const detail = {
           severity: triage.severity,
           category: triage.category,
           confidence: triage.confidence,
-          real: triage.real,
+          actionable: triage.actionable,
           reasons: triage.reasons,
         };
         return {
-          output: { verdict: triage.real ? ('real' as const) : ('noise' as const) },
-          writes: [change(shapes.incident, head, next)],
-          log: [entry('triage-incident', now, 'incident_triaged', incident, { ...detail, by: settings.stamp })],
+          output: { verdict: triage.actionable ? ('actionable' as const) : ('noise' as const) },
+          writes: [updateItem(schemas.incident, storedIncident, next)],
+          log: [
+            buildSystemEntry('triage-incident', now, 'incident_triaged', incident, { ...detail, by: settings.stamp }),
+          ],
         };
       },
     );

@@ -1,16 +1,25 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { openDatabaseToRead } from '../../adapters/local/database.ts';
-import { Fault } from '../../contracts/fault.ts';
-import { tenantLog } from '../../contracts/log.ts';
-import { verifyAnchors } from '../../core/ledger/anchors.ts';
-import { type KeptLog, type LogVerdict, verifyChain, verifyLog } from '../../core/ledger/chain.ts';
+import { openDatabaseReadOnly } from '../../adapters/sqlite/database.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { verifyAnchors } from '../../core/audit/verify-anchors.ts';
+import {
+  type AuditLogVerification,
+  type StoredAuditLog,
+  verifyAuditLog,
+  verifyChain,
+} from '../../core/store/audit-chain.ts';
 
-export type { LogVerdict };
+export type { AuditLogVerification };
+/** Verifies the hash chain of exported audit log entries. */
 export const verifyEntries = verifyChain;
-export const verifyKept = verifyLog;
-export const verifyAnchored = verifyAnchors;
-export const databaseFile = 'mendgate.db';
+/** Verifies a stored audit log, including its head record. */
+export const verifyStoredLog = verifyAuditLog;
+/** Verifies audit logs against external anchors. */
+export const verifyAgainstAnchors = verifyAnchors;
+/** Name of the SQLite file in the data directory. */
+const databaseFile = 'mendgate.db';
 
 interface Row {
   pk: string;
@@ -19,31 +28,33 @@ interface Row {
 }
 
 /**
- * Every log a data directory must hold, by `tenant/incident`, read from its database alone: beside a running home and without
- * one, and without changing anything. A log whose entries are all gone is among them, with none.
+ * Reads all audit logs in a data directory. The database is opened read-only, so the server can be running.
+ *
+ * @returns Logs keyed by `tenant/incident`. A log whose entries were all deleted is included with no entries.
+ * @throws MendgateError `InvalidInput` if the directory has no database.
  */
-export function localChains(data: string): Map<string, KeptLog> {
-  const path = join(data, databaseFile);
+export function readAuditLogs(dataDir: string): Map<string, StoredAuditLog> {
+  const path = join(dataDir, databaseFile);
   if (!existsSync(path))
-    throw new Fault(
-      'Malformed',
-      `there is no Mendgate data in ${data}`,
-      'Name the data directory with --data, or give a file.',
+    throw new MendgateError(
+      'InvalidInput',
+      `no Mendgate data found in ${dataDir}`,
+      'Specify the data directory with --data, or pass an exported file.',
     );
-  const database = openDatabaseToRead(path);
+  const database = openDatabaseReadOnly(path);
   try {
-    const chains = new Map<string, KeptLog & { entries: unknown[] }>();
-    // One statement, so that a running home cannot add an entry between the entries and their head.
+    const chains = new Map<string, StoredAuditLog & { entries: unknown[] }>();
+    // A single statement reads the entries and the head consistently while the server is writing.
     for (const row of database.all<Row>(
       `SELECT pk, type, CASE WHEN type IN ('LOG', 'LOGHEAD') THEN body ELSE '' END AS body FROM records
-       WHERE instr(pk, '#INC#') > 0 OR type IN ('SETTING', 'STOP') ORDER BY pk, sk`,
+       WHERE instr(pk, '#INC#') > 0 OR type IN ('SETTING', 'KILLSWITCH') ORDER BY pk, sk`,
     )) {
-      const { tenant, incident } = placeOf(row);
+      const { tenant, incident } = getLogId(row);
       const name = `${tenant}/${incident}`;
       const chain = chains.get(name) ?? { tenant, incident, entries: [], head: undefined };
       chains.set(name, chain);
-      if (row.type === 'LOG') chain.entries.push(parsed(row.body));
-      if (row.type === 'LOGHEAD') chain.head = parsed(row.body);
+      if (row.type === 'LOG') chain.entries.push(parseOrKeepText(row.body));
+      if (row.type === 'LOGHEAD') chain.head = parseOrKeepText(row.body);
     }
     return chains;
   } finally {
@@ -52,16 +63,16 @@ export function localChains(data: string): Map<string, KeptLog> {
 }
 
 /**
- * Nothing stands in an incident's partition without a log, so any row of it asks for one. Settings and the kill switch are
- * never changed without a word in their tenant's.
+ * Identifies the audit log that must exist for a row: the incident log for rows in an incident partition, and the
+ * tenant log for settings and the kill switch.
  */
-function placeOf({ pk }: Row): { tenant: string; incident: string } {
+function getLogId({ pk }: Row): { tenant: string; incident: string } {
   const [tenant = pk, kind, incident] = pk.split('#');
-  return { tenant, incident: kind === 'INC' && incident !== undefined ? incident : tenantLog };
+  return { tenant, incident: kind === 'INC' && incident !== undefined ? incident : tenantLogId };
 }
 
-/** Damaged bytes stay text, which is neither an entry nor a head: the verdict says so at their place. */
-function parsed(body: string): unknown {
+/** Returns corrupt JSON as a string, so that verification reports it at the right position. */
+function parseOrKeepText(body: string): unknown {
   try {
     return JSON.parse(body);
   } catch {

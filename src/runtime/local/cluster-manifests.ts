@@ -1,7 +1,7 @@
-import { manifests, manifestsYaml } from '../../adapters/kubernetes/manifests.ts';
+import { buildManifests, renderManifestsYaml } from '../../adapters/kubernetes/manifests.ts';
 
-/** What a cluster needs before it is looked at: as text for `kubectl apply -f -`, or as a List. */
-export const clusterManifests = (format: 'yaml' | 'json'): string =>
+/** Renders the manifests that grant Mendgate access to a cluster, as YAML documents or a JSON List. */
+export const renderClusterManifests = (format: 'yaml' | 'json'): string =>
   format === 'yaml'
-    ? manifestsYaml().trimEnd()
-    : JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifests() }, null, 2);
+    ? renderManifestsYaml().trimEnd()
+    : JSON.stringify({ apiVersion: 'v1', kind: 'List', items: buildManifests() }, null, 2);

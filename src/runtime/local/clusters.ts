@@ -1,26 +1,56 @@
-import type { Practice } from '../../adapters/practice/index.ts';
-import type { ClusterConfig } from '../../contracts/clusters.ts';
-import { Fault } from '../../contracts/fault.ts';
-import type { Clusters } from '../../core/ports.ts';
-import { clustersWithSignals } from './clusters-with-signals.ts';
+import { readFileSync } from 'node:fs';
+import type { DemoCluster } from '../../adapters/demo/index.ts';
+import { createKubernetesClusters } from '../../adapters/kubernetes/clusters.ts';
+import { createPrometheusSignals } from '../../adapters/prometheus/signals.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ClusterConfig, PrometheusConfig } from '../../contracts/deployment/clusters.ts';
+import type { Clusters, SignalSource } from '../../core/ports.ts';
 
-/** The clusters of this home: the practice cluster, if it plays, beside those of a kubeconfig. */
-export function homeClusters(practice: Practice | undefined, configs: readonly ClusterConfig[]): Clusters {
-  const real = clustersWithSignals(configs);
+/** Creates the `Clusters` port for kubeconfig clusters. Only the reader identity has access to Prometheus. */
+export function createKubeconfigClusters(configs: readonly ClusterConfig[]): Clusters {
+  const clusters = createKubernetesClusters(configs);
   return {
-    async open(id, identity, on) {
-      if (id === 'practice' && practice !== undefined) return practice.cluster(identity);
-      const config = configs.find((it) => it.id === id);
+    async open(id, identity, context) {
+      const cluster = await clusters.open(id, identity, context);
+      const config = configs.find((candidate) => candidate.id === id);
+      if (identity !== 'reader' || config?.kind !== 'kubeconfig' || config.prometheus === undefined) return cluster;
+      return { ...cluster, signals: createMetricsSource(config.prometheus) };
+    },
+  };
+}
+
+const createMetricsSource = ({ url, token }: PrometheusConfig): SignalSource =>
+  createPrometheusSignals({ url, ...(token !== undefined && { token: async () => readTokenFile(token) }) });
+
+function readTokenFile(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    throw new MendgateError(
+      'Unauthorized',
+      `cannot read the Prometheus token file: ${file}`,
+      'Check the path and permissions of the file.',
+    );
+  }
+}
+
+/** Creates the `Clusters` port for local mode: the configured clusters, plus the demo cluster if enabled. */
+export function createLocalClusters(demo: DemoCluster | undefined, configs: readonly ClusterConfig[]): Clusters {
+  const kubeconfigClusters = createKubeconfigClusters(configs);
+  return {
+    async open(id, identity, context) {
+      if (id === 'demo' && demo !== undefined) return demo.cluster(identity);
+      const config = configs.find((candidate) => candidate.id === id);
       if (config === undefined) {
-        const known = [...(practice ? ['practice'] : []), ...configs.map((it) => it.id)];
-        throw new Fault(
+        const clusterIds = [...(demo ? ['demo'] : []), ...configs.map((candidate) => candidate.id)];
+        throw new MendgateError(
           'NotFound',
-          // The names stand in the message: it becomes the incident's reason, where a hint does not reach.
-          `no cluster is named ${id} here, this home knows: ${known.join(', ') || 'none'}`,
-          "Name the alarm's cluster so, or start with --kubeconfig and --context.",
+          // List the clusters in the message, because the incident records the message but not the hint.
+          `unknown cluster ${id}; configured clusters: ${clusterIds.join(', ') || 'none'}`,
+          'Use one of these names in the alert, or start the server with --kubeconfig and --context.',
         );
       }
-      return real.open(id, identity, on);
+      return kubeconfigClusters.open(id, identity, context);
     },
   };
 }

@@ -1,51 +1,52 @@
-import type { Diagnosis, Judgement } from '../../contracts/diagnosis.ts';
-import { asFault } from '../../contracts/fault.ts';
-import type { Instant } from '../../contracts/instant.ts';
-import type { Json } from '../../contracts/json.ts';
-import type { KubeObject } from '../../contracts/kube.ts';
-import type { Plan } from '../../contracts/plan.ts';
-import type { PolicyDecision } from '../../contracts/policy.ts';
-import type { HouseRules } from '../../contracts/settings.ts';
-import { draftProposal, planningObjects } from '../../core/incident/draft-proposal.ts';
-import { policyFacts } from '../../core/incident/policy-facts.ts';
-import { digestOf } from '../../core/ledger/digest.ts';
-import { carriedOut } from '../../core/planning/propose.ts';
-import { decidePolicy } from '../../core/policy/decide.ts';
+import { toMendgateError } from '../../contracts/common/errors.ts';
+import type { Json } from '../../contracts/common/json.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { DefaultConfig } from '../../contracts/config/settings.ts';
+import type { AnalysisResult, Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { draftProposal, fetchPlanningObjects } from '../../core/planning/proposal.ts';
+import { filterExecutable } from '../../core/planning/suggestions.ts';
+import { evaluatePolicy } from '../../core/policy/evaluate.ts';
+import { buildPolicyFacts } from '../../core/policy/facts.ts';
 import type { Cluster } from '../../core/ports.ts';
+import { hashJson } from '../../core/store/hash.ts';
 
+/** Proposed plans, and the findings for which no plan could be built. */
 export interface OfflinePlans {
   plans: { plan: Plan; policy: PolicyDecision }[];
-  unplanned: { object: string; why: string }[];
+  unplanned: { object: string; reason: string }[];
 }
 
-/** Nothing is rehearsed without a home: policy is asked as if the rehearsal will pass, and the output says so. */
-const asIfRehearsed = { ok: true, wayBack: { ok: true } };
+/** Offline planning does no dry run, so policy is evaluated as if it passed. The CLI output notes this. */
+const assumedDryRun = { ok: true, rollback: { ok: true } };
 
-/** The plan a home would propose for each judgement, and what policy would say to it before any triage. */
-export async function offlinePlans(of: {
+/** Builds a plan for each finding and evaluates policy for it, without a triage severity. */
+export async function buildOfflinePlans(options: {
   cluster: Cluster;
   source: string;
   at: Instant;
-  judgements: readonly Judgement[];
-  /** In the order of the judgements they were made from. */
+  analyses: readonly AnalysisResult[];
+  /** In the same order as `analyses`. */
   findings: Diagnosis['findings'];
-  rules: HouseRules;
+  config: DefaultConfig;
 }): Promise<OfflinePlans> {
-  const { cluster, source, at, judgements, findings, rules } = of;
-  const { practice } = cluster;
-  const by = { document: 'policy', version: 0, sha256: digestOf(rules.policy as Json) };
+  const { cluster, source, at, analyses, findings, config } = options;
+  const { demo } = cluster;
+  const policyVersion = { document: 'policy', version: 0, sha256: hashJson(config.policy as Json) };
   const plans: OfflinePlans['plans'] = [];
   const unplanned: OfflinePlans['unplanned'] = [];
-  for (const [index, judgement] of judgements.entries()) {
-    const actions = carriedOut(findings[index]?.actions ?? []);
-    const finding = { id: String(index), rank: index + 1, judgement, actions };
-    const object = `${judgement.object.kind} ${judgement.object.name}`;
+  for (const [index, analysis] of analyses.entries()) {
+    const actions = filterExecutable(findings[index]?.actions ?? []);
+    const finding = { id: String(index), rank: index + 1, analysis, actions };
+    const object = `${analysis.object.kind} ${analysis.object.name}`;
     let objects: KubeObject[];
     try {
-      objects = await planningObjects(cluster, finding);
-    } catch (thrown) {
-      // What a plan needs and nobody could read costs this plan, not the diagnosis and not the other plans.
-      unplanned.push({ object, why: asFault(thrown).message });
+      objects = await fetchPlanningObjects(cluster, finding);
+    } catch (error) {
+      // A failed read skips only this plan.
+      unplanned.push({ object, reason: toMendgateError(error).message });
       continue;
     }
     const draft = draftProposal({
@@ -54,17 +55,17 @@ export async function offlinePlans(of: {
       finding,
       attempt: 1,
       objects,
-      bounds: rules.guardrails,
-      practice,
+      guardrails: config.guardrails,
+      demo,
       now: at,
     });
     if ('refused' in draft) {
-      unplanned.push({ object, why: draft.refused });
+      unplanned.push({ object, reason: draft.refused });
       continue;
     }
     const { plan } = draft.proposal;
-    const facts = policyFacts({ plan, practice, severity: undefined, rehearsal: asIfRehearsed });
-    plans.push({ plan, policy: decidePolicy(rules.policy, facts, by) });
+    const facts = buildPolicyFacts({ plan, demo, severity: undefined, dryRun: assumedDryRun });
+    plans.push({ plan, policy: evaluatePolicy(config.policy, facts, policyVersion) });
   }
   return { plans, unplanned };
 }

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Where the files that ship beside the code lie (house rules, events): the launcher says so, else the nearest package above. */
-export function packageRoot(): string {
+/** Finds the directory with the bundled data files: `MENDGATE_ROOT`, or the nearest ancestor with a package.json. */
+export function findPackageRoot(): string {
   if (process.env.MENDGATE_ROOT !== undefined) return process.env.MENDGATE_ROOT;
   let folder = dirname(fileURLToPath(import.meta.url));
   while (!existsSync(join(folder, 'package.json')) && dirname(folder) !== folder) folder = dirname(folder);

@@ -1,161 +1,179 @@
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { openDataDirectory } from '../../adapters/local/data-directory.ts';
-import { openDatabase } from '../../adapters/local/database.ts';
-import { readHouseRules } from '../../adapters/local/house-rules.ts';
-import { aesSealer } from '../../adapters/local/sealer.ts';
-import { fileSecrets } from '../../adapters/local/secrets.ts';
-import { localSockets } from '../../adapters/local/sockets.ts';
-import { openPractice } from '../../adapters/practice/index.ts';
-import { systemClock } from '../../adapters/system-clock.ts';
-import type { SiteFacts } from '../../contracts/api/site.ts';
-import type { ClusterConfig } from '../../contracts/clusters.ts';
-import { LogEntry } from '../../contracts/log.ts';
-import type { Proposal } from '../../contracts/remediation.ts';
-import { makeSignInCode, ownCodeSeconds } from '../../core/access/sign-in-code.ts';
-import { linksSecret } from '../../core/approvals/link.ts';
-import { keys } from '../../core/ledger/keys.ts';
-import { load } from '../../core/ledger/load.ts';
-import { shapes } from '../../core/ledger/shapes.ts';
-import { forgetConnections } from '../../core/live/forget-connections.ts';
-import type { Identity, Records } from '../../core/ports.ts';
-import { announcement } from './announce.ts';
-import { burstWatch } from './burst.ts';
-import { homeClusters } from './clusters.ts';
-import { type Driver, drive } from './driver.ts';
-import { admitHook, admitOwner, homeTenant, owner } from './first-people.ts';
-import { composeHome } from './home.ts';
-import { firstHooks, newSecret } from './hooks.ts';
-import { packageRoot } from './package-root.ts';
-import { mailOf, type PostOptions } from './post.ts';
-import { postPracticeAlarm } from './practice-alarm.ts';
-import { publicUrl } from './public-url.ts';
-import { serveRoutes } from './serve.ts';
-import { spareMemory } from './spare-memory.ts';
-import { wakingPorts } from './waking-ports.ts';
+import { createAesEncryptor } from '../../adapters/crypto/aes-encryptor.ts';
+import { openDemoCluster } from '../../adapters/demo/index.ts';
+import { openDataDirectory } from '../../adapters/filesystem/data-directory.ts';
+import { readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
+import { createFileSecrets } from '../../adapters/filesystem/secrets.ts';
+import { systemClock } from '../../adapters/shared/system-clock.ts';
+import { openDatabase } from '../../adapters/sqlite/database.ts';
+import { createSocketRegistry } from '../../adapters/websocket/connections.ts';
+import type { SiteConfig } from '../../contracts/api/system.ts';
+import { type ClusterConfig, getIdentityName } from '../../contracts/deployment/clusters.ts';
+import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { linkSecretName } from '../../core/approvals/link.ts';
+import { createSignInCode, ownSignInCodeTtlSeconds } from '../../core/auth/tokens.ts';
+import { removeAllConnections } from '../../core/event-stream/connections.ts';
+import type { ClusterIdentity, Store } from '../../core/ports.ts';
+import { keys } from '../../core/store/keys.ts';
+import { loadItem } from '../../core/store/read.ts';
+import { schemas } from '../../core/store/schemas.ts';
+import {
+  bootstrapOwner,
+  defaultTenant,
+  generateSecret,
+  getDefaultWebhooks,
+  ownerUserId,
+  upsertWebhook,
+} from './bootstrap.ts';
+import { createLocalClusters } from './clusters.ts';
+import { composeServer } from './compose.ts';
+import { sendDemoAlert } from './demo-alert.ts';
+import { createMailerFactory, type EmailOptions } from './email.ts';
+import { parsePublicUrl } from './http/origin.ts';
+import { startHttpServer } from './http/server.ts';
+import { findPackageRoot } from './package-root.ts';
+import { type Scheduler, startScheduler } from './scheduler.ts';
+import { formatEvent } from './terminal-output.ts';
+import { createBurstDetector, withWakeOnWrite } from './wake-on-write.ts';
 
-export interface StartOptions extends PostOptions {
+/** Options of `mendgate start`. */
+export interface StartOptions extends EmailOptions {
   data: string;
   port: number;
-  practice: boolean;
-  practiceReset: boolean;
+  demo: boolean;
+  demoReset: boolean;
   cluster?: ClusterConfig;
-  houseRules?: string;
-  /** Where people reach it, when that is not this machine: as `publicUrl` reads it. */
+  defaultConfig?: string;
+  /** Public URL, if the server is behind a proxy. */
   url?: string;
-  /** How people call the CLI from where they are: printed where something is to be typed. */
+  /** CLI invocation to use in suggested commands, such as `npx mendgate`. */
   command: string;
-  /** Told of what people should see, in whole texts. */
-  say(text: string): void;
-  complain(what: string, thrown: unknown): void;
+  /** Prints a message to the terminal. */
+  print(text: string): void;
+  onError(operation: string, error: unknown): void;
 }
 
-export interface RunningHome {
+/** A started server. */
+export interface ServerHandle {
   address: string;
-  /** The console, with the code that signs the owner in once. */
-  signIn: string;
+  /** Single-use console sign-in link for the owner. */
+  signInUrl: string;
   defaulted: string[];
   stop(): Promise<void>;
 }
 
-/** Starts a home in a data directory: what was under way when it last ended goes on from where it stood. */
-export async function startHome(options: StartOptions): Promise<RunningHome> {
-  const shipped = join(packageRoot(), 'layers', 'house-rules');
-  const { rules, defaulted } = readHouseRules(options.houseRules ?? shipped, shipped);
-  const mailWith = mailOf(options);
-  const url = options.url === undefined ? undefined : publicUrl(options.url);
+/**
+ * Starts the local server and resumes any unfinished work in its data directory.
+ *
+ * @throws MendgateError `InvalidInput` for invalid options, or `Conflict` if the port is in use.
+ */
+export async function startServer(options: StartOptions): Promise<ServerHandle> {
+  const bundledDir = join(findPackageRoot(), 'layers', 'default-config');
+  const { config, defaulted } = readDefaultConfig(options.defaultConfig ?? bundledDir, bundledDir);
+  const createMailer = createMailerFactory(options);
+  const url = options.url === undefined ? undefined : parsePublicUrl(options.url);
   const directory = openDataDirectory(options.data);
-  const closing: (() => void | Promise<void>)[] = [() => directory.close()];
+  const cleanups: (() => void | Promise<void>)[] = [() => directory.close()];
   try {
     const database = openDatabase(directory.databasePath);
-    closing.push(() => database.close());
-    const practice = options.practice
-      ? openPractice({ path: join(directory.path, 'practice.db'), clock: systemClock })
+    cleanups.push(() => database.close());
+    const demo = options.demo
+      ? openDemoCluster({ path: join(directory.path, 'demo.db'), clock: systemClock })
       : undefined;
-    if (practice !== undefined) closing.push(() => practice.close());
-    if (options.practiceReset) practice?.reset();
-    const clusters = homeClusters(practice, options.cluster ? [options.cluster] : []);
-    // Told now, not by the first incident; alarms are taken all the same, and a file that is mended later needs no restart.
+    if (demo !== undefined) cleanups.push(() => demo.close());
+    if (options.demoReset) demo?.reset();
+    const clusters = createLocalClusters(demo, options.cluster ? [options.cluster] : []);
+    // Report kubeconfig errors early but keep running: alerts are still accepted, and the file can be fixed without a
+    // restart.
     if (options.cluster?.kind === 'kubeconfig') {
-      const { id, reader, rehearser, executor } = options.cluster;
-      for (const [identity, context] of Object.entries({ reader, rehearser, executor }) as [Identity, string?][])
+      const { id, reader, dryRun, executor } = options.cluster;
+      for (const [identity, context] of Object.entries({ reader, dryRun, executor }) as [ClusterIdentity, string?][])
         if (context !== undefined)
-          await clusters.open(id, identity).catch((thrown) => options.complain(`cluster ${id}, ${identity}`, thrown));
+          await clusters
+            .open(id, identity)
+            .catch((error) => options.onError(`cluster ${id}, ${getIdentityName(identity)}`, error));
     }
-    const secrets = fileSecrets(directory.secretsPath);
-    let facts: SiteFacts = {
-      home: 'local',
-      practice: options.practice,
+    const secrets = createFileSecrets(directory.secretsPath);
+    let siteInfo: SiteConfig = {
+      mode: 'local',
+      demo: options.demo,
       signIn: { kind: 'link' },
-      live: '/live',
+      webSocketPath: '/live',
       ...(url !== undefined && { url }),
     };
-    let driver: Driver | undefined;
-    const sockets = localSockets({ clock: systemClock });
-    const burst = burstWatch(() => performance.now());
-    const { ports, worker } = composeHome({
-      later: setImmediate,
-      arriving: burst.going,
-      tenant: homeTenant,
+    let scheduler: Scheduler | undefined;
+    const sockets = createSocketRegistry({ clock: systemClock });
+    const burst = createBurstDetector(() => performance.now());
+    const { ports, worker } = composeServer({
+      scheduleFlush: setImmediate,
+      isBurstActive: burst.isActive,
+      tenant: defaultTenant,
       database,
       clock: systemClock,
       clusters,
-      sealer: aesSealer(directory.sealKey),
+      encryptor: createAesEncryptor(directory.encryptionKey),
       secrets,
-      vault: secrets,
-      live: sockets,
-      site: { facts: () => facts },
-      mail: mailWith(secrets),
-      rules,
-      announce: async ({ item }) => {
-        const entry = LogEntry.parse(item.body);
-        const text = announcement(entry, await proposalOf(ports.records, entry), options.command);
-        if (text !== undefined) options.say(text);
+      secretWriter: secrets,
+      websockets: sockets,
+      site: { getConfig: () => siteInfo },
+      email: createMailer(secrets),
+      config,
+      onLogEntry: async ({ item }) => {
+        const entry = AuditEntry.parse(item.body);
+        const text = formatEvent(entry, await loadEntryProposal(ports.store, entry), options.command);
+        if (text !== undefined) options.print(text);
       },
-      complain: options.complain,
-      around: (bare) => wakingPorts(bare, burst, () => driver?.kick()),
+      onError: options.onError,
+      wrapPorts: (basePorts) => withWakeOnWrite(basePorts, burst, () => scheduler?.wake()),
     });
-    await admitOwner(ports.records, directory.ownerToken, userInfo().username, systemClock.now());
-    for (const hook of firstHooks(options.cluster?.id ?? 'practice')) {
-      if ((await secrets.read(hook.secret)).length === 0) await secrets.put(hook.secret, newSecret());
-      await admitHook(ports.records, hook);
+    await bootstrapOwner(ports.store, directory.ownerToken, userInfo().username, systemClock.now());
+    for (const webhook of getDefaultWebhooks(options.cluster?.id ?? 'demo')) {
+      if ((await secrets.read(webhook.secret)).length === 0) await secrets.put(webhook.secret, generateSecret());
+      await upsertWebhook(ports.store, webhook);
     }
-    if ((await secrets.read(linksSecret)).length === 0) await secrets.put(linksSecret, newSecret());
-    await forgetConnections(ports.records, homeTenant);
-    const server = await serveRoutes(ports, options.port, options.complain, sockets);
-    // Letters need an address in them; without another it is this machine's own.
-    if (options.smtp !== undefined) facts = { url: server.address, ...facts };
-    closing.push(() => server.close());
-    driver = drive(worker, systemClock, spareMemory());
-    const running = driver;
-    closing.push(() => running.stop());
-    directory.announce({ address: server.address, startedAt: systemClock.now() });
-    if (practice !== undefined)
-      await postPracticeAlarm({ ports, practice, address: server.address, secrets, reset: options.practiceReset });
-    const by = { kind: 'system', id: 'start' } as const;
-    const { code } = await makeSignInCode(ports, { tenant: homeTenant, user: owner, seconds: ownCodeSeconds, by });
-    const signIn = `${facts.url ?? server.address}/sign-in#${code}`;
-    return { address: server.address, signIn, defaulted, stop: () => closeAll(closing) };
-  } catch (thrown) {
-    await closeAll(closing);
-    throw thrown;
+    if ((await secrets.read(linkSecretName)).length === 0) await secrets.put(linkSecretName, generateSecret());
+    await removeAllConnections(ports.store, defaultTenant);
+    const server = await startHttpServer(ports, options.port, options.onError, sockets);
+    // Links in emails need a base URL. Default to the listen address.
+    if (options.smtp !== undefined) siteInfo = { url: server.address, ...siteInfo };
+    cleanups.push(() => server.close());
+    scheduler = startScheduler(worker, systemClock);
+    const running = scheduler;
+    cleanups.push(() => running.stop());
+    directory.writeServerInfo({ address: server.address, startedAt: systemClock.now() });
+    if (demo !== undefined)
+      await sendDemoAlert({ ports, demo, address: server.address, secrets, reset: options.demoReset });
+    const actor = { kind: 'system', id: 'start' } as const;
+    const { code } = await createSignInCode(ports, {
+      tenant: defaultTenant,
+      user: ownerUserId,
+      seconds: ownSignInCodeTtlSeconds,
+      by: actor,
+    });
+    const signInUrl = `${siteInfo.url ?? server.address}/sign-in#${code}`;
+    return { address: server.address, signInUrl, defaulted, stop: () => closeAll(cleanups) };
+  } catch (error) {
+    await closeAll(cleanups);
+    throw error;
   }
 }
 
-/** The plan an entry is about, when it asks people about one. */
-async function proposalOf(records: Records, entry: LogEntry): Promise<Proposal | undefined> {
+/** Loads the first proposal that an audit log entry refers to, if any. */
+async function loadEntryProposal(store: Store, entry: AuditEntry): Promise<Proposal | undefined> {
   const [id] = Array.isArray(entry.detail.proposals) ? entry.detail.proposals : [];
   if (typeof id !== 'string') return undefined;
-  return (await load(records, shapes.proposal, keys.proposal(entry.tenant, entry.incident, id)))?.value;
+  return (await loadItem(store, schemas.proposal, keys.proposal(entry.tenant, entry.incident, id)))?.value;
 }
 
-/** In the reverse order of opening, each whatever became of the one before. */
-async function closeAll(closing: (() => void | Promise<void>)[]): Promise<void> {
-  for (const close of closing.toReversed()) {
+/** Runs all cleanups in reverse order, even if some fail. */
+async function closeAll(cleanups: (() => void | Promise<void>)[]): Promise<void> {
+  for (const close of cleanups.toReversed()) {
     try {
       await close();
     } catch {
-      // It is being left behind; the next start finds what was committed.
+      // Safe to ignore: the next start recovers from the committed state.
     }
   }
 }

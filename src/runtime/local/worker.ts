@@ -1,167 +1,170 @@
 import * as z from 'zod';
-import type { Change } from '../../adapters/local/changes.ts';
-import type { LocalQueue } from '../../adapters/local/queue.ts';
-import type { Engine, Executions } from '../../asl/index.ts';
-import type { Instant } from '../../contracts/instant.ts';
-import { plusSeconds } from '../../contracts/instant.ts';
-import type { Trimmed } from '../../core/incident/trim-ended.ts';
-import { readAs, shapes } from '../../core/ledger/shapes.ts';
+import type { Change } from '../../adapters/sqlite/change-stream.ts';
+import type { LocalQueue } from '../../adapters/sqlite/queue.ts';
+import type { Engine, ExecutionStore } from '../../asl/index.ts';
+import { addSeconds, type Instant } from '../../contracts/common/time.ts';
+import type { PruneResult } from '../../core/incidents/retention.ts';
 import type { Ports } from '../../core/ports.ts';
-import { announceEntry } from '../../core/steps/announce-entry.ts';
 import { deliverOutbox } from '../../core/steps/deliver-outbox.ts';
-import { greetConnection } from '../../core/steps/greet-connection.ts';
+import { handleFailedExecution } from '../../core/steps/handle-failed-execution.ts';
+import { publishEvent } from '../../core/steps/publish-event.ts';
+import { sendHello } from '../../core/steps/send-hello.ts';
 import { sweep } from '../../core/steps/sweep.ts';
-import { takeFailedExecution } from '../../core/steps/take-failed-execution.ts';
-import { takeAlert } from './take-alert.ts';
+import { parseItem, schemas } from '../../core/store/schemas.ts';
+import { processNextAlert } from './alert-consumer.ts';
 
-/** One thing that can be done now. The caller chooses which and when: a loop in production, a seed in simulation. */
-export interface Unit {
+/** A runnable background job. The scheduler decides the order in production, and a random seed does in simulation. */
+export interface WorkerJob {
   name: string;
   run(): Promise<void>;
 }
 
+/** Lists the background jobs that are ready to run. */
 export interface Worker {
-  due(): Unit[];
-  /** When something will be due that is not now; undefined: only when something arrives. */
+  due(): WorkerJob[];
+  /** When the next job becomes due, or undefined if none is scheduled. */
   nextWake(): Instant | undefined;
 }
 
-export interface WorkerParts {
+/** Dependencies and callbacks of the worker. */
+export interface WorkerOptions {
   tenant: string;
   ports: Ports;
   engine: Engine;
-  executions: Pick<Executions, 'nextWake'>;
+  executions: Pick<ExecutionStore, 'nextWake'>;
   queue: LocalQueue;
-  /** The stream of committed outbox rows and log entries, at this consumer's place. */
+  /** Change stream of outbox rows and audit log entries, from this consumer's position. */
   changes: { after(limit: number): Change[]; acknowledge(seq: number): void };
-  /** Alarms are arriving just now: what waits in the queue waits a moment longer. */
-  arriving?: () => boolean;
-  /** Told, now and then, what the stores beside the records need not keep any longer. */
-  forget?: (trimmed: Trimmed) => void;
-  /** Told of every log entry once, in order, after it was committed. */
-  announce(change: Change): void | Promise<void>;
-  /** Told of what failed and will be tried again or has been laid aside. */
-  complain(what: string, thrown: unknown): void;
+  /** Pauses alert processing while it returns true. */
+  isBurstActive?: () => boolean;
+  /** Called after a retention sweep to delete expired objects and executions. */
+  prune?: (trimmed: PruneResult) => void;
+  /** Called in order for each committed audit log entry. */
+  onLogEntry(change: Change): void | Promise<void>;
+  /** Called when a job fails, whether or not it will be retried. */
+  onError(operation: string, error: unknown): void;
 }
 
-interface OutboxPlace {
+interface OutboxKey {
   tenant: string;
   incident: string;
   id: string;
 }
 
-const sweepEverySeconds = 60;
+const sweepIntervalSeconds = 60;
 
 /**
- * What Lambda, SQS and the stream do in AWS, as units a caller can take in any order: a committed change is delivered, a
- * queued alarm is taken, an execution moves by one transition, the sweep looks around.
+ * Creates the local equivalent of Lambda, SQS and DynamoDB Streams. Each job delivers one change, processes one alert,
+ * advances one execution or runs the sweep. Jobs can run in any order.
  */
-export function createWorker(parts: WorkerParts): Worker {
-  const { ports, engine, executions, queue, changes, tenant } = parts;
-  const flying = new Set<string>();
-  const asks: OutboxPlace[] = [];
+export function createWorker(options: WorkerOptions): Worker {
+  const { ports, engine, executions, queue, changes, tenant } = options;
+  const inFlight = new Set<string>();
+  const notifications: OutboxKey[] = [];
   let sweptAt = ports.clock.now();
 
-  const unit = (name: string, run: () => Promise<void>): Unit[] => {
-    if (flying.has(name)) return [];
+  const createJob = (name: string, run: () => Promise<void>): WorkerJob[] => {
+    if (inFlight.has(name)) return [];
     const guarded = async () => {
-      flying.add(name);
+      inFlight.add(name);
       try {
         await run();
-      } catch (thrown) {
-        parts.complain(name, thrown);
+      } catch (error) {
+        options.onError(name, error);
       } finally {
-        flying.delete(name);
+        inFlight.delete(name);
       }
     };
     return [{ name, run: guarded }];
   };
 
-  const settled = (id: string, work: Promise<void>): Promise<void> =>
-    work.catch((thrown: unknown) => parts.complain(`execution ${id}`, thrown));
+  const reportFailure = (id: string, work: Promise<void>): Promise<void> =>
+    work.catch((error: unknown) => options.onError(`execution ${id}`, error));
 
   return {
     due() {
       const now = ports.clock.now();
-      const units: Unit[] = [];
+      const jobs: WorkerJob[] = [];
       const next = changes.after(1)[0];
-      if (next !== undefined) units.push(...unit('change', () => deliverChange(parts, next, asks)));
-      const [ask] = asks;
-      if (ask !== undefined) units.push(...unit('ask', () => deliverAsk(parts, asks)));
-      if (!parts.arriving?.() && queue.ready(now)) units.push(...unit('alert', () => takeAlert(parts, now)));
-      // The engine itself knows what is in flight: it leaves that out until its deadline, and then ends it although it hangs.
+      if (next !== undefined) jobs.push(...createJob('change', () => deliverChange(options, next, notifications)));
+      const [notification] = notifications;
+      if (notification !== undefined)
+        jobs.push(...createJob('notify', () => deliverNextNotification(options, notifications)));
+      if (!options.isBurstActive?.() && queue.hasVisibleMessages(now))
+        jobs.push(...createJob('alert', () => processNextAlert(options, now)));
+      // The engine tracks its own in-flight tasks and lists them again only when they time out.
       for (const id of engine.due(100))
-        units.push({ name: `execution ${id}`, run: () => settled(id, advance(parts, id)) });
-      if (now >= plusSeconds(sweptAt, sweepEverySeconds))
-        units.push(
-          ...unit('sweep', async () => {
+        jobs.push({ name: `execution ${id}`, run: () => reportFailure(id, advanceExecution(options, id)) });
+      if (now >= addSeconds(sweptAt, sweepIntervalSeconds))
+        jobs.push(
+          ...createJob('sweep', async () => {
             sweptAt = now;
             const { trimmed } = await sweep.run(ports, { tenant });
-            if (trimmed !== undefined) parts.forget?.(trimmed);
+            if (trimmed !== undefined) options.prune?.(trimmed);
           }),
         );
-      return units;
+      return jobs;
     },
     nextWake() {
-      const waiting = parts.arriving?.() ? plusSeconds(ports.clock.now(), 0.05) : queue.nextVisible();
-      const wakes = [executions.nextWake(), waiting, plusSeconds(sweptAt, sweepEverySeconds)];
+      const nextAlertAt = options.isBurstActive?.() ? addSeconds(ports.clock.now(), 0.05) : queue.nextVisible();
+      const wakes = [executions.nextWake(), nextAlertAt, addSeconds(sweptAt, sweepIntervalSeconds)];
       return wakes.filter((wake) => wake !== undefined).sort()[0];
     },
   };
 }
 
-/** One committed change. What cannot be delivered now is left to the sweep, so that one row never holds up the rest. */
+/** Delivers one committed change. The sweep retries failed outbox rows, so they never block the stream. */
 async function deliverChange(
-  { ports, changes, announce, complain }: WorkerParts,
+  { ports, changes, onLogEntry, onError }: WorkerOptions,
   change: Change,
-  asks: OutboxPlace[],
+  notifications: OutboxKey[],
 ): Promise<void> {
   const { item } = change;
-  if (item.type === shapes.log.type) {
-    // What cannot be told must not keep what comes after it from being delivered.
-    const failed = (thrown: unknown): void => complain(`entry ${item.sk}`, thrown);
+  if (item.type === schemas.log.type) {
+    // A failure to publish one entry must not block later changes.
+    const reportError = (error: unknown): void => onError(`entry ${item.sk}`, error);
     try {
-      await announce(change);
-    } catch (thrown) {
-      failed(thrown);
+      await onLogEntry(change);
+    } catch (error) {
+      reportError(error);
     }
     try {
-      await announceEntry.run(ports, { entry: readAs(shapes.log, item).value });
-    } catch (thrown) {
-      failed(thrown);
+      await publishEvent.run(ports, { entry: parseItem(schemas.log, item).value });
+    } catch (error) {
+      reportError(error);
     }
   }
-  if (item.type === shapes.connection.type) {
-    const { tenant, user, n, connection } = readAs(shapes.connection, item).value;
-    const place = { tenant, user, n, connection };
-    await greetConnection.run(ports, place).catch((thrown: unknown) => complain('a greeting', thrown));
+  if (item.type === schemas.connection.type) {
+    const { tenant, user, slot, connection } = parseItem(schemas.connection, item).value;
+    const connectionKey = { tenant, user, n: slot, connection };
+    await sendHello.run(ports, connectionKey).catch((error: unknown) => onError('WebSocket hello', error));
   }
   if (item.type === 'OUTBOX') {
-    const { tenant, incident, id } = item.body as { [name in keyof OutboxPlace]: string };
+    const { tenant, incident, id } = item.body as { [name in keyof OutboxKey]: string };
     try {
-      // A mail server may take its time: letters have a lane of their own. What is lost with the process the sweep finds.
-      if (item.body.kind === 'ask') asks.push({ tenant, incident, id });
+      // SMTP can be slow, so emails use a separate in-memory queue. The sweep recovers it after a crash.
+      if (item.body.kind === 'notify') notifications.push({ tenant, incident, id });
       else await deliverOutbox.run(ports, { tenant, incident, id });
-    } catch (thrown) {
-      complain(`outbox row ${id}`, thrown);
+    } catch (error) {
+      onError(`outbox row ${id}`, error);
     }
   }
   changes.acknowledge(change.seq);
 }
 
-async function deliverAsk({ ports, complain }: WorkerParts, asks: OutboxPlace[]): Promise<void> {
-  const ask = asks.shift();
-  if (ask === undefined) return;
-  await deliverOutbox.run(ports, ask).catch((thrown) => complain(`outbox row ${ask.id}`, thrown));
+async function deliverNextNotification({ ports, onError }: WorkerOptions, notifications: OutboxKey[]): Promise<void> {
+  const notification = notifications.shift();
+  if (notification === undefined) return;
+  await deliverOutbox.run(ports, notification).catch((error) => onError(`outbox row ${notification.id}`, error));
 }
 
-/** One transition. An execution that failed has nobody to catch it: the incident goes to people, as a rule does it in AWS. */
-async function advance({ engine, ports, tenant, complain }: WorkerParts, id: string): Promise<void> {
+/** Runs one transition. If the execution fails, escalates the incident, as an EventBridge rule does on AWS. */
+async function advanceExecution({ engine, ports, tenant, onError }: WorkerOptions, id: string): Promise<void> {
   await engine.advance(id);
   const execution = engine.describe(id);
   if (execution === undefined || execution.status === 'running' || execution.status === 'succeeded') return;
   const { error = execution.status, cause = '' } = execution;
-  complain(`execution ${id}`, new Error(`${error}: ${cause}`));
+  onError(`execution ${id}`, new Error(`${error}: ${cause}`));
   const { incident } = z.object({ incident: z.string() }).parse(JSON.parse(execution.executionInput));
-  await takeFailedExecution.run(ports, { tenant, incident, now: ports.clock.now(), error, cause });
+  await handleFailedExecution.run(ports, { tenant, incident, now: ports.clock.now(), error, cause });
 }

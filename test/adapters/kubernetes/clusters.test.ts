@@ -1,60 +1,63 @@
 import { expect, test } from 'vitest';
-import { kubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
+import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 
 const role = (name: string) => `arn:aws:iam::111122223333:role/${name}`;
 const config = { kind: 'eks', id: 'eu', name: 'eu', region: 'eu-central-1', reader: role('r') } as const;
 
-/** Clusters in EKS whose connections are made by nobody; how often each piece of work asked for one is kept. */
-function counted(fail: () => boolean = () => false) {
-  const made: (string | undefined)[] = [];
+/** Creates clusters with a stub EKS connector that records the session of each connection. */
+function setUp(fail: () => boolean = () => false) {
+  const sessions: (string | undefined)[] = [];
   let at = 0;
-  const eks = async (_config: object, _identity: string, on: { session: string } | undefined) => {
-    made.push(on?.session);
-    if (fail()) throw new Error('not now');
+  const eks = async (_config: object, _identity: string, attribution: { session: string } | undefined) => {
+    sessions.push(attribution?.session);
+    if (fail()) throw new Error('connection failed');
     const credentials = async () => ({});
-    return { server: 'https://127.0.0.1:9', whose: 'nobody', goodForMs: 1_000, credentials };
+    return { server: 'https://127.0.0.1:9', description: 'test', ttlMs: 1_000, credentials };
   };
-  const clusters = kubernetesClusters([config], {}, { eks }, () => at);
+  const clusters = createKubernetesClusters([config], {}, { eks }, () => at);
   const open = (session?: string) => clusters.open('eu', 'reader', session === undefined ? undefined : { session });
-  const pass = (millis: number): void => {
+  const advance = (millis: number): void => {
     at += millis;
   };
-  return { made, open, pass };
+  return { sessions, open, advance };
 }
 
-test('each piece of work has its own connection, as long as it is good', async () => {
-  const { made, open, pass } = counted();
+test('caches one connection per session until it expires', async () => {
+  const { sessions, open, advance } = setUp();
   const [first, again] = await Promise.all([open('a'), open('a')]);
   expect(again).toBe(first);
   await open('b');
   await open();
-  expect(made).toEqual(['a', 'b', undefined]);
-  pass(999);
+  expect(sessions).toEqual(['a', 'b', undefined]);
+  advance(999);
   expect(await open('a')).toBe(first);
-  pass(1);
+  advance(1);
   expect(await open('a')).not.toBe(first);
-  expect(made).toEqual(['a', 'b', undefined, 'a']);
+  expect(sessions).toEqual(['a', 'b', undefined, 'a']);
 });
 
-test('only the last ones are kept', async () => {
-  const { made, open } = counted();
-  for (let each = 0; each < 40; each++) await open(`work-${each}`);
+test('evicts the oldest connections', async () => {
+  const { sessions, open } = setUp();
+  for (let index = 0; index < 40; index++) await open(`work-${index}`);
   await open('work-39');
-  expect(made).toHaveLength(40);
+  expect(sessions).toHaveLength(40);
   await open('work-0');
-  expect(made).toHaveLength(41);
+  expect(sessions).toHaveLength(41);
 });
 
-test('what failed is tried again', async () => {
+test('does not cache a failed connection', async () => {
   let failing = true;
-  const { made, open } = counted(() => failing);
-  await expect(open('a')).rejects.toThrow('not now');
+  const { sessions, open } = setUp(() => failing);
+  await expect(open('a')).rejects.toThrow('connection failed');
   failing = false;
   await open('a');
-  expect(made).toEqual(['a', 'a']);
+  expect(sessions).toEqual(['a', 'a']);
 });
 
-test('a kind this home has no way to is not there', async () => {
-  const clusters = kubernetesClusters([config, { kind: 'kubeconfig', id: 'main', path: '/nowhere', reader: 'r' }]);
-  await expect(clusters.open('eu', 'reader')).rejects.toMatchObject({ word: 'NotFound', hint: 'Configured: main.' });
+test('throws NotFound for a cluster kind without a connector', async () => {
+  const clusters = createKubernetesClusters([
+    config,
+    { kind: 'kubeconfig', id: 'main', path: '/nowhere', reader: 'r' },
+  ]);
+  await expect(clusters.open('eu', 'reader')).rejects.toMatchObject({ code: 'NotFound', hint: 'Configured: main.' });
 });

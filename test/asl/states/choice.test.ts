@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { run } from '../bench.ts';
+import { run } from '../harness.ts';
 
 const input = {
   s: 'beta',
@@ -22,92 +22,92 @@ const choose = (rule: Record<string, unknown>) => ({
   No: { Type: 'Succeed' },
 });
 
-const v = (name: string, operator: string, operand: unknown): Record<string, unknown> => ({
+const comparison = (name: string, operator: string, operand: unknown): Record<string, unknown> => ({
   Variable: `$.${name}`,
   [operator]: operand,
 });
 
 describe('Choice', () => {
   test.each<[Record<string, unknown>, boolean]>([
-    [v('s', 'StringEquals', 'beta'), true],
-    [v('s', 'StringEquals', 'Beta'), false],
-    [v('n', 'StringEquals', '5'), false],
-    [v('s', 'StringEqualsPath', '$.other'), true],
-    [v('s', 'StringEqualsPath', '$.n'), false],
-    [v('s', 'StringLessThan', 'gamma'), true],
-    [v('s', 'StringLessThan', 'beta'), false],
-    [v('s', 'StringGreaterThan', 'alpha'), true],
-    [v('s', 'StringLessThanEquals', 'beta'), true],
-    [v('s', 'StringGreaterThanEquals', 'beta'), true],
-    [v('s', 'StringGreaterThanEqualsPath', '$.other'), true],
-    [v('s', 'StringLessThanPath', '$.other'), false],
-    [v('n', 'NumericEquals', 5), true],
-    [v('n', 'NumericEquals', 5.5), false],
-    [v('s', 'NumericEquals', 5), false],
-    [v('n', 'NumericEqualsPath', '$.m'), false],
-    [v('n', 'NumericLessThan', 6), true],
-    [v('n', 'NumericLessThanPath', '$.m'), true],
-    [v('n', 'NumericGreaterThan', 5), false],
-    [v('n', 'NumericGreaterThanPath', '$.m'), false],
-    [v('n', 'NumericLessThanEquals', 5), true],
-    [v('n', 'NumericLessThanEqualsPath', '$.m'), true],
-    [v('n', 'NumericGreaterThanEquals', 5), true],
-    [v('n', 'NumericGreaterThanEqualsPath', '$.m'), false],
-    [v('yes', 'BooleanEquals', true), true],
-    [v('yes', 'BooleanEquals', false), false],
-    [v('s', 'BooleanEquals', true), false],
-    [v('yes', 'BooleanEqualsPath', '$.no'), false],
-    [v('at', 'TimestampEquals', '2026-01-01T00:00:00.000Z'), true],
-    [v('at', 'TimestampEqualsPath', '$.same'), true],
-    [v('at', 'TimestampLessThan', '2026-01-01T00:00:01Z'), true],
-    [v('at', 'TimestampLessThanPath', '$.later'), true],
-    [v('at', 'TimestampGreaterThan', '2026-01-01T00:00:01Z'), false],
-    [v('at', 'TimestampGreaterThanEqualsPath', '$.same'), true],
-    [v('at', 'TimestampLessThanEquals', '2026-01-01T00:00:00Z'), true],
-    [v('s', 'TimestampGreaterThan', '2026-01-01T00:00:01Z'), false],
-    [v('nil', 'IsNull', true), true],
-    [v('n', 'IsNull', true), false],
-    [v('n', 'IsNull', false), true],
-    [v('nil', 'IsPresent', true), true],
-    [v('nope', 'IsPresent', true), false],
-    [v('nope', 'IsPresent', false), true],
-    [v('list[1]', 'IsPresent', true), false],
-    [v('list[0]', 'IsPresent', true), true],
-    [v('s', 'IsString', true), true],
-    [v('n', 'IsString', true), false],
-    [v('n', 'IsNumeric', true), true],
-    [v('yes', 'IsBoolean', true), true],
-    [v('yes', 'IsBoolean', false), false],
-    [v('at', 'IsTimestamp', true), true],
-    [v('s', 'IsTimestamp', true), false],
-    [v('file', 'StringMatches', 'log-*.txt'), true],
-    [v('file', 'StringMatches', '*'), true],
-    [v('file', 'StringMatches', '*.tx'), false],
-    [v('file', 'StringMatches', 'log-*\\*.txt'), true],
-    [v('file', 'StringMatches', 'log-\\*.txt'), false],
-    [v('file', 'StringMatches', 'log-2026*.txtlog-*'), false],
-    [v('n', 'StringMatches', '*'), false],
+    [comparison('s', 'StringEquals', 'beta'), true],
+    [comparison('s', 'StringEquals', 'Beta'), false],
+    [comparison('n', 'StringEquals', '5'), false],
+    [comparison('s', 'StringEqualsPath', '$.other'), true],
+    [comparison('s', 'StringEqualsPath', '$.n'), false],
+    [comparison('s', 'StringLessThan', 'gamma'), true],
+    [comparison('s', 'StringLessThan', 'beta'), false],
+    [comparison('s', 'StringGreaterThan', 'alpha'), true],
+    [comparison('s', 'StringLessThanEquals', 'beta'), true],
+    [comparison('s', 'StringGreaterThanEquals', 'beta'), true],
+    [comparison('s', 'StringGreaterThanEqualsPath', '$.other'), true],
+    [comparison('s', 'StringLessThanPath', '$.other'), false],
+    [comparison('n', 'NumericEquals', 5), true],
+    [comparison('n', 'NumericEquals', 5.5), false],
+    [comparison('s', 'NumericEquals', 5), false],
+    [comparison('n', 'NumericEqualsPath', '$.m'), false],
+    [comparison('n', 'NumericLessThan', 6), true],
+    [comparison('n', 'NumericLessThanPath', '$.m'), true],
+    [comparison('n', 'NumericGreaterThan', 5), false],
+    [comparison('n', 'NumericGreaterThanPath', '$.m'), false],
+    [comparison('n', 'NumericLessThanEquals', 5), true],
+    [comparison('n', 'NumericLessThanEqualsPath', '$.m'), true],
+    [comparison('n', 'NumericGreaterThanEquals', 5), true],
+    [comparison('n', 'NumericGreaterThanEqualsPath', '$.m'), false],
+    [comparison('yes', 'BooleanEquals', true), true],
+    [comparison('yes', 'BooleanEquals', false), false],
+    [comparison('s', 'BooleanEquals', true), false],
+    [comparison('yes', 'BooleanEqualsPath', '$.no'), false],
+    [comparison('at', 'TimestampEquals', '2026-01-01T00:00:00.000Z'), true],
+    [comparison('at', 'TimestampEqualsPath', '$.same'), true],
+    [comparison('at', 'TimestampLessThan', '2026-01-01T00:00:01Z'), true],
+    [comparison('at', 'TimestampLessThanPath', '$.later'), true],
+    [comparison('at', 'TimestampGreaterThan', '2026-01-01T00:00:01Z'), false],
+    [comparison('at', 'TimestampGreaterThanEqualsPath', '$.same'), true],
+    [comparison('at', 'TimestampLessThanEquals', '2026-01-01T00:00:00Z'), true],
+    [comparison('s', 'TimestampGreaterThan', '2026-01-01T00:00:01Z'), false],
+    [comparison('nil', 'IsNull', true), true],
+    [comparison('n', 'IsNull', true), false],
+    [comparison('n', 'IsNull', false), true],
+    [comparison('nil', 'IsPresent', true), true],
+    [comparison('nope', 'IsPresent', true), false],
+    [comparison('nope', 'IsPresent', false), true],
+    [comparison('list[1]', 'IsPresent', true), false],
+    [comparison('list[0]', 'IsPresent', true), true],
+    [comparison('s', 'IsString', true), true],
+    [comparison('n', 'IsString', true), false],
+    [comparison('n', 'IsNumeric', true), true],
+    [comparison('yes', 'IsBoolean', true), true],
+    [comparison('yes', 'IsBoolean', false), false],
+    [comparison('at', 'IsTimestamp', true), true],
+    [comparison('s', 'IsTimestamp', true), false],
+    [comparison('file', 'StringMatches', 'log-*.txt'), true],
+    [comparison('file', 'StringMatches', '*'), true],
+    [comparison('file', 'StringMatches', '*.tx'), false],
+    [comparison('file', 'StringMatches', 'log-*\\*.txt'), true],
+    [comparison('file', 'StringMatches', 'log-\\*.txt'), false],
+    [comparison('file', 'StringMatches', 'log-2026*.txtlog-*'), false],
+    [comparison('n', 'StringMatches', '*'), false],
     [{ Variable: '$$.Execution.Name', StringEquals: 'e' }, true],
-    [{ Not: v('yes', 'BooleanEquals', true) }, false],
-    [{ And: [v('yes', 'BooleanEquals', true), v('n', 'NumericEquals', 5)] }, true],
-    [{ And: [v('yes', 'BooleanEquals', true), v('n', 'NumericEquals', 6)] }, false],
-    [{ Or: [v('yes', 'BooleanEquals', false), v('n', 'NumericEquals', 5)] }, true],
-    [{ Or: [v('yes', 'BooleanEquals', false), { Not: v('n', 'NumericEquals', 5) }] }, false],
-    // And stops at the first rule that does not hold, so a guard with IsPresent protects the rest.
-    [{ And: [v('nope', 'IsPresent', true), v('nope', 'StringEquals', 'x')] }, false],
-    [{ Or: [v('nope', 'IsPresent', false), v('nope', 'StringEquals', 'x')] }, true],
-  ])('%j -> %s', async (rule, holds) => {
-    const end = await run(choose(rule), input);
-    expect(end).toEqual({ status: 'succeeded', state: holds ? 'Yes' : 'No', output: input });
+    [{ Not: comparison('yes', 'BooleanEquals', true) }, false],
+    [{ And: [comparison('yes', 'BooleanEquals', true), comparison('n', 'NumericEquals', 5)] }, true],
+    [{ And: [comparison('yes', 'BooleanEquals', true), comparison('n', 'NumericEquals', 6)] }, false],
+    [{ Or: [comparison('yes', 'BooleanEquals', false), comparison('n', 'NumericEquals', 5)] }, true],
+    [{ Or: [comparison('yes', 'BooleanEquals', false), { Not: comparison('n', 'NumericEquals', 5) }] }, false],
+    // And and Or short-circuit, so IsPresent can guard later rules.
+    [{ And: [comparison('nope', 'IsPresent', true), comparison('nope', 'StringEquals', 'x')] }, false],
+    [{ Or: [comparison('nope', 'IsPresent', false), comparison('nope', 'StringEquals', 'x')] }, true],
+  ])('%j -> %s', async (rule, matches) => {
+    const result = await run(choose(rule), input);
+    expect(result).toEqual({ status: 'succeeded', state: matches ? 'Yes' : 'No', output: input });
   });
 
-  test('every operator of the language is there, with its Path form', async () => {
+  test('supports every operator and its Path variant', async () => {
     const { comparisons } = await import('../../../src/asl/comparisons.ts');
     expect(Object.keys(comparisons).length).toBe(3 * 5 * 2 + 2 + 1 + 6);
   });
 
-  test('the first rule that holds wins', async () => {
-    const end = await run(
+  test('follows the first matching rule', async () => {
+    const result = await run(
       {
         C: {
           Type: 'Choice',
@@ -122,13 +122,13 @@ describe('Choice', () => {
       },
       input,
     );
-    expect(end.state).toBe('B');
+    expect(result.state).toBe('B');
   });
 
   test.each(['IsNull', 'IsString', 'IsTimestamp', 'BooleanEquals'])(
-    '%s of nothing is States.Runtime',
+    '%s on a missing variable fails with States.Runtime',
     async (operator) => {
-      expect(await run(choose(v('nope', operator, true)), input)).toMatchObject({
+      expect(await run(choose(comparison('nope', operator, true)), input)).toMatchObject({
         status: 'failed',
         error: 'States.Runtime',
         state: 'C',
@@ -136,28 +136,30 @@ describe('Choice', () => {
     },
   );
 
-  test('a ...Path operand of nothing is States.Runtime', async () => {
-    expect(await run(choose(v('n', 'NumericEqualsPath', '$.nope')), input)).toMatchObject({ error: 'States.Runtime' });
+  test('a missing Path operand fails with States.Runtime', async () => {
+    expect(await run(choose(comparison('n', 'NumericEqualsPath', '$.nope')), input)).toMatchObject({
+      error: 'States.Runtime',
+    });
   });
 
-  test('no match and no Default', async () => {
-    const { Default: _, ...choice } = choose(v('n', 'NumericEquals', 6)).C;
-    const end = await run({ C: choice, Yes: { Type: 'Succeed' } }, input);
-    expect(end).toMatchObject({ status: 'failed', error: 'States.NoChoiceMatched' });
+  test('fails if no rule matches and there is no Default', async () => {
+    const { Default: _, ...choice } = choose(comparison('n', 'NumericEquals', 6)).C;
+    const result = await run({ C: choice, Yes: { Type: 'Succeed' } }, input);
+    expect(result).toMatchObject({ status: 'failed', error: 'States.NoChoiceMatched' });
   });
 
   test('InputPath and OutputPath', async () => {
-    const states = choose(v('n', 'NumericEquals', 1));
-    const end = await run(
+    const states = choose(comparison('n', 'NumericEquals', 1));
+    const result = await run(
       { ...states, C: { ...states.C, InputPath: '$.in', OutputPath: '$.keep' } },
       { in: { n: 1, keep: 2 } },
     );
-    expect(end).toMatchObject({ state: 'Yes', output: 2 });
+    expect(result).toMatchObject({ state: 'Yes', output: 2 });
   });
 
-  test('a pattern of many stars stays fast', async () => {
+  test('handles many wildcards without backtracking', async () => {
     const pattern = `${'a*'.repeat(2_000)}b`;
-    const end = await run(choose(v('s', 'StringMatches', pattern)), { s: 'a'.repeat(100_000) });
-    expect(end.state).toBe('No');
+    const result = await run(choose(comparison('s', 'StringMatches', pattern)), { s: 'a'.repeat(100_000) });
+    expect(result.state).toBe('No');
   });
 });

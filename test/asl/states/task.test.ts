@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type Executions, memoryExecutions } from '../../../src/asl/index.ts';
-import { bench, hold, run, T, task } from '../bench.ts';
+import { createMemoryExecutionStore, type ExecutionStore } from '../../../src/asl/index.ts';
+import { atSecond, callbackTask, createHarness, run, task } from '../harness.ts';
 
 class Throttled extends Error {
   override name = 'Throttled';
@@ -8,10 +8,10 @@ class Throttled extends Error {
 
 const echo = async (payload: unknown) => payload;
 
-describe('Task, plain invoke', () => {
+describe('Task: request-response', () => {
   test('the result has the shape of Lambda Invoke', async () => {
-    const end = await run({ A: task('echo') }, { a: 1 }, { tasks: { echo } });
-    expect(end.output).toEqual({ ExecutedVersion: '$LATEST', Payload: { a: 1 }, StatusCode: 200 });
+    const result = await run({ A: task('echo') }, { a: 1 }, { tasks: { echo } });
+    expect(result.output).toEqual({ ExecutedVersion: '$LATEST', Payload: { a: 1 }, StatusCode: 200 });
   });
 
   test.each<[string, Record<string, unknown>, unknown]>([
@@ -30,11 +30,11 @@ describe('Task, plain invoke', () => {
       { b: [2] },
     ],
     ['no payload is an empty object', { Parameters: { FunctionName: 'echo' }, OutputPath: '$.Payload' }, {}],
-  ])('%s', async (_, over, output) => {
-    expect((await run({ A: task('echo', over) }, { a: 1 }, { tasks: { echo } })).output).toEqual(output);
+  ])('%s', async (_, overrides, output) => {
+    expect((await run({ A: task('echo', overrides) }, { a: 1 }, { tasks: { echo } })).output).toEqual(output);
   });
 
-  test('what a handler returns is made plain JSON; nothing is null', async () => {
+  test('serializes the result as JSON, with undefined as null', async () => {
     const nothing = async () => undefined;
     expect((await run({ A: task('n', { OutputPath: '$.Payload' }) }, {}, { tasks: { n: nothing } })).output).toBeNull();
     const rich = async () => ({ at: new Date(0), gone: undefined, list: [undefined] });
@@ -52,9 +52,9 @@ describe('Task, plain invoke', () => {
       '{"errorType":"Throttled","errorMessage":"slow down"}',
     ],
     ['an error', () => new Error('x'), 'Error', '{"errorType":"Error","errorMessage":"x"}'],
-    ['a text', () => 'boom', 'Error', '{"errorType":"Error","errorMessage":"boom"}'],
+    ['a string', () => 'boom', 'Error', '{"errorType":"Error","errorMessage":"boom"}'],
     ['undefined', () => undefined, 'Error', '{"errorType":"Error","errorMessage":"undefined"}'],
-    ['a name that is no text', () => ({ name: 7, message: 'm' }), 'Error', '{"errorType":"Error","errorMessage":"m"}'],
+    ['a non-string name', () => ({ name: 7, message: 'm' }), 'Error', '{"errorType":"Error","errorMessage":"m"}'],
     [
       'an object whose fields throw',
       () =>
@@ -67,14 +67,14 @@ describe('Task, plain invoke', () => {
           },
         ),
       'Error',
-      '{"errorType":"Error","errorMessage":"the thrown value cannot be shown"}',
+      '{"errorType":"Error","errorMessage":"the thrown value cannot be converted to a string"}',
     ],
-  ])('rejecting with %s', async (_, thrown, error, cause) => {
-    const end = await run({ A: task('t') }, {}, { tasks: { t: () => Promise.reject(thrown()) } });
-    expect(end).toEqual({ status: 'failed', state: 'A', error, cause });
+  ])('rejecting with %s', async (_, createError, error, cause) => {
+    const result = await run({ A: task('t') }, {}, { tasks: { t: () => Promise.reject(createError()) } });
+    expect(result).toEqual({ status: 'failed', state: 'A', error, cause });
   });
 
-  test('a handler that throws before it promises is a failed task too', async () => {
+  test('fails the task if the handler throws synchronously', async () => {
     const tasks = {
       t: (): Promise<unknown> => {
         throw new Throttled('early');
@@ -83,16 +83,20 @@ describe('Task, plain invoke', () => {
     expect(await run({ A: task('t') }, {}, { tasks })).toMatchObject({ status: 'failed', error: 'Throttled' });
   });
 
-  test('a huge message is cut so that the cause is still JSON', async () => {
-    const end = await run({ A: task('t') }, {}, { tasks: { t: () => Promise.reject(new Error('"'.repeat(100_000))) } });
-    expect(end.cause?.length).toBeLessThanOrEqual(32_768);
-    expect(JSON.parse(end.cause ?? '').errorType).toBe('Error');
+  test('truncates a long message and keeps the cause valid JSON', async () => {
+    const result = await run(
+      { A: task('t') },
+      {},
+      { tasks: { t: () => Promise.reject(new Error('"'.repeat(100_000))) } },
+    );
+    expect(result.cause?.length).toBeLessThanOrEqual(32_768);
+    expect(JSON.parse(result.cause ?? '').errorType).toBe('Error');
   });
 
   test.each<[string, unknown, string]>([
-    ['is no JSON', { big: 1n }, 'Runtime.MarshalError'],
+    ['is not JSON', { big: 1n }, 'Runtime.MarshalError'],
     ['is too large', 'x'.repeat(262_144), 'States.DataLimitExceeded'],
-  ])('a result that %s, even if the state would throw it away', async (_, result, error) => {
+  ])('fails on a result that %s, even if it is discarded', async (_, result, error) => {
     expect(await run({ A: task('t', { ResultPath: null }) }, {}, { tasks: { t: async () => result } })).toMatchObject({
       status: 'failed',
       error,
@@ -120,311 +124,335 @@ describe('Task, plain invoke', () => {
   });
 });
 
-describe('Task, time', () => {
+describe('Task: timeouts', () => {
   const never = () => new Promise(() => {});
 
   test.each<[string, Record<string, unknown>, unknown]>([
     ['TimeoutSeconds', { TimeoutSeconds: 20 }, {}],
     ['TimeoutSecondsPath', { TimeoutSecondsPath: '$.limits.task' }, { limits: { task: 20 } }],
     [
-      'TimeoutSecondsPath behind InputPath',
+      'TimeoutSecondsPath after InputPath',
       { InputPath: '$.limits', TimeoutSecondsPath: '$.task' },
       { limits: { task: 20 } },
     ],
-  ])('%s ends a plain task that hangs, although its handler never settles', async (_, over, input) => {
-    const on = bench({ A: task('never', over) }, { tasks: { never } });
-    on.engine.start('m', 'e', input);
-    void on.engine.advance('m:e');
-    expect(on.row()).toMatchObject({ phase: 'ready', wakeAt: T(20) });
-    expect(on.engine.due()).toEqual([]);
-    expect(on.store.nextWake()).toBe(T(20));
-    on.clock.ms += 20_000 - 1;
-    await on.engine.advance('m:e');
-    expect(on.row().status).toBe('running');
-    on.clock.ms += 1;
-    expect(on.engine.due()).toEqual(['m:e']);
-    await on.engine.advance('m:e');
-    expect(on.row()).toMatchObject({ status: 'failed', error: 'States.Timeout', cause: '', endedAt: T(20) });
+  ])('%s times out a handler that never settles', async (_, overrides, input) => {
+    const harness = createHarness({ A: task('never', overrides) }, { tasks: { never } });
+    harness.engine.start('m', 'e', input);
+    void harness.engine.advance('m:e');
+    expect(harness.row()).toMatchObject({ phase: 'ready', wakeAt: atSecond(20) });
+    expect(harness.engine.due()).toEqual([]);
+    expect(harness.store.nextWake()).toBe(atSecond(20));
+    harness.clock.ms += 20_000 - 1;
+    await harness.engine.advance('m:e');
+    expect(harness.row().status).toBe('running');
+    harness.clock.ms += 1;
+    expect(harness.engine.due()).toEqual(['m:e']);
+    await harness.engine.advance('m:e');
+    expect(harness.row()).toMatchObject({
+      status: 'failed',
+      error: 'States.Timeout',
+      cause: '',
+      endedAt: atSecond(20),
+    });
   });
 
-  test('the late result of a timed out attempt is dropped, the retry wins', async () => {
-    const answers: ((value: unknown) => void)[] = [];
-    const slow = () => new Promise((resolve) => answers.push(resolve));
-    const on = bench(
+  test('discards a late result and uses the result of the retry', async () => {
+    const resolvers: ((value: unknown) => void)[] = [];
+    const slow = () => new Promise((resolve) => resolvers.push(resolve));
+    const harness = createHarness(
       { A: task('slow', { TimeoutSeconds: 5, OutputPath: '$.Payload', Retry: [{ ErrorEquals: ['States.Timeout'] }] }) },
       { tasks: { slow } },
     );
-    on.engine.start('m', 'e', {});
-    const first = on.engine.advance('m:e');
-    on.clock.ms += 5_000;
-    await on.engine.advance('m:e');
-    expect(on.row()).toMatchObject({ phase: 'sleeping', wakeAt: T(6), retries: [1] });
-    on.clock.ms += 1_000;
-    await on.engine.advance('m:e');
-    const second = on.engine.advance('m:e');
-    expect(answers.length).toBe(2);
-    answers[0]?.('late');
+    harness.engine.start('m', 'e', {});
+    const first = harness.engine.advance('m:e');
+    harness.clock.ms += 5_000;
+    await harness.engine.advance('m:e');
+    expect(harness.row()).toMatchObject({ phase: 'sleeping', wakeAt: atSecond(6), retries: [1] });
+    harness.clock.ms += 1_000;
+    await harness.engine.advance('m:e');
+    const second = harness.engine.advance('m:e');
+    expect(resolvers.length).toBe(2);
+    resolvers[0]?.('late');
     await first;
-    expect(on.row()).toMatchObject({ phase: 'ready', wakeAt: T(11) });
-    answers[1]?.('good');
+    expect(harness.row()).toMatchObject({ phase: 'ready', wakeAt: atSecond(11) });
+    resolvers[1]?.('good');
     await second;
-    expect(JSON.parse(on.row().output ?? '')).toBe('good');
+    expect(JSON.parse(harness.row().output ?? '')).toBe('good');
   });
 
-  test('a result that comes after the deadline is a timeout even if nobody looked in between', async () => {
-    let answer: (value: unknown) => void = () => {};
+  test('treats a late result as a timeout even before advance runs', async () => {
+    let resolveTask: (value: unknown) => void = () => {};
     const slow = () =>
       new Promise((resolve) => {
-        answer = resolve;
+        resolveTask = resolve;
       });
-    const on = bench({ A: task('slow', { TimeoutSeconds: 5 }) }, { tasks: { slow } });
-    on.engine.start('m', 'e', {});
-    const flight = on.engine.advance('m:e');
-    on.clock.ms += 5_000;
-    answer('late');
-    await flight;
-    expect(on.row()).toMatchObject({ status: 'failed', error: 'States.Timeout' });
+    const harness = createHarness({ A: task('slow', { TimeoutSeconds: 5 }) }, { tasks: { slow } });
+    harness.engine.start('m', 'e', {});
+    const pending = harness.engine.advance('m:e');
+    harness.clock.ms += 5_000;
+    resolveTask('late');
+    await pending;
+    expect(harness.row()).toMatchObject({ status: 'failed', error: 'States.Timeout' });
   });
 
   test.each([0, -1, 1.5, '20', null, 1e9])('TimeoutSecondsPath at %j is States.Runtime', async (limit) => {
-    const end = await run({ A: task('never', { TimeoutSecondsPath: '$.limit' }) }, { limit }, { tasks: { never } });
-    expect(end).toMatchObject({ status: 'failed', error: 'States.Runtime' });
+    const result = await run({ A: task('never', { TimeoutSecondsPath: '$.limit' }) }, { limit }, { tasks: { never } });
+    expect(result).toMatchObject({ status: 'failed', error: 'States.Runtime' });
   });
 });
 
-describe('Task, waitForTaskToken', () => {
-  test('the return value of the handler is ignored, the result is what succeed carried', async () => {
-    const on = bench({ H: hold('ask', { ResultPath: '$.answer' }) }, { tasks: { ask: async () => 'ignored' } });
-    on.engine.start('m', 'e', { a: 1 });
-    await on.drain();
-    expect(on.row()).toMatchObject({ phase: 'waiting', token: 'token-1', wakeAt: T(60) });
-    expect(on.engine.due()).toEqual([]);
-    expect(on.engine.succeed('token-1', { yes: true })).toBe('accepted');
-    expect(JSON.parse(on.row().output ?? '')).toEqual({ a: 1, answer: { yes: true } });
+describe('Task: waitForTaskToken', () => {
+  test('uses the callback output and ignores the return value', async () => {
+    const harness = createHarness(
+      { H: callbackTask('notify', { ResultPath: '$.answer' }) },
+      { tasks: { notify: async () => 'ignored' } },
+    );
+    harness.engine.start('m', 'e', { a: 1 });
+    await harness.drain();
+    expect(harness.row()).toMatchObject({ phase: 'waiting', token: 'token-1', wakeAt: atSecond(60) });
+    expect(harness.engine.due()).toEqual([]);
+    expect(harness.engine.succeed('token-1', { yes: true })).toBe('accepted');
+    expect(JSON.parse(harness.row().output ?? '')).toEqual({ a: 1, answer: { yes: true } });
   });
 
   test('the token reaches the handler through Parameters, nested and inside an intrinsic too', async () => {
     const seen: unknown[] = [];
-    const ask = async (payload: unknown) => seen.push(payload);
+    const notify = async (payload: unknown) => seen.push(payload);
     const Parameters = {
-      FunctionName: 'ask',
+      FunctionName: 'notify',
       Payload: { deep: [{ 't.$': '$$.Task.Token' }], 'f.$': "States.Format('<{}>', $$.Task.Token)" },
     };
-    const on = bench({ H: hold('ask', { Parameters }) }, { tasks: { ask } });
-    on.engine.start('m', 'e', {});
-    await on.drain();
+    const harness = createHarness({ H: callbackTask('notify', { Parameters }) }, { tasks: { notify } });
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
     expect(seen).toEqual([{ deep: [{ t: 'token-1' }], f: '<token-1>' }]);
   });
 
-  test('a second answer is gone, and so is a token nobody gave', async () => {
-    const on = bench({ H: hold('ask') }, { tasks: { ask: async () => null } });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    expect(on.engine.succeed('token-1', 1)).toBe('accepted');
-    expect(on.engine.succeed('token-1', 2)).toBe('gone');
-    expect(on.engine.fail('token-1', 'E', 'c')).toBe('gone');
-    expect(on.engine.heartbeat('token-1')).toBe('gone');
-    expect(on.engine.succeed('unknown', 1)).toBe('gone');
-    expect(JSON.parse(on.row().output ?? '')).toBe(1);
+  test('rejects used and unknown tokens', async () => {
+    const harness = createHarness({ H: callbackTask('notify') }, { tasks: { notify: async () => null } });
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    expect(harness.engine.succeed('token-1', 1)).toBe('accepted');
+    expect(harness.engine.succeed('token-1', 2)).toBe('gone');
+    expect(harness.engine.fail('token-1', 'E', 'c')).toBe('gone');
+    expect(harness.engine.heartbeat('token-1')).toBe('gone');
+    expect(harness.engine.succeed('unknown', 1)).toBe('gone');
+    expect(JSON.parse(harness.row().output ?? '')).toBe(1);
   });
 
-  test('fail goes through Retry with a new token, the old one is gone', async () => {
-    const on = bench({ H: hold('ask', { Retry: [{ ErrorEquals: ['Again'] }] }) }, { tasks: { ask: async () => null } });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    expect(on.engine.fail('token-1', 'Again', 'please')).toBe('accepted');
-    expect(on.engine.succeed('token-1', 1)).toBe('gone');
-    await on.drain(1);
-    expect(on.row()).toMatchObject({ phase: 'waiting', token: 'token-2', wakeAt: T(61), enteredAt: T(0) });
-    expect(on.engine.succeed('token-1', 1)).toBe('gone');
-    expect(on.engine.succeed('token-2', 2)).toBe('accepted');
-    expect(on.row()).toMatchObject({ status: 'succeeded', output: '2' });
+  test('issues a new token on retry and invalidates the old one', async () => {
+    const harness = createHarness(
+      { H: callbackTask('notify', { Retry: [{ ErrorEquals: ['Again'] }] }) },
+      { tasks: { notify: async () => null } },
+    );
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    expect(harness.engine.fail('token-1', 'Again', 'please')).toBe('accepted');
+    expect(harness.engine.succeed('token-1', 1)).toBe('gone');
+    await harness.drain(1);
+    expect(harness.row()).toMatchObject({
+      phase: 'waiting',
+      token: 'token-2',
+      wakeAt: atSecond(61),
+      enteredAt: atSecond(0),
+    });
+    expect(harness.engine.succeed('token-1', 1)).toBe('gone');
+    expect(harness.engine.succeed('token-2', 2)).toBe('accepted');
+    expect(harness.row()).toMatchObject({ status: 'succeeded', output: '2' });
   });
 
-  test('fail goes through Catch; a handler that rejects does as well', async () => {
+  test('applies Catch to failure callbacks and handler errors', async () => {
     const states = {
-      H: hold('ask', { Catch: [{ ErrorEquals: ['Denied'], Next: 'No', ResultPath: '$.error' }] }),
+      H: callbackTask('notify', { Catch: [{ ErrorEquals: ['Denied'], Next: 'No', ResultPath: '$.error' }] }),
       No: { Type: 'Succeed' },
     };
-    const on = bench(states, { tasks: { ask: async () => null } });
-    on.engine.start('m', 'e', { a: 1 });
-    await on.drain();
-    on.engine.fail('token-1', 'Denied', 'too risky');
-    await on.drain();
-    expect(JSON.parse(on.row().output ?? '')).toEqual({ a: 1, error: { Error: 'Denied', Cause: 'too risky' } });
+    const harness = createHarness(states, { tasks: { notify: async () => null } });
+    harness.engine.start('m', 'e', { a: 1 });
+    await harness.drain();
+    harness.engine.fail('token-1', 'Denied', 'too risky');
+    await harness.drain();
+    expect(JSON.parse(harness.row().output ?? '')).toEqual({ a: 1, error: { Error: 'Denied', Cause: 'too risky' } });
     const denied = Object.assign(new Error('x'), { name: 'Denied' });
-    const end = await run(states, { a: 1 }, { tasks: { ask: () => Promise.reject(denied) } });
-    expect(end).toMatchObject({ state: 'No', output: { error: { Error: 'Denied' } } });
+    const result = await run(states, { a: 1 }, { tasks: { notify: () => Promise.reject(denied) } });
+    expect(result).toMatchObject({ state: 'No', output: { error: { Error: 'Denied' } } });
   });
 
-  test('an answer inside the handler wins, what the handler does later is dropped', async () => {
+  test('accepts a callback while the handler is running', async () => {
     for (const ending of ['resolve', 'reject']) {
-      const on = bench(
-        { H: hold('ask') },
+      const harness = createHarness(
+        { H: callbackTask('notify') },
         {
           tasks: {
-            ask: async () => {
-              expect(on.row().phase).toBe('calling');
-              expect(on.engine.succeed('token-1', 'early')).toBe('accepted');
+            notify: async () => {
+              expect(harness.row().phase).toBe('calling');
+              expect(harness.engine.succeed('token-1', 'early')).toBe('accepted');
               if (ending === 'reject') throw new Error('too late');
             },
           },
         },
       );
-      on.engine.start('m', 'e', {});
-      await on.drain();
-      expect(on.row()).toMatchObject({ status: 'succeeded', output: '"early"' });
+      harness.engine.start('m', 'e', {});
+      await harness.drain();
+      expect(harness.row()).toMatchObject({ status: 'succeeded', output: '"early"' });
     }
   });
 
-  test('a handler of an attempt that is over does not touch the next one', async () => {
+  test('ignores a handler from an earlier attempt', async () => {
     const handlers: ((value: unknown) => void)[] = [];
-    const ask = () => new Promise((resolve) => handlers.push(resolve));
-    const on = bench({ H: hold('ask', { Retry: [{ ErrorEquals: ['Again'] }] }) }, { tasks: { ask } });
-    on.engine.start('m', 'e', {});
-    const first = on.engine.advance('m:e');
-    on.engine.fail('token-1', 'Again', '');
-    on.clock.ms += 1_000;
-    await on.engine.advance('m:e');
-    const second = on.engine.advance('m:e');
+    const notify = () => new Promise((resolve) => handlers.push(resolve));
+    const harness = createHarness(
+      { H: callbackTask('notify', { Retry: [{ ErrorEquals: ['Again'] }] }) },
+      { tasks: { notify } },
+    );
+    harness.engine.start('m', 'e', {});
+    const first = harness.engine.advance('m:e');
+    harness.engine.fail('token-1', 'Again', '');
+    harness.clock.ms += 1_000;
+    await harness.engine.advance('m:e');
+    const second = harness.engine.advance('m:e');
     expect(handlers.length).toBe(2);
     handlers[0]?.(null);
     await first;
-    expect(on.row()).toMatchObject({ phase: 'calling', token: 'token-2' });
+    expect(harness.row()).toMatchObject({ phase: 'calling', token: 'token-2' });
     handlers[1]?.(null);
     await second;
-    expect(on.row()).toMatchObject({ phase: 'waiting', token: 'token-2' });
+    expect(harness.row()).toMatchObject({ phase: 'waiting', token: 'token-2' });
   });
 
-  test('an answer that another process overtook looks again', async () => {
-    const store = memoryExecutions();
-    let overtake: (() => void) | undefined;
-    const overtaken: Executions = {
+  test('retries a callback after a concurrent write', async () => {
+    const store = createMemoryExecutionStore();
+    let concurrentWrite: (() => void) | undefined;
+    const racingStore: ExecutionStore = {
       ...store,
       save(row) {
-        overtake?.();
-        overtake = undefined;
+        concurrentWrite?.();
+        concurrentWrite = undefined;
         return store.save(row);
       },
     };
-    const states = { H: hold('ask', { HeartbeatSeconds: 30 }) };
-    const on = bench(states, { store: overtaken, tasks: { ask: async () => null } });
-    const other = bench(states, { store, clock: on.clock, tasks: { ask: async () => null } });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    on.clock.ms += 1_000;
-    overtake = () => other.engine.heartbeat('token-1');
-    expect(on.engine.succeed('token-1', 'mine')).toBe('accepted');
-    expect(on.row().output).toBe('"mine"');
+    const states = { H: callbackTask('notify', { HeartbeatSeconds: 30 }) };
+    const harness = createHarness(states, { store: racingStore, tasks: { notify: async () => null } });
+    const other = createHarness(states, { store, clock: harness.clock, tasks: { notify: async () => null } });
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    harness.clock.ms += 1_000;
+    concurrentWrite = () => other.engine.heartbeat('token-1');
+    expect(harness.engine.succeed('token-1', 'mine')).toBe('accepted');
+    expect(harness.row().output).toBe('"mine"');
 
-    on.engine.start('m', 'f', {});
-    await on.drain();
-    overtake = () => other.engine.succeed('token-2', 'theirs');
-    expect(on.engine.succeed('token-2', 'mine')).toBe('gone');
-    expect(on.engine.describe('m:f')?.output).toBe('"theirs"');
+    harness.engine.start('m', 'f', {});
+    await harness.drain();
+    concurrentWrite = () => other.engine.succeed('token-2', 'theirs');
+    expect(harness.engine.succeed('token-2', 'mine')).toBe('gone');
+    expect(harness.engine.describe('m:f')?.output).toBe('"theirs"');
   });
 
-  test('after the deadline a token is gone, whether or not anyone advanced', async () => {
-    const on = bench({ H: hold('ask') }, { tasks: { ask: async () => null } });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    on.clock.ms += 60_000;
-    expect(on.engine.succeed('token-1', 1)).toBe('gone');
-    await on.drain();
-    expect(on.row()).toMatchObject({ status: 'failed', error: 'States.Timeout' });
+  test('rejects an expired token even before advance runs', async () => {
+    const harness = createHarness({ H: callbackTask('notify') }, { tasks: { notify: async () => null } });
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    harness.clock.ms += 60_000;
+    expect(harness.engine.succeed('token-1', 1)).toBe('gone');
+    await harness.drain();
+    expect(harness.row()).toMatchObject({ status: 'failed', error: 'States.Timeout' });
   });
 
-  test('a hold whose handler hangs is timed out as well', async () => {
-    const on = bench({ H: hold('ask', { TimeoutSeconds: 9 }) }, { tasks: { ask: () => new Promise(() => {}) } });
-    on.engine.start('m', 'e', {});
-    void on.engine.advance('m:e');
-    expect(on.engine.due()).toEqual([]);
-    on.clock.ms += 9_000;
-    await on.drain();
-    expect(on.row()).toMatchObject({ status: 'failed', error: 'States.Timeout' });
+  test('times out if the handler hangs', async () => {
+    const harness = createHarness(
+      { H: callbackTask('notify', { TimeoutSeconds: 9 }) },
+      { tasks: { notify: () => new Promise(() => {}) } },
+    );
+    harness.engine.start('m', 'e', {});
+    void harness.engine.advance('m:e');
+    expect(harness.engine.due()).toEqual([]);
+    harness.clock.ms += 9_000;
+    await harness.drain();
+    expect(harness.row()).toMatchObject({ status: 'failed', error: 'States.Timeout' });
   });
 
-  test('what is no JSON is refused to the caller and leaves the hold', async () => {
-    const on = bench({ H: hold('ask') }, { tasks: { ask: async () => null } });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    expect(() => on.engine.succeed('token-1', 1n)).toThrow(TypeError);
-    expect(on.row().phase).toBe('waiting');
+  test('rejects unserializable output and keeps waiting', async () => {
+    const harness = createHarness({ H: callbackTask('notify') }, { tasks: { notify: async () => null } });
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    expect(() => harness.engine.succeed('token-1', 1n)).toThrow(TypeError);
+    expect(harness.row().phase).toBe('waiting');
   });
 });
 
 describe('heartbeats', () => {
-  const states = (over: Record<string, unknown> = {}) => ({
-    H: hold('ask', { TimeoutSeconds: 25, HeartbeatSeconds: 10, ...over }),
+  const states = (overrides: Record<string, unknown> = {}) => ({
+    H: callbackTask('notify', { TimeoutSeconds: 25, HeartbeatSeconds: 10, ...overrides }),
   });
-  const tasks = { ask: async () => null };
+  const tasks = { notify: async () => null };
 
-  test('each moves the deadline on, but never past the timeout of the attempt', async () => {
-    const on = bench(states(), { tasks });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    expect(on.row().wakeAt).toBe(T(10));
-    on.clock.ms += 9_000;
-    expect(on.engine.heartbeat('token-1')).toBe('accepted');
-    expect(on.row()).toMatchObject({ wakeAt: T(19), phase: 'waiting', token: 'token-1' });
-    on.clock.ms += 9_000;
-    expect(on.engine.heartbeat('token-1')).toBe('accepted');
-    expect(on.row().wakeAt).toBe(T(25));
-    on.clock.ms += 7_000;
-    await on.drain();
-    expect(on.row()).toMatchObject({ status: 'failed', error: 'States.Timeout' });
+  test('extend the deadline up to the task timeout', async () => {
+    const harness = createHarness(states(), { tasks });
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    expect(harness.row().wakeAt).toBe(atSecond(10));
+    harness.clock.ms += 9_000;
+    expect(harness.engine.heartbeat('token-1')).toBe('accepted');
+    expect(harness.row()).toMatchObject({ wakeAt: atSecond(19), phase: 'waiting', token: 'token-1' });
+    harness.clock.ms += 9_000;
+    expect(harness.engine.heartbeat('token-1')).toBe('accepted');
+    expect(harness.row().wakeAt).toBe(atSecond(25));
+    harness.clock.ms += 7_000;
+    await harness.drain();
+    expect(harness.row()).toMatchObject({ status: 'failed', error: 'States.Timeout' });
   });
 
   test.each<[string, Record<string, unknown>]>([
     ['HeartbeatSeconds', {}],
     ['HeartbeatSecondsPath', { HeartbeatSeconds: undefined, HeartbeatSecondsPath: '$.beat' }],
-  ])('a missed one is States.HeartbeatTimeout: %s', async (_, over) => {
-    const fields = JSON.parse(JSON.stringify(states(over)));
-    const on = bench(fields, { tasks });
-    on.engine.start('m', 'e', { beat: 10 });
-    await on.drain(9);
-    expect(on.row().status).toBe('running');
-    await on.drain(10);
-    expect(on.row()).toMatchObject({ status: 'failed', error: 'States.HeartbeatTimeout', endedAt: T(10) });
+  ])('a missed heartbeat fails with States.HeartbeatTimeout: %s', async (_, overrides) => {
+    const fields = JSON.parse(JSON.stringify(states(overrides)));
+    const harness = createHarness(fields, { tasks });
+    harness.engine.start('m', 'e', { beat: 10 });
+    await harness.drain(9);
+    expect(harness.row().status).toBe('running');
+    await harness.drain(10);
+    expect(harness.row()).toMatchObject({ status: 'failed', error: 'States.HeartbeatTimeout', endedAt: atSecond(10) });
   });
 
   test.each(['States.Timeout', 'States.HeartbeatTimeout', 'States.ALL'])(
-    'a catcher of %s catches a missed one',
+    '%s catches a missed heartbeat',
     async (name) => {
-      const end = await run(
+      const result = await run(
         { ...states({ Catch: [{ ErrorEquals: [name], Next: 'C' }] }), C: { Type: 'Succeed' } },
         {},
         { tasks },
       );
-      expect(end).toMatchObject({ state: 'C', output: { Error: 'States.HeartbeatTimeout', Cause: '' } });
+      expect(result).toMatchObject({ state: 'C', output: { Error: 'States.HeartbeatTimeout', Cause: '' } });
     },
   );
 
-  test('one while the handler still runs does not lose the hold', async () => {
-    const on = bench(states(), {
+  test('are accepted while the handler is running', async () => {
+    const harness = createHarness(states(), {
       tasks: {
-        ask: async () => {
-          on.clock.ms += 5_000;
-          expect(on.engine.heartbeat('token-1')).toBe('accepted');
+        notify: async () => {
+          harness.clock.ms += 5_000;
+          expect(harness.engine.heartbeat('token-1')).toBe('accepted');
         },
       },
     });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    expect(on.row()).toMatchObject({ phase: 'waiting', wakeAt: T(15), token: 'token-1' });
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    expect(harness.row()).toMatchObject({ phase: 'waiting', wakeAt: atSecond(15), token: 'token-1' });
   });
 
-  test('a hold without heartbeat takes one and keeps its deadline', async () => {
-    const on = bench({ H: hold('ask') }, { tasks });
-    on.engine.start('m', 'e', {});
-    await on.drain();
-    on.clock.ms += 5_000;
-    expect(on.engine.heartbeat('token-1')).toBe('accepted');
-    expect(on.row().wakeAt).toBe(T(60));
+  test('have no effect without HeartbeatSeconds', async () => {
+    const harness = createHarness({ H: callbackTask('notify') }, { tasks });
+    harness.engine.start('m', 'e', {});
+    await harness.drain();
+    harness.clock.ms += 5_000;
+    expect(harness.engine.heartbeat('token-1')).toBe('accepted');
+    expect(harness.row().wakeAt).toBe(atSecond(60));
   });
 
-  test('a heartbeat as long as the timeout, by path, is States.Runtime', async () => {
-    const over = JSON.parse(JSON.stringify(states({ HeartbeatSeconds: undefined, HeartbeatSecondsPath: '$.beat' })));
-    expect(await run(over, { beat: 25 }, { tasks })).toMatchObject({ status: 'failed', error: 'States.Runtime' });
+  test('HeartbeatSecondsPath equal to the timeout fails with States.Runtime', async () => {
+    const overrides = JSON.parse(
+      JSON.stringify(states({ HeartbeatSeconds: undefined, HeartbeatSecondsPath: '$.beat' })),
+    );
+    expect(await run(overrides, { beat: 25 }, { tasks })).toMatchObject({ status: 'failed', error: 'States.Runtime' });
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { bench, run, T } from '../bench.ts';
+import { atSecond, createHarness, run } from '../harness.ts';
 
 const wait = (fields: Record<string, unknown>) => ({ W: { Type: 'Wait', End: true, ...fields } });
 const input = {
@@ -20,30 +20,32 @@ describe('Wait', () => {
     [{ TimestampPath: '$.at' }, 9],
     [{ TimestampPath: '$.offset' }, 9],
   ])('%j sleeps until second %d, not before', async (fields, second) => {
-    const on = bench(wait(fields));
-    on.engine.start('m', 'e', input);
-    await on.engine.advance('m:e');
-    expect(on.row()).toMatchObject({ phase: 'sleeping', wakeAt: T(second), state: 'W' });
+    const harness = createHarness(wait(fields));
+    harness.engine.start('m', 'e', input);
+    await harness.engine.advance('m:e');
+    expect(harness.row()).toMatchObject({ phase: 'sleeping', wakeAt: atSecond(second), state: 'W' });
     if (second > 0) {
-      on.clock.ms += second * 1000 - 1;
-      expect(on.engine.due()).toEqual([]);
-      await on.engine.advance('m:e');
-      expect(on.row().phase).toBe('sleeping');
-      on.clock.ms += 1;
+      harness.clock.ms += second * 1000 - 1;
+      expect(harness.engine.due()).toEqual([]);
+      await harness.engine.advance('m:e');
+      expect(harness.row().phase).toBe('sleeping');
+      harness.clock.ms += 1;
     }
-    expect(on.engine.due()).toEqual(['m:e']);
-    await on.engine.advance('m:e');
-    expect(on.row()).toMatchObject({ status: 'succeeded', endedAt: T(second) });
-    expect(JSON.parse(on.row().output ?? '')).toEqual(input);
+    expect(harness.engine.due()).toEqual(['m:e']);
+    await harness.engine.advance('m:e');
+    expect(harness.row()).toMatchObject({ status: 'succeeded', endedAt: atSecond(second) });
+    expect(JSON.parse(harness.row().output ?? '')).toEqual(input);
   });
 
-  test('an instant that is past is over at once', async () => {
+  test('does not wait for a timestamp in the past', async () => {
     expect((await run(wait({ TimestampPath: '$.past' }), input, { until: 0 })).status).toBe('succeeded');
   });
 
   test('InputPath and OutputPath', async () => {
-    const end = await run(wait({ InputPath: '$.a', SecondsPath: '$.s', OutputPath: '$.b' }), { a: { s: 1, b: 'x' } });
-    expect(end.output).toBe('x');
+    const result = await run(wait({ InputPath: '$.a', SecondsPath: '$.s', OutputPath: '$.b' }), {
+      a: { s: 1, b: 'x' },
+    });
+    expect(result.output).toBe('x');
   });
 
   test.each([
@@ -51,11 +53,11 @@ describe('Wait', () => {
     [{ SecondsPath: '$.bad' }],
     [{ TimestampPath: '$.bad' }],
     [{ TimestampPath: '$.s' }],
-  ])('%j is States.Runtime', async (fields) => {
+  ])('%j fails with States.Runtime', async (fields) => {
     expect(await run(wait(fields), input)).toMatchObject({ status: 'failed', error: 'States.Runtime' });
   });
 
-  test.each([-1, 1.5, 100_000_000, '5', null])('%j seconds are States.Runtime', async (s) => {
+  test.each([-1, 1.5, 100_000_000, '5', null])('a delay of %j fails with States.Runtime', async (s) => {
     expect(await run(wait({ SecondsPath: '$.s' }), { s })).toMatchObject({ status: 'failed', error: 'States.Runtime' });
   });
 });

@@ -1,114 +1,125 @@
 import { describe, expect, test } from 'vitest';
-import { applications } from '../../../tools/incidents/applications/catalogue.ts';
-import { breakCopy } from '../../../tools/incidents/break.ts';
-import { isExact, placeOf, sealedIncidents } from '../../../tools/incidents/diagnosed.ts';
-import { forget, installCopy } from '../../../tools/incidents/install.ts';
-import { closeLab, type Lab, openLab } from '../../../tools/incidents/lab.ts';
-import { diagnoseCopy, isPlayable } from '../../../tools/incidents/live.ts';
-import { renewNodes } from '../../../tools/incidents/renew-nodes.ts';
+import { applications } from '../../../tools/incidents/applications/registry.ts';
+import { formatTarget, isExactMatch, listHeldOutIncidents } from '../../../tools/incidents/dataset.ts';
+import { canRunLive, diagnoseInstance } from '../../../tools/incidents/diagnose-live.ts';
+import {
+  type RecordingEnvironment,
+  resetNodes,
+  startEnvironment,
+  stopEnvironment,
+} from '../../../tools/incidents/recorder/environment.ts';
+import { injectFault } from '../../../tools/incidents/recorder/inject-fault.ts';
+import { installInstance, uninstallInstance } from '../../../tools/incidents/recorder/install.ts';
 import type { Scenario } from '../../../tools/incidents/scenario.ts';
-import { scenariosOf } from '../../../tools/incidents/scenarios/catalogue.ts';
+import { listScenarios } from '../../../tools/incidents/scenarios/registry.ts';
 
 /**
- * The scenarios of the incident folders, live: each breaks a copy of its application on a real control plane, and the diagnosis
- * reads it there. Many copies stand side by side; those that touch nodes come last, one by one. What is sealed stays so: a
- * failure here names what was missed.
+ * Injects the incident scenarios into application instances on a real control plane and diagnoses them. Scenarios that
+ * modify nodes run last, one at a time. Held-out scenarios are excluded because failures print the expected result.
  */
-const AT_ONCE = 4;
-const sealed = new Set([...sealedIncidents()].map((name) => name.replace(/^\d+-/, '')));
-const open = Object.values(applications).filter(({ name }) => scenariosOf(name).some((each) => !sealed.has(each.slug)));
+const CONCURRENCY = 4;
+const heldOut = new Set([...listHeldOutIncidents()].map((name) => name.replace(/^\d+-/, '')));
+const testApplications = Object.values(applications).filter(({ name }) =>
+  listScenarios(name).some((entry) => !heldOut.has(entry.slug)),
+);
 /**
- * One breakage for each failure mode, and one copy of each application that is well. With `BREAKAGES=kinds`, as in the gate, one
- * for each kind of object that is to blame: each kind is read in a way of its own, while the replay of the folders shows how
- * causes are told apart.
+ * Selects one scenario per failure mode, plus one healthy instance per application. With `BREAKAGES=kinds` (as in CI),
+ * selects one per resource kind instead. That covers evidence collection, and the recorded incidents cover the causes.
  */
-const markOf = ({ object, modes }: Scenario['answer']['findings'][number]): string =>
+const getCoverageKey = ({ object, modes }: Scenario['answer']['findings'][number]): string =>
   process.env.BREAKAGES === 'kinds' ? (object.split(' ')[0] ?? '') : `row ${modes[0]}`;
-const chosen = (() => {
-  const marks = new Set<string>();
+const selected = (() => {
+  const covered = new Set<string>();
   return new Map(
-    open.map(({ name }) => {
-      let well = 0;
-      const scenarios = scenariosOf(name).filter((each) => {
-        const { findings } = each.answer;
-        if (!isPlayable(each) || sealed.has(each.slug)) return false;
-        if (findings.length === 0) return well++ === 0;
-        const fresh = findings.some((one) => !marks.has(markOf(one)));
-        for (const one of findings) marks.add(markOf(one));
-        return fresh;
+    testApplications.map(({ name }) => {
+      let healthyCount = 0;
+      const scenarios = listScenarios(name).filter((entry) => {
+        const { findings } = entry.answer;
+        if (!canRunLive(entry) || heldOut.has(entry.slug)) return false;
+        if (findings.length === 0) return healthyCount++ === 0;
+        const addsCoverage = findings.some((finding) => !covered.has(getCoverageKey(finding)));
+        for (const finding of findings) covered.add(getCoverageKey(finding));
+        return addsCoverage;
       });
       return [name, scenarios] as const;
     }),
   );
 })();
-const tried = new Set([...chosen.values()].flat().flatMap(({ answer }) => answer.findings.map(markOf)));
-const named = new Set<string>();
+const attempted = new Set([...selected.values()].flat().flatMap(({ answer }) => answer.findings.map(getCoverageKey)));
+const detected = new Set<string>();
 const missed: string[] = [];
-let healthyOnes = 0;
-const falseAlarms: string[] = [];
+let healthyRuns = 0;
+const falsePositives: string[] = [];
 
-/** Copies share the nodes. Installed at once, all could be half there and wait for each other's room for good. */
-function oneByOne(lab: Lab): (scenario: Scenario) => ReturnType<typeof installCopy> {
-  let before: Promise<unknown> = Promise.resolve();
+/** Installs instances serially. They share nodes, so concurrent installs could deadlock on capacity. */
+function createSerialInstaller(lab: RecordingEnvironment): (scenario: Scenario) => ReturnType<typeof installInstance> {
+  let previous: Promise<unknown> = Promise.resolve();
   return (scenario) => {
-    const copy = before.then(() => installCopy(lab, scenario));
-    before = copy.catch(() => undefined);
-    return copy;
+    const instance = previous.then(() => installInstance(lab, scenario));
+    previous = instance.catch(() => undefined);
+    return instance;
   };
 }
 
-async function tryOut(lab: Lab, scenario: Scenario, install: ReturnType<typeof oneByOne>): Promise<void> {
-  const broken = await breakCopy(lab, scenario, await install(scenario));
+async function runScenario(
+  lab: RecordingEnvironment,
+  scenario: Scenario,
+  install: ReturnType<typeof createSerialInstaller>,
+): Promise<void> {
+  const broken = await injectFault(lab, scenario, await install(scenario));
   const expected = scenario.answer.findings;
-  let { findings } = await diagnoseCopy(lab, scenario, broken);
-  // All else on this machine goes on beside it: what is gone at the second look was no finding about the copy.
-  if (expected.length === 0 && findings.length > 0) findings = (await diagnoseCopy(lab, scenario, broken)).findings;
-  await forget(lab, broken);
-  const said =
+  let { findings } = await diagnoseInstance(lab, scenario, broken);
+  // Host load can cause transient findings, so check a healthy instance twice.
+  if (expected.length === 0 && findings.length > 0) findings = (await diagnoseInstance(lab, scenario, broken)).findings;
+  await uninstallInstance(lab, broken);
+  const summary =
     findings
-      .map(({ cause, object, evidence }) => `${cause.id} of ${placeOf(object)} (${evidence[0]?.says})`)
+      .map(({ cause, object, evidence }) => `${cause.id} of ${formatTarget(object)} (${evidence[0]?.message})`)
       .join(', ') || 'nothing';
   if (expected.length === 0) {
-    healthyOnes += 1;
-    if (findings.length > 0) falseAlarms.push(`${scenario.slug}: ${said}`);
+    healthyRuns += 1;
+    if (findings.length > 0) falsePositives.push(`${scenario.slug}: ${summary}`);
   }
-  for (const one of expected)
-    if (findings.slice(0, expected.length).some((each) => isExact(each, one))) named.add(markOf(one));
-    else missed.push(`${scenario.slug}: ${one.object}, row ${one.modes.join(' or ')}; said: ${said}`);
+  for (const finding of expected)
+    if (findings.slice(0, expected.length).some((entry) => isExactMatch(entry, finding)))
+      detected.add(getCoverageKey(finding));
+    else missed.push(`${scenario.slug}: ${finding.object}, row ${finding.modes.join(' or ')}; found: ${summary}`);
 }
 
-/** Those that have to wait for others to be gone take longest: they begin first, and others work meanwhile. */
-const alone = ({ name }: { name: string }) => (chosen.get(name) ?? []).filter((each) => each.alone).length;
-const longestFirst = open.toSorted((a, b) => alone(b) - alone(a));
+/** Start the applications with the most exclusive scenarios first, because they take longest. */
+const countExclusive = ({ name }: { name: string }) =>
+  (selected.get(name) ?? []).filter((entry) => entry.exclusive).length;
+const longestFirst = testApplications.toSorted((a, b) => countExclusive(b) - countExclusive(a));
 
-describe('breakages on a real control plane', () => {
+describe('fault injection on a real control plane', () => {
   test.concurrent.for(longestFirst)('$name', { timeout: 600_000 }, async (application) => {
-    const lab = await openLab(application);
+    const lab = await startEnvironment(application);
     try {
-      const scenarios = chosen.get(application.name) ?? [];
-      const install = oneByOne(lab);
-      const together = scenarios.filter((each) => !each.alone);
+      const scenarios = selected.get(application.name) ?? [];
+      const install = createSerialInstaller(lab);
+      const concurrent = scenarios.filter((entry) => !entry.exclusive);
       const worker = async (): Promise<void> => {
-        for (let next = together.shift(); next !== undefined; next = together.shift()) await tryOut(lab, next, install);
+        for (let next = concurrent.shift(); next !== undefined; next = concurrent.shift())
+          await runScenario(lab, next, install);
       };
-      await Promise.all(Array.from({ length: AT_ONCE }, worker));
-      for (const scenario of scenarios.filter((each) => each.alone)) {
-        await tryOut(lab, scenario, install);
-        await renewNodes(lab);
+      await Promise.all(Array.from({ length: CONCURRENCY }, worker));
+      for (const scenario of scenarios.filter((entry) => entry.exclusive)) {
+        await runScenario(lab, scenario, install);
+        await resetNodes(lab);
       }
     } finally {
-      await closeLab(lab);
+      await stopEnvironment(lab);
     }
   });
 
-  test('nine of ten are named, object and cause', () => {
-    console.info(`${named.size} of ${tried.size} named; missed: ${missed.join('\n') || 'none'}`);
-    expect(tried.size).toBeGreaterThanOrEqual(process.env.BREAKAGES === 'kinds' ? 10 : 40);
-    expect(named.size, missed.join('\n')).toBeGreaterThanOrEqual(0.9 * tried.size);
+  test('identifies the resource and cause in at least 90% of cases', () => {
+    console.info(`${detected.size} of ${attempted.size} detected; missed: ${missed.join('\n') || 'none'}`);
+    expect(attempted.size).toBeGreaterThanOrEqual(process.env.BREAKAGES === 'kinds' ? 10 : 40);
+    expect(detected.size, missed.join('\n')).toBeGreaterThanOrEqual(0.9 * attempted.size);
   });
 
-  test('nothing is found on a copy that is well', () => {
-    expect(healthyOnes).toBeGreaterThan(0);
-    expect(falseAlarms).toEqual([]);
+  test('reports no findings for healthy instances', () => {
+    expect(healthyRuns).toBeGreaterThan(0);
+    expect(falsePositives).toEqual([]);
   });
 });

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import type { Outbox } from '../../../src/contracts/stored.ts';
-import { keys } from '../../../src/core/ledger/keys.ts';
-import { create, remove, shapes } from '../../../src/core/ledger/shapes.ts';
+import type { OutboxRow } from '../../../src/contracts/store/items.ts';
 import type { Workflows } from '../../../src/core/ports.ts';
 import { deliverOutbox } from '../../../src/core/steps/deliver-outbox.ts';
-import { settleHold } from '../../../src/core/steps/settle-hold.ts';
-import { tenant } from '../../home/home.ts';
-import { heldStage, type Stage } from './stage.ts';
+import { readDecision } from '../../../src/core/steps/read-decision.ts';
+import { keys } from '../../../src/core/store/keys.ts';
+import { createItem, deleteItem, schemas } from '../../../src/core/store/schemas.ts';
+import { tenant } from '../../server/support/test-server.ts';
+import { type ApprovalFixture, setupPendingApproval } from './fixture.ts';
 
-/** Machines that only note what they are told. `answer` is what a token comes to. */
-function noting(answer: (token: string) => Promise<'accepted' | 'gone'> = async () => 'accepted') {
+/** Records workflow calls. `respond` determines the result for a task token. */
+function createFakeWorkflows(respond: (token: string) => Promise<'accepted' | 'gone'> = async () => 'accepted') {
   const started = new Map<string, number>();
   const tokens: string[] = [];
   const workflows: Workflows = {
@@ -21,145 +21,147 @@ function noting(answer: (token: string) => Promise<'accepted' | 'gone'> = async 
     },
     async succeed(token) {
       tokens.push(token);
-      return answer(token);
+      return respond(token);
     },
     status: async () => 'running',
   };
   return { started, tokens, workflows };
 }
-const deliver = (stage: Stage, workflows: Workflows, id: string) =>
-  deliverOutbox.run({ ...stage.ports, workflows }, { tenant, incident: stage.incident, id });
+const deliver = (fixture: ApprovalFixture, workflows: Workflows, id: string) =>
+  deliverOutbox.run({ ...fixture.ports, workflows }, { tenant, incident: fixture.incident, id });
 
-describe('a start', () => {
-  const row = (stage: Stage): Outbox => ({
+describe('start rows', () => {
+  const row = (fixture: ApprovalFixture): OutboxRow => ({
     kind: 'start',
     id: 'start-of-the-test',
     tenant,
-    incident: stage.incident,
-    at: stage.home.now(),
+    incident: fixture.incident,
+    at: fixture.server.now(),
     machine: 'remediation',
     name: 'another',
-    input: { tenant, incident: stage.incident, remediation: 'another' },
+    input: { tenant, incident: fixture.incident, remediation: 'another' },
   });
-  const put = async (stage: Stage) => {
-    const start = row(stage);
-    await stage.ports.records.write([create(shapes.outbox, keys.outbox(tenant, stage.incident, start.id), start)]);
+  const put = async (fixture: ApprovalFixture) => {
+    const start = row(fixture);
+    await fixture.ports.store.write([
+      createItem(schemas.outbox, keys.outbox(tenant, fixture.incident, start.id), start),
+    ]);
     return start.id;
   };
 
-  test('ends when the execution exists, and is gone the second time', async () => {
-    const stage = await heldStage();
-    const machines = noting();
-    const id = await put(stage);
-    expect(await deliver(stage, machines.workflows, id)).toEqual({ told: 'started' });
-    expect(await stage.outbox()).toEqual([]);
-    expect(await deliver(stage, machines.workflows, id)).toEqual({ told: 'gone' });
-    expect([...machines.started]).toEqual([['remediation another', 1]]);
+  test('starts the execution and deletes the row', async () => {
+    const fixture = await setupPendingApproval();
+    const fake = createFakeWorkflows();
+    const id = await put(fixture);
+    expect(await deliver(fixture, fake.workflows, id)).toEqual({ result: 'started' });
+    expect(await fixture.outbox()).toEqual([]);
+    expect(await deliver(fixture, fake.workflows, id)).toEqual({ result: 'gone' });
+    expect([...fake.started]).toEqual([['remediation another', 1]]);
   });
 
-  test('that was carried out before its row went (a crash in between) starts nothing again', async () => {
-    const stage = await heldStage();
-    const machines = noting();
-    await machines.workflows.start('remediation', 'another', {});
-    expect(await deliver(stage, machines.workflows, await put(stage))).toEqual({ told: 'exists' });
-    expect(await stage.outbox()).toEqual([]);
+  test('does not start a second execution after a crash', async () => {
+    const fixture = await setupPendingApproval();
+    const fake = createFakeWorkflows();
+    await fake.workflows.start('remediation', 'another', {});
+    expect(await deliver(fixture, fake.workflows, await put(fixture))).toEqual({ result: 'exists' });
+    expect(await fixture.outbox()).toEqual([]);
   });
 
-  test('that could not be carried out keeps its row', async () => {
-    const stage = await heldStage();
-    const id = await put(stage);
-    const down: Workflows = { ...noting().workflows, start: () => Promise.reject(new Error('down')) };
-    await expect(deliver(stage, down, id)).rejects.toThrow('down');
-    expect((await stage.outbox()).map((it) => it.id)).toEqual([id]);
+  test('keeps the row if the start fails', async () => {
+    const fixture = await setupPendingApproval();
+    const id = await put(fixture);
+    const down: Workflows = { ...createFakeWorkflows().workflows, start: () => Promise.reject(new Error('down')) };
+    await expect(deliver(fixture, down, id)).rejects.toThrow('down');
+    expect((await fixture.outbox()).map((item) => item.id)).toEqual([id]);
   });
 
-  test('is carried out once by the real machines, however often it is delivered', async () => {
-    const stage = await heldStage();
-    const before = stage.home.kept().executions ?? 0;
-    for (let time = 0; time < 3; time++) await deliver(stage, stage.ports.workflows, await put(stage));
-    expect(stage.home.kept().executions).toBe(before + 1);
+  test('starts one real execution however often the row is delivered', async () => {
+    const fixture = await setupPendingApproval();
+    const before = fixture.server.rowCounts().executions ?? 0;
+    for (let time = 0; time < 3; time++) await deliver(fixture, fixture.ports.workflows, await put(fixture));
+    expect(fixture.server.rowCounts().executions).toBe(before + 1);
   });
 });
 
-describe('a callback', () => {
-  /** The plan is approved, its callback row stands, nothing was delivered yet. */
-  const approved = async () => {
-    const stage = await heldStage();
-    await stage.approve();
-    const [row] = await stage.outbox();
-    if (row?.kind !== 'callback') throw new Error('a decision leaves a callback');
-    return { stage, id: row.id };
+describe('callback rows', () => {
+  /** Sets up an approved plan with an undelivered callback row. */
+  const setupApproved = async () => {
+    const fixture = await setupPendingApproval();
+    await fixture.approve();
+    const [row] = await fixture.outbox();
+    if (row?.kind !== 'callback') throw new Error('expected the decision to queue a callback');
+    return { stage: fixture, id: row.id };
   };
-  const newToken = async (stage: Stage, token: string) => {
-    const { value } = await stage.storedHold();
-    const sealedToken = await stage.ports.sealer.seal(token, `hold:${value.id}`);
-    await stage.rewriteHold({ generation: value.generation + 1, sealedToken });
+  const replaceToken = async (fixture: ApprovalFixture, token: string) => {
+    const { value } = await fixture.storedRequest();
+    const encryptedToken = await fixture.ports.encryptor.encrypt(token, `approval:${value.id}`);
+    await fixture.updateRequest({ generation: value.generation + 1, encryptedToken });
   };
 
-  test('wakes the machine and stays until Settle hold has read the verdict', async () => {
-    const { stage, id } = await approved();
-    const machines = noting();
-    for (const _ of [1, 2]) expect(await deliver(stage, machines.workflows, id)).toEqual({ told: 'accepted' });
-    expect((await stage.outbox()).map((it) => it.id)).toEqual([id]);
-    await settleHold.run(stage.ports, stage.input());
-    expect(await stage.outbox()).toEqual([]);
-    expect(await deliver(stage, machines.workflows, id)).toEqual({ told: 'gone' });
+  test('resumes the workflow and keeps the row until the decision is read', async () => {
+    const { stage: fixture, id } = await setupApproved();
+    const fake = createFakeWorkflows();
+    for (const _ of [1, 2]) expect(await deliver(fixture, fake.workflows, id)).toEqual({ result: 'accepted' });
+    expect((await fixture.outbox()).map((item) => item.id)).toEqual([id]);
+    await readDecision.run(fixture.ports, fixture.input());
+    expect(await fixture.outbox()).toEqual([]);
+    expect(await deliver(fixture, fake.workflows, id)).toEqual({ result: 'gone' });
   });
 
-  test('whose token was replaced meanwhile finds the new one', async () => {
-    const { stage, id } = await approved();
-    const machines = noting(async (token) => {
-      if (token === 'the second') return 'accepted';
-      await newToken(stage, 'the second');
+  test('retries with a replaced token', async () => {
+    const { stage: fixture, id } = await setupApproved();
+    const fake = createFakeWorkflows(async (token) => {
+      if (token === 'second-token') return 'accepted';
+      await replaceToken(fixture, 'second-token');
       return 'gone';
     });
-    expect(await deliver(stage, machines.workflows, id)).toEqual({ told: 'accepted' });
-    expect(machines.tokens.at(-1)).toBe('the second');
-    expect(machines.tokens.length).toBe(2);
+    expect(await deliver(fixture, fake.workflows, id)).toEqual({ result: 'accepted' });
+    expect(fake.tokens.at(-1)).toBe('second-token');
+    expect(fake.tokens.length).toBe(2);
   });
 
-  test('whose token is replaced without end is left to the sweep', async () => {
-    const { stage, id } = await approved();
-    const machines = noting(async () => {
-      await newToken(stage, `token ${machines.tokens.length}`);
+  test('leaves the row for the sweep if the token keeps changing', async () => {
+    const { stage: fixture, id } = await setupApproved();
+    const fake = createFakeWorkflows(async () => {
+      await replaceToken(fixture, `token ${fake.tokens.length}`);
       return 'gone';
     });
-    expect(await deliver(stage, machines.workflows, id)).toEqual({ told: 'waiting' });
-    expect(machines.tokens.length).toBe(3);
-    expect((await stage.outbox()).map((it) => it.id)).toEqual([id]);
+    expect(await deliver(fixture, fake.workflows, id)).toEqual({ result: 'waiting' });
+    expect(fake.tokens.length).toBe(3);
+    expect((await fixture.outbox()).map((item) => item.id)).toEqual([id]);
   });
 
-  test('whose token is gone and was not replaced asks once and stays', async () => {
-    const { stage, id } = await approved();
-    const machines = noting(async () => 'gone');
-    expect(await deliver(stage, machines.workflows, id)).toEqual({ told: 'waiting' });
-    expect(machines.tokens.length).toBe(1);
-    expect((await stage.outbox()).map((it) => it.id)).toEqual([id]);
+  test('tries once and keeps the row if the token is invalid and unchanged', async () => {
+    const { stage: fixture, id } = await setupApproved();
+    const fake = createFakeWorkflows(async () => 'gone');
+    expect(await deliver(fixture, fake.workflows, id)).toEqual({ result: 'waiting' });
+    expect(fake.tokens.length).toBe(1);
+    expect((await fixture.outbox()).map((item) => item.id)).toEqual([id]);
   });
 
-  test.for<[string, (stage: Stage) => Promise<unknown>]>([
-    ['a hold that is settled', (stage) => stage.rewriteHold({ settled: true })],
-    ['a hold that is gone', async (stage) => stage.ports.records.write([remove(await stage.storedHold())])],
-  ])('for %s wakes nobody and ends', async ([, arrange]) => {
-    const { stage, id } = await approved();
-    await arrange(stage);
-    const machines = noting();
-    expect(await deliver(stage, machines.workflows, id)).toEqual({ told: 'settled' });
-    expect(machines.tokens).toEqual([]);
-    expect(await stage.outbox()).toEqual([]);
+  test.for<[string, (fixture: ApprovalFixture) => Promise<unknown>]>([
+    ['already processed', (fixture) => fixture.updateRequest({ acknowledged: true })],
+    ['deleted', async (fixture) => fixture.ports.store.write([deleteItem(await fixture.storedRequest())])],
+  ])('deletes the row without a callback if the request is %s', async ([, arrange]) => {
+    const { stage: fixture, id } = await setupApproved();
+    await arrange(fixture);
+    const fake = createFakeWorkflows();
+    expect(await deliver(fixture, fake.workflows, id)).toEqual({ result: 'acknowledged' });
+    expect(fake.tokens).toEqual([]);
+    expect(await fixture.outbox()).toEqual([]);
   });
 
-  test('carries nothing a machine could take for a verdict', async () => {
-    const { stage, id } = await approved();
-    const carried: unknown[] = [];
+  test('sends an empty payload', async () => {
+    const { stage: fixture, id } = await setupApproved();
+    const payloads: unknown[] = [];
     const workflows: Workflows = {
-      ...noting().workflows,
+      ...createFakeWorkflows().workflows,
       async succeed(_token, output) {
-        carried.push(output);
+        payloads.push(output);
         return 'accepted';
       },
     };
-    await deliver(stage, workflows, id);
-    expect(carried).toEqual([{}]);
+    await deliver(fixture, workflows, id);
+    expect(payloads).toEqual([{}]);
   });
 });

@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { machineSteps } from '../../../src/core/steps/catalogue.ts';
 import { deliverOutbox } from '../../../src/core/steps/deliver-outbox.ts';
+import { handleFailedExecution } from '../../../src/core/steps/handle-failed-execution.ts';
 import { openIncident } from '../../../src/core/steps/open-incident.ts';
+import { workflowSteps } from '../../../src/core/steps/registry.ts';
 import { sweep } from '../../../src/core/steps/sweep.ts';
-import { takeFailedExecution } from '../../../src/core/steps/take-failed-execution.ts';
 
-/** Each field a step may be called with, as it would be right. */
+/** A valid value for every step input field. */
 const fields: Record<string, unknown> = {
   tenant: 'default',
   incident: '01KTEST',
   execution: 'e',
   now: '2026-03-01T08:00:00.000Z',
   remediation: 'r',
-  world: 'w',
+  clusterState: 'w',
   token: 't',
   state: {},
   id: 'i',
@@ -21,25 +21,25 @@ const fields: Record<string, unknown> = {
   delivery: {
     id: 'd',
     tenant: 'default',
-    hook: 'alertmanager',
+    webhook: 'alertmanager',
     source: 'alertmanager',
-    cluster: 'practice',
+    cluster: 'demo',
     receivedAt: '2026-03-01T08:00:00.000Z',
     contentType: 'application/json',
     bytes: 'e30=',
   },
 };
-interface Called {
+interface InvokableStep {
   name: string;
   input: { safeParse(value: unknown): { success: boolean } };
   invoke(ports: never, payload: unknown): Promise<unknown>;
 }
-const steps: readonly Called[] = [...machineSteps, openIncident, deliverOutbox, takeFailedExecution, sweep];
+const steps: readonly InvokableStep[] = [...workflowSteps, openIncident, deliverOutbox, handleFailedExecution, sweep];
 
-/** Whoever touches a port before the payload was read fails here. */
-const untouchable = new Proxy({}, { get: (_, port) => expect.fail(`port ${String(port)} was touched`) }) as never;
-/** The smallest payload that this step takes: without any one of these fields it is wrong. */
-function needed(step: Called): Record<string, unknown> {
+/** Fails the test if a step uses a port before validating its payload. */
+const forbiddenPorts = new Proxy({}, { get: (_, port) => expect.fail(`port ${String(port)} was accessed`) }) as never;
+/** Builds a payload from the fields that the step accepts. */
+function buildValidPayload(step: InvokableStep): Record<string, unknown> {
   const allowed = Object.entries(fields).filter(([name]) => {
     const issues = step.input.safeParse({ [name]: fields[name] }) as {
       error?: { issues: { code: string; keys?: string[] }[] };
@@ -50,34 +50,34 @@ function needed(step: Called): Record<string, unknown> {
 }
 
 describe.for(steps.map((step) => [step.name, step] as const))('%s', ([name, step]) => {
-  const right = needed(step);
-  const refused = async (payload: unknown) => {
-    const thrown: unknown = await step.invoke(untouchable, payload).catch((error: unknown) => error);
-    expect(thrown).toMatchObject({ name: 'Malformed', message: expect.stringContaining(name) });
+  const valid = buildValidPayload(step);
+  const expectRejected = async (payload: unknown) => {
+    const thrown: unknown = await step.invoke(forbiddenPorts, payload).catch((error: unknown) => error);
+    expect(thrown).toMatchObject({ name: 'InvalidInput', message: expect.stringContaining(name) });
   };
 
-  test('takes what its state passes', () => {
-    expect(step.input.safeParse(right).success).toBe(true);
+  test('accepts a valid payload', () => {
+    expect(step.input.safeParse(valid).success).toBe(true);
   });
 
   test.for<[string, unknown]>([
     ['nothing', undefined],
     ['null', null],
-    ['a text', 'default'],
-    ['a list', [right]],
+    ['a string', 'default'],
+    ['an array', [valid]],
     ['an empty object', {}],
-    ['a field nobody passes', { ...right, verdict: 'approved' }],
-    ['a tenant that is none', { ...right, tenant: 7 }],
-    ['a tenant in a list', { ...right, tenant: ['default'] }],
-  ])('refuses %s before it touches anything', ([, payload]) => refused(payload));
+    ['an unknown field', { ...valid, verdict: 'approved' }],
+    ['a numeric tenant', { ...valid, tenant: 7 }],
+    ['an array as the tenant', { ...valid, tenant: ['default'] }],
+  ])('rejects %s before using any port', ([, payload]) => expectRejected(payload));
 
-  test.for(Object.keys(right).filter((field) => field !== 'state'))('refuses to go without %s', (field) =>
-    refused(Object.fromEntries(Object.entries(right).filter(([name]) => name !== field))),
+  test.for(Object.keys(valid).filter((field) => field !== 'state'))('requires %s', (field) =>
+    expectRejected(Object.fromEntries(Object.entries(valid).filter(([name]) => name !== field))),
   );
 
-  if ('now' in right)
+  if ('now' in valid)
     test.for(['yesterday', '2026-03-01T08:00:00Z', '2026-03-01 08:00:00.000', 1772352000000, ''])(
-      'refuses the time %s',
-      (now) => refused({ ...right, now }),
+      'rejects the timestamp %s',
+      (now) => expectRejected({ ...valid, now }),
     );
 });

@@ -5,25 +5,25 @@ import { exportJWK, generateKeyPair, importJWK, type JWK, SignJWT } from 'jose';
 export interface Issuer {
   readonly url: string;
   readonly audience: string;
-  /** A key the issuer publishes, and one it does not, under the same name. */
+  /** A published key and an unpublished key with the same key ID. */
   readonly keys: { readonly own: JWK; readonly forged: JWK };
 }
 
 const kid = 'first';
 const alg = 'RS256';
 
-/** An OIDC issuer of our own on 127.0.0.1, as far as a gateway asks one: discovery and public keys. */
-export async function openIssuer(): Promise<{ issuer: Issuer; close(): Promise<void> }> {
+/** Starts a minimal OIDC issuer that serves discovery and JWKS documents. */
+export async function startIssuer(): Promise<{ issuer: Issuer; close(): Promise<void> }> {
   const own = await generateKeyPair(alg, { extractable: true });
   const forged = await generateKeyPair(alg, { extractable: true });
-  const published = { keys: [{ ...(await exportJWK(own.publicKey)), kid, alg, use: 'sig' }] };
+  const jwks = { keys: [{ ...(await exportJWK(own.publicKey)), kid, alg, use: 'sig' }] };
   let url = '';
   const server = createServer((request, response) => {
-    const known: Record<string, unknown> = {
+    const documents: Record<string, unknown> = {
       '/.well-known/openid-configuration': { issuer: url, jwks_uri: `${url}/keys` },
-      '/keys': published,
+      '/keys': jwks,
     };
-    const found = known[request.url ?? ''];
+    const found = documents[request.url ?? ''];
     response.writeHead(found === undefined ? 404 : 200, { 'content-type': 'application/json' });
     response.end(JSON.stringify(found ?? {}));
   });
@@ -42,13 +42,13 @@ export async function openIssuer(): Promise<{ issuer: Issuer; close(): Promise<v
   };
 }
 
-/** A token as the issuer signs it, for five minutes; `over` changes what it claims, `key` who really signed. */
-export async function tokenOf(
+/** Signs a JWT that is valid for five minutes, optionally with different claims or the forged key. */
+export async function signToken(
   issuer: Issuer,
   subject: string,
-  { over = {}, key = 'own' }: { over?: Record<string, unknown>; key?: keyof Issuer['keys'] } = {},
+  { overrides = {}, key = 'own' }: { overrides?: Record<string, unknown>; key?: keyof Issuer['keys'] } = {},
 ): Promise<string> {
   const now = Math.floor(Date.now() / 1000);
-  const claims = { iss: issuer.url, aud: issuer.audience, sub: subject, iat: now, exp: now + 300, ...over };
+  const claims = { iss: issuer.url, aud: issuer.audience, sub: subject, iat: now, exp: now + 300, ...overrides };
   return new SignJWT(claims).setProtectedHeader({ alg, kid, typ: 'JWT' }).sign(await importJWK(issuer.keys[key], alg));
 }

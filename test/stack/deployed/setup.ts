@@ -1,17 +1,16 @@
 import type { TestProject } from 'vitest/node';
-import { differences } from './differences.ts';
-import { type Deployed, type Started, startDeployed } from './start.ts';
-import { noted } from './timings.ts';
+import { type DeploymentInfo, type RunningDeployment, readTimings, startDeployment } from './deploy.ts';
+import { differences } from './emulator-differences.ts';
 
 declare module 'vitest' {
   export interface ProvidedContext {
-    deployed: Deployed;
+    deployed: DeploymentInfo;
   }
 }
 
-/** One deployment before all tests, which is told to each of them; all of it ends after them, failed or not. */
+/** Deploys one stack for all tests and returns its teardown function. */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
-  const started = await startDeployed();
+  const started = await startDeployment();
   project.provide('deployed', started.deployed);
   return async () => {
     report(project, started);
@@ -19,15 +18,16 @@ export default async function setup(project: TestProject): Promise<() => Promise
   };
 }
 
-function report(project: TestProject, { deployed, log }: Started): void {
-  if (project.vitest.state.getCountOfFailedTests() > 0) process.stderr.write(`The end of MiniStack's log:\n${log()}\n`);
+function report(project: TestProject, { deployed, log }: RunningDeployment): void {
+  if (project.vitest.state.getCountOfFailedTests() > 0) process.stderr.write(`MiniStack log tail:\n${log()}\n`);
   const lines = [
     'Timings',
-    ...noted(deployed.timings).map(({ what, ms }) => `  ${what.padEnd(24)} ${(ms / 1000).toFixed(2)} s`),
+    ...readTimings(deployed.timings).map(({ label, ms }) => `  ${label.padEnd(24)} ${(ms / 1000).toFixed(2)} s`),
     '',
-    'Expected differences between the emulator and AWS (test/stack/deployed/differences.ts)',
+    'Expected differences between the emulator and AWS (test/stack/deployed/emulator-differences.ts)',
     ...differences.map(
-      ({ what, ministack, aws, so }) => `  ${what}\n    MiniStack: ${ministack}\n    AWS: ${aws}\n    so: ${so}`,
+      ({ feature, ministack, aws, workaround }) =>
+        `  ${feature}\n    MiniStack: ${ministack}\n    AWS: ${aws}\n    Workaround: ${workaround}`,
     ),
   ];
   process.stdout.write(`\n${lines.join('\n')}\n`);

@@ -1,15 +1,15 @@
-import { of, part } from '../manifests.ts';
+import { buildManifest, createComponentBuilder } from '../manifests.ts';
 import type { Application } from '../scenario.ts';
-import { systemParts } from './cluster-parts.ts';
+import { systemComponents } from './system-components.ts';
 
-const own = part({
+const component = createComponentBuilder({
   labels: (name) => ({ svc: name, realm: 'eu1' }),
-  selects: (name) => ({ svc: name }),
+  selector: (name) => ({ svc: name }),
 });
 export const [edge, game, data] = ['edge', 'arena', 'arena-data'];
 export const registry = 'ghcr.io/ninth-gate';
 
-/** Which clusters the proxy at the edge knows, by path. */
+/** Renders the Envoy cluster configuration. `changed` overrides upstream addresses by route name. */
 export const envoyConfig = (changed: Record<string, string> = {}): string => {
   const routes: Record<string, string> = {
     lobby: 'lobby.arena:4000',
@@ -18,8 +18,8 @@ export const envoyConfig = (changed: Record<string, string> = {}): string => {
     chat: 'chat.arena:4000',
     ...changed,
   };
-  const lines = Object.entries(routes).flatMap(([path, where]) => {
-    const [address, port] = where.split(':');
+  const lines = Object.entries(routes).flatMap(([path, upstream]) => {
+    const [address, port] = upstream.split(':');
     return [
       `  - name: ${path}`,
       '    type: STRICT_DNS',
@@ -36,7 +36,9 @@ const onMatchNodes = {
 const redis = 'redis-sessions.arena-data:6379';
 const nats = 'nats://nats.arena-data:4222';
 
-/** An online game: Elixir, Go, Rust, Node and C++ behind Envoy, on a managed control plane that has no node to be seen. */
+/**
+ * An online game (Elixir, Go, Rust, Node.js and C++ behind Envoy) on GKE, where control plane nodes are not visible.
+ */
 export const arena: Application = {
   name: 'arena',
   at: '2026-05-23T19:42:00Z',
@@ -54,14 +56,14 @@ export const arena: Application = {
       cpu: '16',
     })),
   ],
-  usualLog: [
+  defaultLog: [
     '19:38:11.402 [info] GET /internal/alive',
     '19:39:57.118 [warning] slow heartbeat from 3 clients, 812ms',
     '19:41:30.006 [info] 4211 sessions, 0 errors, 2 failed logins',
   ],
   objects: [
-    ...systemParts({ class: 'premium-rwo', driver: 'pd.csi.storage.gke.io' }),
-    of('PersistentVolume pvc-0c1f7f2e-old-season', {
+    ...systemComponents({ class: 'premium-rwo', driver: 'pd.csi.storage.gke.io' }),
+    buildManifest('PersistentVolume pvc-0c1f7f2e-old-season', {
       spec: {
         capacity: { storage: '50Gi' },
         accessModes: ['ReadWriteOnce'],
@@ -71,17 +73,17 @@ export const arena: Application = {
         claimRef: { namespace: 'season-7', name: 'data-cockroach-0', uid: '0c1f7f2e-4d0a-4c55-9a5e-6f1f0b7a2d11' },
       },
     }),
-    of(`Namespace ${edge}`),
-    of(`Namespace ${game}`),
-    of(`Namespace ${data}`),
-    of(`ConfigMap ${edge}/front-door-envoy`, { data: { 'envoy.yaml': envoyConfig() } }),
-    of(`ConfigMap ${data}/redis-sessions-conf`, {
+    buildManifest(`Namespace ${edge}`),
+    buildManifest(`Namespace ${game}`),
+    buildManifest(`Namespace ${data}`),
+    buildManifest(`ConfigMap ${edge}/front-door-envoy`, { data: { 'envoy.yaml': envoyConfig() } }),
+    buildManifest(`ConfigMap ${data}/redis-sessions-conf`, {
       data: { 'redis.conf': 'maxmemory 400mb\nmaxmemory-policy allkeys-lru\nappendonly no\n' },
     }),
-    of(`ConfigMap ${game}/region-map`, { data: { 'regions.json': '{"eu1":["ams","fra"]}' } }),
-    of(`ServiceAccount ${game}/matchmaker`),
-    of(`ResourceQuota ${game}/realm`, { spec: { hard: { pods: '60', 'requests.cpu': '40' } } }),
-    of(`NetworkPolicy ${data}/from-the-game`, {
+    buildManifest(`ConfigMap ${game}/region-map`, { data: { 'regions.json': '{"eu1":["ams","fra"]}' } }),
+    buildManifest(`ServiceAccount ${game}/matchmaker`),
+    buildManifest(`ResourceQuota ${game}/realm`, { spec: { hard: { pods: '60', 'requests.cpu': '40' } } }),
+    buildManifest(`NetworkPolicy ${data}/from-the-game`, {
       spec: {
         podSelector: {},
         policyTypes: ['Ingress'],
@@ -91,24 +93,24 @@ export const arena: Application = {
         ],
       },
     }),
-    ...own({
+    ...component({
       namespace: edge,
       name: 'front-door',
       image: 'docker.io/envoyproxy/envoy:v1.33.2',
       port: 10000,
       replicas: 2,
-      ready: '/ready',
+      readiness: '/ready',
       container: { volumeMounts: [{ name: 'config', mountPath: '/etc/envoy' }] },
       pod: { volumes: [{ name: 'config', configMap: { name: 'front-door-envoy' } }] },
     }),
-    of(`Service ${edge}/front-door-public`, {
+    buildManifest(`Service ${edge}/front-door-public`, {
       spec: {
         type: 'LoadBalancer',
         selector: { svc: 'front-door' },
         ports: [{ name: 'https', port: 443, targetPort: 'http' }],
       },
     }),
-    ...own({
+    ...component({
       kind: 'DaemonSet',
       namespace: edge,
       name: 'logship',
@@ -116,7 +118,7 @@ export const arena: Application = {
       port: 0,
       pod: { tolerations: [{ operator: 'Exists' }] },
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'lobby',
       image: `${registry}/lobby:26.5.1`,
@@ -124,14 +126,14 @@ export const arena: Application = {
       replicas: 3,
       service: 4000,
       memory: '384Mi',
-      ready: '/internal/alive',
+      readiness: '/internal/alive',
       env: {
         DATABASE_HOST: 'cockroach.arena-data',
         REDIS_URL: `redis://${redis}`,
         MATCHMAKER: 'http://matchmaker:8080',
       },
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'matchmaker',
       image: `${registry}/matchmaker:3.9.0`,
@@ -140,7 +142,7 @@ export const arena: Application = {
       env: { REDIS_ADDR: redis, NATS_URL: nats },
       pod: { serviceAccountName: 'matchmaker' },
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'match-server',
       image: `${registry}/match-server:1.44.2`,
@@ -157,7 +159,7 @@ export const arena: Application = {
       },
       pod: onMatchNodes,
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'profiles',
       image: `${registry}/profiles:5.2.3`,
@@ -165,7 +167,7 @@ export const arena: Application = {
       service: 8080,
       env: { DB_ADDR: 'cockroach.arena-data:26257', DB_PASSWORD: secret('cockroach-users', 'profiles') },
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'inventory',
       image: `${registry}/inventory:4.11.6`,
@@ -174,7 +176,7 @@ export const arena: Application = {
       service: 3000,
       env: { PROFILES_URL: 'http://profiles:8080' },
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'shop',
       image: `${registry}/shop:4.11.6`,
@@ -187,7 +189,7 @@ export const arena: Application = {
         STRIPE_KEY: secret('shop-payments', 'stripe-key'),
       },
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'wallet',
       image: `${registry}/wallet:2.7.4`,
@@ -195,14 +197,14 @@ export const arena: Application = {
       service: 8080,
       env: { DB_ADDR: 'cockroach.arena-data:26257', DB_PASSWORD: secret('cockroach-users', 'wallet') },
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'leaderboard',
       image: `${registry}/leaderboard:2.1.0`,
       service: 8080,
       env: { REDIS_ADDR: redis },
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'chat',
       image: `${registry}/chat:26.4.0`,
@@ -211,7 +213,7 @@ export const arena: Application = {
       service: 4000,
       env: { REDIS_URL: `redis://${redis}` },
     }),
-    ...own({
+    ...component({
       namespace: game,
       name: 'anticheat',
       image: `${registry}/anticheat:0.98`,
@@ -220,14 +222,14 @@ export const arena: Application = {
       env: { NATS_URL: nats },
       pod: { imagePullSecrets: [{ name: 'ghcr-robot' }] },
     }),
-    ...own({
+    ...component({
       kind: 'StatefulSet',
       namespace: data,
       name: 'redis-sessions',
       image: 'docker.io/library/redis:7.4.3',
       port: 6379,
       portName: 'redis',
-      ready: 'tcp',
+      readiness: 'tcp',
       memory: '512Mi',
       container: {
         command: ['redis-server', '/conf/redis.conf'],
@@ -235,31 +237,31 @@ export const arena: Application = {
       },
       pod: { volumes: [{ name: 'conf', configMap: { name: 'redis-sessions-conf' } }] },
     }),
-    ...own({
+    ...component({
       kind: 'StatefulSet',
       namespace: data,
       name: 'cockroach',
       image: 'docker.io/cockroachdb/cockroach:v24.3.11',
       port: 26257,
       portName: 'sql',
-      ready: 'tcp',
+      readiness: 'tcp',
       replicas: 3,
       memory: '2Gi',
       disk: { name: 'data', path: '/cockroach/cockroach-data', size: '100Gi', class: 'premium-rwo' },
     }),
-    ...own({
+    ...component({
       kind: 'StatefulSet',
       namespace: data,
       name: 'nats',
       image: 'docker.io/library/nats:2.11.3-alpine',
       port: 4222,
       portName: 'nats',
-      ready: 'tcp',
+      readiness: 'tcp',
     }),
-    of(`PodDisruptionBudget ${data}/cockroach`, {
+    buildManifest(`PodDisruptionBudget ${data}/cockroach`, {
       spec: { maxUnavailable: 1, selector: { matchLabels: { svc: 'cockroach' } } },
     }),
-    of(`HorizontalPodAutoscaler ${game}/lobby`, {
+    buildManifest(`HorizontalPodAutoscaler ${game}/lobby`, {
       spec: {
         minReplicas: 3,
         maxReplicas: 12,
@@ -269,7 +271,7 @@ export const arena: Application = {
         ],
       },
     }),
-    of(`CronJob ${game}/season-rollup`, {
+    buildManifest(`CronJob ${game}/season-rollup`, {
       spec: {
         schedule: '15 4 * * *',
         jobTemplate: {
@@ -295,13 +297,13 @@ export const arena: Application = {
   noise: {
     pods: [
       {
-        of: `Deployment ${game}/chat`,
-        first: 1,
-        act: {
+        target: `Deployment ${game}/chat`,
+        limit: 1,
+        behavior: {
           ready: true,
           restarts: 3,
           state: { running: 7300 },
-          last: { exitCode: 137, reason: 'OOMKilled', ago: 7301, ranMinutes: 900 },
+          lastState: { exitCode: 137, reason: 'OOMKilled', minutesAgo: 7301, ranMinutes: 900 },
           log: [
             '19:40:02.771 [error] GenServer #PID<0.8812.0> terminating',
             '** (stop) {:shutdown, :client_gone}',
@@ -310,9 +312,9 @@ export const arena: Application = {
         },
       },
       {
-        of: `Deployment ${game}/profiles`,
-        first: 1,
-        act: {
+        target: `Deployment ${game}/profiles`,
+        limit: 1,
+        behavior: {
           ready: true,
           state: { running: 12900 },
           events: [
@@ -322,47 +324,47 @@ export const arena: Application = {
                 'Readiness probe failed: Get "http://{ip}:8080/healthz": context deadline exceeded (Client.Timeout exceeded while awaiting headers)',
               count: 2,
               since: 52,
-              ago: 44,
+              minutesAgo: 44,
             },
           ],
         },
       },
     ],
-    told: [
+    overrides: [
       {
-        of: `Service ${edge}/front-door-public`,
-        is: { status: { loadBalancer: { ingress: [{ ip: '198.51.100.40' }] } } },
+        target: `Service ${edge}/front-door-public`,
+        patch: { status: { loadBalancer: { ingress: [{ ip: '198.51.100.40' }] } } },
       },
       {
-        of: `CronJob ${game}/season-rollup`,
-        is: { status: { lastScheduleTime: '2026-05-23T04:15:00Z', lastSuccessfulTime: '2026-05-23T04:16:12Z' } },
+        target: `CronJob ${game}/season-rollup`,
+        patch: { status: { lastScheduleTime: '2026-05-23T04:15:00Z', lastSuccessfulTime: '2026-05-23T04:16:12Z' } },
       },
-      { of: `HorizontalPodAutoscaler ${game}/lobby`, is: { status: lobbyScale(3, 58) } },
+      { target: `HorizontalPodAutoscaler ${game}/lobby`, patch: { status: lobbyHpaStatus(3, 58) } },
     ],
     events: [
       {
-        of: `Pod ${game}/match-server-6c9d-xk2vq`,
+        target: `Pod ${game}/match-server-6c9d-xk2vq`,
         reason: 'FailedScheduling',
         message:
           "0/5 nodes are available: 2 Insufficient cpu, 3 node(s) didn't match Pod's node affinity/selector. preemption: 0/5 nodes are available: 2 No preemption victims found for incoming pod, 3 Preemption is not helpful for scheduling.",
-        by: 'default-scheduler',
+        source: 'default-scheduler',
         since: 55,
-        ago: 54,
+        minutesAgo: 54,
       },
       {
-        of: `HorizontalPodAutoscaler ${game}/lobby`,
+        target: `HorizontalPodAutoscaler ${game}/lobby`,
         reason: 'FailedGetResourceMetric',
         message: 'failed to get cpu utilization: did not receive metrics for targeted pods (pods might be unready)',
-        by: 'horizontal-pod-autoscaler',
+        source: 'horizontal-pod-autoscaler',
         since: 58,
-        ago: 57,
+        minutesAgo: 57,
       },
     ],
   },
 };
 
-/** What the autoscaler of the lobby writes when it has this many pods, as busy as that. */
-export function lobbyScale(replicas: number, utilization: number, limited = false): Record<string, unknown> {
+/** Builds the lobby's HorizontalPodAutoscaler status for a replica count and CPU utilization in percent. */
+export function lobbyHpaStatus(replicas: number, utilization: number, limited = false): Record<string, unknown> {
   const lastTransitionTime = '2026-05-23T16:02:00Z';
   return {
     currentReplicas: replicas,

@@ -1,22 +1,22 @@
-import { of, part } from '../manifests.ts';
-import { isStarting, runs } from '../play/acts.ts';
+import { runningPod, startingPod } from '../kubelet/behaviors.ts';
+import { buildManifest, createComponentBuilder } from '../manifests.ts';
 import type { Application } from '../scenario.ts';
-import { systemParts } from './cluster-parts.ts';
+import { systemComponents } from './system-components.ts';
 
-const helm = part({
+const component = createComponentBuilder({
   labels: (name) => ({
     'app.kubernetes.io/name': name,
     'app.kubernetes.io/instance': 'books',
     'app.kubernetes.io/managed-by': 'Helm',
   }),
-  selects: (name) => ({ 'app.kubernetes.io/name': name, 'app.kubernetes.io/instance': 'books' }),
+  selector: (name) => ({ 'app.kubernetes.io/name': name, 'app.kubernetes.io/instance': 'books' }),
 });
 const books = 'books';
 const registry = 'ghcr.io/paperbound';
 const secret = (name: string, key: string) => ({ secretKeyRef: { name, key } });
 
-/** A shop of a few big services in one namespace, installed by Helm. Java, Node and Go. */
-export const booksShop: Application = {
+/** An online bookstore: a few large Java, Node.js and Go services in one namespace, installed with Helm. */
+export const bookstore: Application = {
   name: 'books',
   at: '2026-03-11T14:05:00Z',
   nodes: [
@@ -29,16 +29,16 @@ export const booksShop: Application = {
     { name: 'worker-a2', zone: 'a' },
     { name: 'worker-b1', zone: 'b' },
   ],
-  usualLog: [
+  defaultLog: [
     '2026-03-11T14:02:11.402Z  INFO 1 --- [main] c.p.Application : Started Application in 6.113 seconds',
     '2026-03-11T14:03:40.019Z  WARN 1 --- [nio-8080-exec-4] c.p.web.Errors : client closed the connection before the answer was written',
     '2026-03-11T14:04:12.551Z  INFO 1 --- [nio-8080-exec-7] c.p.web.Access : GET /healthz 200 1ms',
   ],
   objects: [
-    ...systemParts({ class: 'gp3', driver: 'ebs.csi.aws.com' }),
-    of(`Namespace ${books}`),
-    of('IngressClass nginx', { spec: { controller: 'k8s.io/ingress-nginx' } }),
-    of('PersistentVolume restored-2025', {
+    ...systemComponents({ class: 'gp3', driver: 'ebs.csi.aws.com' }),
+    buildManifest(`Namespace ${books}`),
+    buildManifest('IngressClass nginx', { spec: { controller: 'k8s.io/ingress-nginx' } }),
+    buildManifest('PersistentVolume restored-2025', {
       spec: {
         capacity: { storage: '20Gi' },
         accessModes: ['ReadWriteOnce'],
@@ -48,17 +48,17 @@ export const booksShop: Application = {
         csi: { driver: 'ebs.csi.aws.com', volumeHandle: 'vol-0a1b2c3d' },
       },
     }),
-    of(`ServiceAccount ${books}/orders`),
-    of(`ConfigMap ${books}/catalog-config`, {
+    buildManifest(`ServiceAccount ${books}/orders`),
+    buildManifest(`ConfigMap ${books}/catalog-config`, {
       data: {
         'application.yaml': 'search:\n  url: http://search:9200\ncache:\n  host: sessions\n  port: 6379\n',
         LOG_LEVEL: 'info',
       },
     }),
-    of(`ConfigMap ${books}/storefront-config`, {
+    buildManifest(`ConfigMap ${books}/storefront-config`, {
       data: { CATALOG_URL: 'http://catalog', ORDERS_URL: 'http://orders', THEME: 'spring' },
     }),
-    ...helm({
+    ...component({
       namespace: books,
       name: 'storefront',
       image: `${registry}/storefront:5.2.0`,
@@ -67,7 +67,7 @@ export const booksShop: Application = {
       memory: '384Mi',
       container: { envFrom: [{ configMapRef: { name: 'storefront-config' } }] },
     }),
-    ...helm({
+    ...component({
       namespace: books,
       name: 'catalog',
       image: `${registry}/catalog:2.31.1`,
@@ -81,7 +81,7 @@ export const booksShop: Application = {
       },
       pod: { volumes: [{ name: 'config', configMap: { name: 'catalog-config' } }] },
     }),
-    ...helm({
+    ...component({
       namespace: books,
       name: 'orders',
       image: `${registry}/orders:1.19.4`,
@@ -98,7 +98,7 @@ export const booksShop: Application = {
         initContainers: [{ name: 'migrate', image: `${registry}/orders:1.19.4`, args: ['migrate'] }],
       },
     }),
-    ...helm({
+    ...component({
       namespace: books,
       name: 'payments',
       image: `${registry}/payments:0.44.0`,
@@ -106,28 +106,28 @@ export const booksShop: Application = {
       portName: 'grpc',
       replicas: 2,
       env: { PROVIDER_URL: 'https://api.payments.example', PROVIDER_KEY: secret('payments-provider', 'key') },
-      ready: 'tcp',
+      readiness: 'tcp',
     }),
-    ...helm({
+    ...component({
       namespace: books,
       name: 'mailer',
       image: `${registry}/mailer:3.3.0`,
       port: 0,
       env: { QUEUE_URL: 'redis://sessions:6379/2', SMTP_HOST: 'smtp' },
     }),
-    ...helm({
+    ...component({
       kind: 'StatefulSet',
       namespace: books,
       name: 'orders-db',
       image: 'docker.io/library/postgres:17.4',
       port: 5432,
       portName: 'postgres',
-      ready: 'tcp',
+      readiness: 'tcp',
       memory: '2Gi',
       env: { POSTGRES_DB: 'orders', POSTGRES_PASSWORD: secret('orders-db', 'password') },
       disk: { name: 'data', path: '/var/lib/postgresql/data', size: '50Gi', class: 'gp3' },
     }),
-    ...helm({
+    ...component({
       kind: 'StatefulSet',
       namespace: books,
       name: 'search',
@@ -136,20 +136,20 @@ export const booksShop: Application = {
       replicas: 2,
       service: 9200,
       memory: '2Gi',
-      ready: 'tcp',
+      readiness: 'tcp',
       disk: { name: 'index', path: '/usr/share/opensearch/data', size: '30Gi', class: 'gp3' },
     }),
-    ...helm({
+    ...component({
       namespace: books,
       name: 'sessions',
       image: 'docker.io/library/redis:7.4',
       port: 6379,
       portName: 'redis',
-      ready: 'tcp',
+      readiness: 'tcp',
     }),
-    of(`Service ${books}/smtp`, { spec: { type: 'ExternalName', externalName: 'smtp.mail.example' } }),
-    of(`Service ${books}/legacy-erp`, { spec: { ports: [{ port: 8443, targetPort: 8443 }] } }),
-    of(`Ingress ${books}/shop`, {
+    buildManifest(`Service ${books}/smtp`, { spec: { type: 'ExternalName', externalName: 'smtp.mail.example' } }),
+    buildManifest(`Service ${books}/legacy-erp`, { spec: { ports: [{ port: 8443, targetPort: 8443 }] } }),
+    buildManifest(`Ingress ${books}/shop`, {
       spec: {
         ingressClassName: 'nginx',
         tls: [{ hosts: ['books.example'], secretName: 'books-tls' }],
@@ -170,10 +170,10 @@ export const booksShop: Application = {
         ],
       },
     }),
-    of(`PodDisruptionBudget ${books}/catalog`, {
+    buildManifest(`PodDisruptionBudget ${books}/catalog`, {
       spec: { minAvailable: 1, selector: { matchLabels: { 'app.kubernetes.io/name': 'catalog' } } },
     }),
-    of(`HorizontalPodAutoscaler ${books}/storefront`, {
+    buildManifest(`HorizontalPodAutoscaler ${books}/storefront`, {
       spec: {
         scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'storefront' },
         minReplicas: 2,
@@ -188,19 +188,21 @@ export const booksShop: Application = {
     minutes: 1,
     changes: [
       {
-        of: `Deployment ${books}/mailer`,
-        to: { spec: { template: { spec: { containers: [{ name: 'mailer', image: `${registry}/mailer:3.3.1` }] } } } },
+        target: `Deployment ${books}/mailer`,
+        patch: {
+          spec: { template: { spec: { containers: [{ name: 'mailer', image: `${registry}/mailer:3.3.1` }] } } },
+        },
       },
     ],
     pods: [
-      { of: `Deployment ${books}/mailer`, which: 'new', act: isStarting },
+      { target: `Deployment ${books}/mailer`, select: 'new', behavior: startingPod },
       {
-        of: `Deployment ${books}/catalog`,
-        first: 1,
-        act: runs({
+        target: `Deployment ${books}/catalog`,
+        limit: 1,
+        behavior: runningPod({
           restarts: 2,
           since: 5900,
-          lastDied: { exitCode: 137, reason: 'OOMKilled', ago: 5901, ranMinutes: 4000 },
+          lastTermination: { exitCode: 137, reason: 'OOMKilled', minutesAgo: 5901, ranMinutes: 4000 },
           events: [
             {
               reason: 'Unhealthy',
@@ -208,7 +210,7 @@ export const booksShop: Application = {
                 'Readiness probe failed: Get "http://{ip}:8080/healthz": context deadline exceeded (Client.Timeout exceeded while awaiting headers)',
               count: 3,
               since: 50,
-              ago: 34,
+              minutesAgo: 34,
             },
           ],
         }),
@@ -216,36 +218,36 @@ export const booksShop: Application = {
     ],
     events: [
       {
-        of: `ReplicaSet ${books}/orders`,
+        target: `ReplicaSet ${books}/orders`,
         reason: 'FailedCreate',
         message:
           'Error creating: pods "orders-7c9d-x2x4z" is forbidden: exceeded quota: team, requested: limits.memory=768Mi, used: limits.memory=15900Mi, limited: limits.memory=16Gi',
-        by: 'replicaset-controller',
+        source: 'replicaset-controller',
         count: 12,
         since: 55,
-        ago: 48,
+        minutesAgo: 48,
       },
       {
-        of: `Pod ${books}/storefront-5f7c9-gone1`,
+        target: `Pod ${books}/storefront-5f7c9-gone1`,
         reason: 'BackOff',
         message:
           'Back-off restarting failed container storefront in pod storefront-5f7c9-gone1_books(0d9f6b1e-7c53-4f0e-9d0a-4a1f2f7c9b11)',
         count: 31,
         since: 58,
-        ago: 41,
+        minutesAgo: 41,
       },
     ],
-    told: [
-      { of: `Ingress ${books}/shop`, is: { status: { loadBalancer: { ingress: [{ ip: '198.51.100.20' }] } } } },
+    overrides: [
+      { target: `Ingress ${books}/shop`, patch: { status: { loadBalancer: { ingress: [{ ip: '198.51.100.20' }] } } } },
       {
-        of: `HorizontalPodAutoscaler ${books}/storefront`,
-        is: { status: healthyScaling(4, 41) },
+        target: `HorizontalPodAutoscaler ${books}/storefront`,
+        patch: { status: healthyHpaStatus(4, 41) },
       },
     ],
   },
 };
 
-function healthyScaling(replicas: number, percent: number) {
+function healthyHpaStatus(replicas: number, percent: number) {
   const condition = (type: string, status: string, reason: string, message: string) => ({
     type,
     status,

@@ -1,11 +1,11 @@
-import { of, part } from '../manifests.ts';
-import { isStarting, runs } from '../play/acts.ts';
+import { runningPod, startingPod } from '../kubelet/behaviors.ts';
+import { buildManifest, createComponentBuilder } from '../manifests.ts';
 import type { Application } from '../scenario.ts';
-import { systemParts } from './cluster-parts.ts';
+import { systemComponents } from './system-components.ts';
 
-const kustomized = part({
+const component = createComponentBuilder({
   labels: (name) => ({ app: name, 'part-of': 'ledger', env: 'prod' }),
-  selects: (name) => ({ app: name, env: 'prod' }),
+  selector: (name) => ({ app: name, env: 'prod' }),
 });
 const [apps, data] = ['ledger', 'ledger-data'];
 const image = (name: string, tag: string): string => `harbor.bank.example/ledger/${name}:${tag}`;
@@ -19,24 +19,29 @@ const database = {
 const broker = { KAFKA_BROKERS: `kafka.${data}.svc.cluster.local:9092` };
 const rabbit = { AMQP_URL: `amqp://rabbitmq.${data}.svc.cluster.local:5672` };
 
-/** Databases and queues in StatefulSets, their clients in another namespace. Go and .NET, labels by kustomize. */
+/**
+ * A banking ledger (Go and .NET, Kustomize labels). Databases and queues run as StatefulSets in a separate namespace.
+ */
 export const ledger: Application = {
   name: 'ledger',
   at: '2026-05-28T22:15:00Z',
   nodes: [
     { name: 'master-0', taints: [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }] },
-    ...['node-0', 'node-1', 'node-2', 'node-3'].map((name, at) => ({ name, zone: at % 2 === 0 ? 'eu-1' : 'eu-2' })),
+    ...['node-0', 'node-1', 'node-2', 'node-3'].map((name, index) => ({
+      name,
+      zone: index % 2 === 0 ? 'eu-1' : 'eu-2',
+    })),
   ],
-  usualLog: [
+  defaultLog: [
     'info: Ledger.Host[0] Now listening on: http://[::]:8080',
     'warn: Ledger.Retry[3] attempt 1 failed, trying again: The operation has timed out.',
     'info: Ledger.Retry[4] attempt 2 succeeded',
   ],
   objects: [
-    ...systemParts({ class: 'ceph-rbd', driver: 'rbd.csi.ceph.com' }),
-    of(`Namespace ${apps}`),
-    of(`Namespace ${data}`),
-    of(`PersistentVolume archive-2024`, {
+    ...systemComponents({ class: 'ceph-rbd', driver: 'rbd.csi.ceph.com' }),
+    buildManifest(`Namespace ${apps}`),
+    buildManifest(`Namespace ${data}`),
+    buildManifest(`PersistentVolume archive-2024`, {
       spec: {
         capacity: { storage: '500Gi' },
         accessModes: ['ReadWriteOnce'],
@@ -46,7 +51,7 @@ export const ledger: Application = {
         csi: { driver: 'rbd.csi.ceph.com', volumeHandle: 'csi-vol-2024' },
       },
     }),
-    of(`ConfigMap ${data}/postgres-config`, {
+    buildManifest(`ConfigMap ${data}/postgres-config`, {
       data: { 'postgresql.conf': 'max_connections = 200\nshared_buffers = 1GB\n' },
     }),
     ...[
@@ -75,7 +80,7 @@ export const ledger: Application = {
         size: '10Gi',
       },
     ].flatMap(({ name, tag, port, path, replicas, size }) =>
-      kustomized({
+      component({
         kind: 'StatefulSet',
         namespace: data,
         name,
@@ -83,18 +88,18 @@ export const ledger: Application = {
         port,
         portName: 'client',
         replicas,
-        ready: 'tcp',
+        readiness: 'tcp',
         memory: '1Gi',
         disk: { name: 'data', path, size, class: 'ceph-rbd' },
       }),
     ),
-    ...kustomized({
+    ...component({
       namespace: data,
       name: 'redis',
       image: 'docker.io/library/redis:7.2',
       port: 6379,
       portName: 'client',
-      ready: 'tcp',
+      readiness: 'tcp',
     }),
     ...[
       { name: 'accounts', replicas: 3, env: { ...database, ...broker } },
@@ -103,25 +108,25 @@ export const ledger: Application = {
       { name: 'statements', replicas: 1, env: { ...database, ...rabbit } },
       { name: 'payments-in', replicas: 2, env: { ...broker, POSTINGS_URL: 'http://postings' } },
       { name: 'teller', replicas: 2, env: { ACCOUNTS_URL: 'http://accounts', BALANCES_URL: 'http://balances' } },
-    ].flatMap(({ name, replicas, env }, at) =>
-      kustomized({
+    ].flatMap(({ name, replicas, env }, index) =>
+      component({
         namespace: apps,
         name,
-        image: image(name, `4.${at}.2`),
+        image: image(name, `4.${index}.2`),
         replicas,
         env,
         memory: '256Mi',
-        ready: '/health/ready',
+        readiness: '/health/ready',
       }),
     ),
-    of(`PersistentVolumeClaim ${apps}/exports`, {
+    buildManifest(`PersistentVolumeClaim ${apps}/exports`, {
       spec: {
         accessModes: ['ReadWriteOnce'],
         storageClassName: 'ceph-rbd',
         resources: { requests: { storage: '20Gi' } },
       },
     }),
-    ...kustomized({
+    ...component({
       namespace: apps,
       name: 'exporter',
       image: image('exporter', '2.0.1'),
@@ -129,44 +134,46 @@ export const ledger: Application = {
       container: { volumeMounts: [{ name: 'exports', mountPath: '/exports' }] },
       pod: { volumes: [{ name: 'exports', persistentVolumeClaim: { claimName: 'exports' } }] },
     }),
-    of(`Service ${apps}/swift-gateway`, { spec: { type: 'ExternalName', externalName: 'swift.bank.example' } }),
+    buildManifest(`Service ${apps}/swift-gateway`, {
+      spec: { type: 'ExternalName', externalName: 'swift.bank.example' },
+    }),
   ],
   noise: {
     minutes: 1,
     changes: [
       {
-        of: `Deployment ${apps}/teller`,
-        to: { spec: { template: { spec: { containers: [{ name: 'teller', image: image('teller', '4.6.0') }] } } } },
+        target: `Deployment ${apps}/teller`,
+        patch: { spec: { template: { spec: { containers: [{ name: 'teller', image: image('teller', '4.6.0') }] } } } },
       },
     ],
     pods: [
-      { of: `Deployment ${apps}/teller`, which: 'new', act: isStarting },
+      { target: `Deployment ${apps}/teller`, select: 'new', behavior: startingPod },
       {
-        of: `StatefulSet ${data}/kafka`,
-        first: 1,
-        act: runs({
+        target: `StatefulSet ${data}/kafka`,
+        limit: 1,
+        behavior: runningPod({
           restarts: 1,
           since: 7000,
-          lastDied: { exitCode: 143, reason: 'Error', ago: 7001, ranMinutes: 3000 },
+          lastTermination: { exitCode: 143, reason: 'Error', minutesAgo: 7001, ranMinutes: 3000 },
         }),
       },
     ],
     events: [
       {
-        of: `PersistentVolumeClaim ${data}/data-postgres-0`,
+        target: `PersistentVolumeClaim ${data}/data-postgres-0`,
         type: 'Normal',
         reason: 'WaitForFirstConsumer',
         message: 'waiting for first consumer to be created before binding',
-        by: 'persistentvolume-controller',
-        ago: 55,
+        source: 'persistentvolume-controller',
+        minutesAgo: 55,
       },
       {
-        of: `Pod ${apps}/statements-6d9f7c-old22`,
+        target: `Pod ${apps}/statements-6d9f7c-old22`,
         reason: 'Unhealthy',
         message: 'Readiness probe failed: HTTP probe failed with statuscode: 503',
         count: 9,
         since: 52,
-        ago: 47,
+        minutesAgo: 47,
       },
     ],
   },

@@ -1,15 +1,18 @@
-import type { Call, Series } from '../../../src/contracts/signals.ts';
-import { of, part } from '../manifests.ts';
-import { runs } from '../play/acts.ts';
+import type { MetricSeries, TraceEdge } from '../../../src/contracts/diagnosis/signals.ts';
+import { runningPod } from '../kubelet/behaviors.ts';
+import { buildManifest, createComponentBuilder } from '../manifests.ts';
 import type { Application } from '../scenario.ts';
-import { systemParts } from './cluster-parts.ts';
+import { systemComponents } from './system-components.ts';
 
-const plain = part({ labels: (name) => ({ app: name, team: 'parcels' }), selects: (name) => ({ app: name }) });
+const component = createComponentBuilder({
+  labels: (name) => ({ app: name, team: 'parcels' }),
+  selector: (name) => ({ app: name }),
+});
 const ns = 'parcels-prod';
 const registry = 'registry.parcels.example/prod';
 
-/** Who calls whom. The gateway calls whatever stands first in a line. */
-export const calls: Readonly<Record<string, readonly string[]>> = {
+/** The dependencies of each service. The gateway calls every service that is a key. */
+const callGraph: Readonly<Record<string, readonly string[]>> = {
   tracking: ['events', 'routes', 'carriers'],
   booking: ['pricing', 'customers', 'labels', 'slots'],
   pricing: ['tariffs', 'currency', 'zones'],
@@ -25,31 +28,38 @@ export const calls: Readonly<Record<string, readonly string[]>> = {
   search: ['search-index'],
   admin: ['audit', 'flags'],
 };
-const names = [...new Set(Object.entries(calls).flatMap(([from, to]) => [from, ...to]))].sort();
+const names = [...new Set(Object.entries(callGraph).flatMap(([from, to]) => [from, ...to]))].sort();
 
+/** Renders the gateway's nginx routes, with optional upstream overrides by service name. */
 export const routesConfig = (paths: Readonly<Record<string, string>> = {}): string =>
-  Object.keys(calls)
+  Object.keys(callGraph)
     .map((name) => `location /${name}/ { proxy_pass http://${paths[name] ?? `${name}:8080`}/; }`)
     .join('\n');
 
-const edges: Call[] = Object.entries({ gateway: Object.keys(calls), ...calls }).flatMap(([from, to]) =>
-  to.map((each) => ({ from, to: each, namespace: ns, callsPerSecond: 12, errorPercent: 0.1, p90Milliseconds: 24 })),
+const edges: TraceEdge[] = Object.entries({ gateway: Object.keys(callGraph), ...callGraph }).flatMap(([from, to]) =>
+  to.map((callee) => ({ from, to: callee, namespace: ns, callsPerSecond: 12, errorPercent: 0.1, p90Milliseconds: 24 })),
 );
 
-/** The same figure in a window before and now, as a monitoring system is asked for it. */
-export const figure = (service: string, name: string, baseline: number, current: number, unit?: string): Series[] =>
-  [baseline, current].map((value, at) => ({
+/** Builds the baseline and current samples of a metric. */
+export const metricPair = (
+  service: string,
+  name: string,
+  baseline: number,
+  current: number,
+  unit?: string,
+): MetricSeries[] =>
+  [baseline, current].map((value, index) => ({
     name,
-    labels: { namespace: ns, service, window: at === 0 ? 'baseline' : 'current' },
+    labels: { namespace: ns, service, window: index === 0 ? 'baseline' : 'current' },
     ...(unit && { unit }),
     value,
   }));
-/** Nothing stands still on a healthy cluster: a few per cent up or down. */
-const ordinary = ['gateway', ...names].flatMap((service, at) =>
-  figure(service, 'request_latency_p90_milliseconds', 20 + at, 21 + at),
+/** Healthy latencies, which differ by a few percent between windows. */
+const baselineMetrics = ['gateway', ...names].flatMap((service, index) =>
+  metricPair(service, 'request_latency_p90_milliseconds', 20 + index, 21 + index),
 );
 
-/** Forty small services behind a gateway, written in Node and Python, with plain labels. Metrics and traces are kept. */
+/** A parcel carrier: about forty Node.js and Python microservices behind a gateway, with metrics and traces. */
 export const parcels: Application = {
   name: 'parcels',
   at: '2026-04-21T07:40:00Z',
@@ -59,18 +69,18 @@ export const parcels: Application = {
       taints: [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }],
       unschedulable: true,
     },
-    ...['ip-10-1-4-21', 'ip-10-1-4-22', 'ip-10-1-5-23'].map((name, at) => ({ name, zone: at < 2 ? 'a' : 'b' })),
+    ...['ip-10-1-4-21', 'ip-10-1-4-22', 'ip-10-1-5-23'].map((name, index) => ({ name, zone: index < 2 ? 'a' : 'b' })),
   ],
-  usualLog: [
+  defaultLog: [
     '{"severity":"INFO","time":"2026-04-21T07:38:02Z","message":"listening on 8080"}',
     '{"severity":"WARNING","time":"2026-04-21T07:39:12Z","message":"slow query: 212 ms"}',
     '{"severity":"INFO","time":"2026-04-21T07:39:44Z","message":"200 GET /healthz 1 ms"}',
   ],
   objects: [
-    ...systemParts({ class: 'standard', driver: 'pd.csi.storage.gke.io' }),
-    of(`Namespace ${ns}`),
-    of(`ConfigMap ${ns}/gateway-routes`, { data: { 'routes.conf': routesConfig() } }),
-    ...plain({
+    ...systemComponents({ class: 'standard', driver: 'pd.csi.storage.gke.io' }),
+    buildManifest(`Namespace ${ns}`),
+    buildManifest(`ConfigMap ${ns}/gateway-routes`, { data: { 'routes.conf': routesConfig() } }),
+    ...component({
       namespace: ns,
       name: 'gateway',
       image: 'docker.io/library/nginx:1.27.4',
@@ -79,38 +89,38 @@ export const parcels: Application = {
       container: { volumeMounts: [{ name: 'routes', mountPath: '/etc/nginx/conf.d' }] },
       pod: { volumes: [{ name: 'routes', configMap: { name: 'gateway-routes' } }] },
     }),
-    ...names.flatMap((name, at) =>
-      plain({
+    ...names.flatMap((name, index) =>
+      component({
         namespace: ns,
         name,
-        image: `${registry}/${name}:${1 + (at % 4)}.${at % 7}.0`,
+        image: `${registry}/${name}:${1 + (index % 4)}.${index % 7}.0`,
         memory: '96Mi',
         cpu: '20m',
         service: 8080,
         env: Object.fromEntries(
-          (calls[name] ?? []).map((to) => [`${to.toUpperCase().replaceAll('-', '_')}_URL`, `http://${to}:8080`]),
+          (callGraph[name] ?? []).map((to) => [`${to.toUpperCase().replaceAll('-', '_')}_URL`, `http://${to}:8080`]),
         ),
       }),
     ),
-    of(`Service ${ns}/metrics-bridge`, { spec: { ports: [{ port: 9100, targetPort: 9100 }] } }),
+    buildManifest(`Service ${ns}/metrics-bridge`, { spec: { ports: [{ port: 9100, targetPort: 9100 }] } }),
   ],
   noise: {
-    metrics: ordinary,
+    metrics: baselineMetrics,
     calls: edges,
     pods: [
       {
-        of: `Deployment ${ns}/maps`,
-        act: runs({
+        target: `Deployment ${ns}/maps`,
+        behavior: runningPod({
           since: 9000,
           restarts: 3,
-          lastDied: { exitCode: 1, reason: 'Error', ago: 9001, ranMinutes: 20 },
+          lastTermination: { exitCode: 1, reason: 'Error', minutesAgo: 9001, ranMinutes: 20 },
           events: [
             {
               reason: 'Unhealthy',
               message: 'Readiness probe failed: HTTP probe failed with statuscode: 503',
               count: 2,
               since: 44,
-              ago: 43,
+              minutesAgo: 43,
             },
           ],
         }),
@@ -118,14 +128,14 @@ export const parcels: Application = {
     ],
     events: [
       {
-        of: `ReplicaSet ${ns}/tariffs`,
+        target: `ReplicaSet ${ns}/tariffs`,
         reason: 'FailedCreate',
         message:
           'Error creating: Internal error occurred: failed calling webhook "inject.example.com": failed to call webhook: Post "https://injector.tools.svc:443/mutate": context deadline exceeded',
-        by: 'replicaset-controller',
+        source: 'replicaset-controller',
         count: 4,
         since: 56,
-        ago: 55,
+        minutesAgo: 55,
       },
     ],
   },

@@ -1,16 +1,16 @@
-import { of, part } from '../manifests.ts';
-import { runs } from '../play/acts.ts';
+import { runningPod } from '../kubelet/behaviors.ts';
+import { buildManifest, createComponentBuilder } from '../manifests.ts';
 import type { Application, Manifest } from '../scenario.ts';
-import { systemParts } from './cluster-parts.ts';
+import { systemComponents } from './system-components.ts';
 
-const house = part({
+const component = createComponentBuilder({
   labels: (name) => ({ 'app.kubernetes.io/name': name, 'app.kubernetes.io/part-of': 'platform' }),
-  selects: (name) => ({ 'app.kubernetes.io/name': name }),
+  selector: (name) => ({ 'app.kubernetes.io/name': name }),
 });
-const everywhere = { tolerations: [{ operator: 'Exists' }] };
+const onAllNodes = { tolerations: [{ operator: 'Exists' }] };
 
-/** As the injector of a mesh leaves a pod: a proxy beside the program, and its probes asked by way of the proxy. */
-function meshed(it: Parameters<typeof house>[0]): Manifest[] {
+/** Builds a component as it looks after Istio injection, with a proxy sidecar and a rewritten readiness probe. */
+function meshedComponent(options: Parameters<typeof component>[0]): Manifest[] {
   const proxy = {
     name: 'istio-proxy',
     image: 'docker.io/istio/proxyv2:1.25.1',
@@ -18,16 +18,16 @@ function meshed(it: Parameters<typeof house>[0]): Manifest[] {
     ports: [{ name: 'http-envoy-prom', containerPort: 15090 }],
     readinessProbe: { httpGet: { path: '/healthz/ready', port: 15021 }, periodSeconds: 15, failureThreshold: 4 },
   };
-  const asked = { httpGet: { path: `/app-health/${it.name}/readyz`, port: 15020 }, periodSeconds: 10 };
-  return house({
-    ...it,
+  const rewrittenProbe = { httpGet: { path: `/app-health/${options.name}/readyz`, port: 15020 }, periodSeconds: 10 };
+  return component({
+    ...options,
     annotations: { 'sidecar.istio.io/status': '{"containers":["istio-proxy"]}' },
-    beside: [proxy],
-    container: { readinessProbe: asked, ...it.container },
+    sidecars: [proxy],
+    container: { readinessProbe: rewrittenProbe, ...options.container },
   });
 }
 
-/** A platform: mesh, ingress, monitoring, certificates and an operator, and the portal of a team on top. */
+/** A platform cluster with a service mesh, ingress, monitoring, cert-manager, an operator and one team's portal. */
 export const platform: Application = {
   name: 'platform',
   at: '2026-06-30T11:30:00Z',
@@ -38,116 +38,121 @@ export const platform: Application = {
       unschedulable: true,
       taints: [{ key: 'CriticalAddonsOnly', value: 'true', effect: 'NoSchedule' }],
     },
-    ...['aks-user-0', 'aks-user-1', 'aks-user-2'].map((name, at) => ({
+    ...['aks-user-0', 'aks-user-1', 'aks-user-2'].map((name, index) => ({
       name,
-      zone: `${at + 1}`,
+      zone: `${index + 1}`,
       labels: { agentpool: 'user' },
     })),
   ],
-  usualLog: [
+  defaultLog: [
     '2026-06-30T11:21:07.114Z\tinfo\tcontroller started',
     'E0630 11:22:40.551201       1 reflector.go:147] watch of *v1.Endpoints ended with: an error on the server ("unable to decode an event from the watch stream: http2: client connection lost")',
     'I0630 11:22:41.002114       1 reflector.go:351] Caches populated for *v1.Endpoints',
   ],
   objects: [
-    ...systemParts({ class: 'managed-csi', driver: 'disk.csi.azure.com' }),
+    ...systemComponents({ class: 'managed-csi', driver: 'disk.csi.azure.com' }),
     ...['istio-system', 'ingress', 'monitoring', 'cert-manager', 'operators', 'portal'].map((name) =>
-      of(`Namespace ${name}`),
+      buildManifest(`Namespace ${name}`),
     ),
-    of('IngressClass internal', { spec: { controller: 'k8s.io/ingress-nginx' } }),
-    ...house({
+    buildManifest('IngressClass internal', { spec: { controller: 'k8s.io/ingress-nginx' } }),
+    ...component({
       namespace: 'istio-system',
       name: 'istiod',
       image: 'docker.io/istio/pilot:1.25.1',
       port: 15012,
       portName: 'grpc-xds',
-      ready: 'tcp',
+      readiness: 'tcp',
       replicas: 2,
     }),
-    ...house({
+    ...component({
       namespace: 'ingress',
       name: 'ingress-nginx',
       image: 'registry.k8s.io/ingress-nginx/controller:v1.12.1',
       replicas: 2,
       spec: {},
-      ready: '/healthz',
+      readiness: '/healthz',
     }),
-    of('Service ingress/ingress-public', {
+    buildManifest('Service ingress/ingress-public', {
       spec: {
         type: 'LoadBalancer',
         selector: { 'app.kubernetes.io/name': 'ingress-nginx' },
         ports: [{ name: 'https', port: 443, targetPort: 'http' }],
       },
     }),
-    ...house({
+    ...component({
       kind: 'StatefulSet',
       namespace: 'monitoring',
       name: 'prometheus',
       image: 'quay.io/prometheus/prometheus:v3.2.1',
       port: 9090,
       portName: 'web',
-      ready: 'tcp',
+      readiness: 'tcp',
       memory: '2Gi',
       disk: { name: 'db', path: '/prometheus', size: '80Gi', class: 'managed-csi' },
     }),
-    ...house({
+    ...component({
       kind: 'DaemonSet',
       namespace: 'monitoring',
       name: 'node-exporter',
       image: 'quay.io/prometheus/node-exporter:v1.9.0',
       port: 9100,
       portName: 'metrics',
-      ready: 'tcp',
-      pod: everywhere,
+      readiness: 'tcp',
+      pod: onAllNodes,
     }),
-    ...house({
+    ...component({
       kind: 'DaemonSet',
       namespace: 'monitoring',
       name: 'log-agent',
       image: 'docker.io/fluent/fluent-bit:3.2.8',
       port: 0,
-      pod: everywhere,
+      pod: onAllNodes,
     }),
-    ...house({ namespace: 'monitoring', name: 'grafana', image: 'docker.io/grafana/grafana:11.5.2', port: 3000 }),
-    ...house({
+    ...component({ namespace: 'monitoring', name: 'grafana', image: 'docker.io/grafana/grafana:11.5.2', port: 3000 }),
+    ...component({
       namespace: 'cert-manager',
       name: 'cert-manager',
       image: 'quay.io/jetstack/cert-manager-controller:v1.17.1',
       port: 9402,
       portName: 'metrics',
-      ready: 'tcp',
+      readiness: 'tcp',
     }),
-    ...house({
+    ...component({
       namespace: 'operators',
       name: 'policy-webhook',
       image: 'ghcr.io/policies/webhook:0.9.2',
       port: 8443,
       portName: 'https',
-      ready: 'tcp',
+      readiness: 'tcp',
       service: 443,
     }),
-    ...house({
+    ...component({
       namespace: 'operators',
       name: 'database-operator',
       image: 'ghcr.io/databases/operator:1.22.0',
       port: 0,
     }),
-    ...meshed({
+    ...meshedComponent({
       namespace: 'portal',
       name: 'frontend',
       image: 'portal.azurecr.example/frontend:77',
       replicas: 3,
       env: { API: 'http://api.portal.svc.cluster.local' },
     }),
-    ...meshed({
+    ...meshedComponent({
       namespace: 'portal',
       name: 'api',
       image: 'portal.azurecr.example/api:212',
       replicas: 3,
       env: { DOCS: 'http://documents' },
     }),
-    ...meshed({ namespace: 'portal', name: 'documents', image: 'portal.azurecr.example/documents:40', replicas: 2 }),
-    of('Ingress portal/portal', {
+    ...meshedComponent({
+      namespace: 'portal',
+      name: 'documents',
+      image: 'portal.azurecr.example/documents:40',
+      replicas: 2,
+    }),
+    buildManifest('Ingress portal/portal', {
       spec: {
         ingressClassName: 'internal',
         tls: [{ hosts: ['portal.example'], secretName: 'portal-tls' }],
@@ -163,16 +168,16 @@ export const platform: Application = {
         ],
       },
     }),
-    of('PodDisruptionBudget portal/api', {
+    buildManifest('PodDisruptionBudget portal/api', {
       spec: { maxUnavailable: 1, selector: { matchLabels: { 'app.kubernetes.io/name': 'api' } } },
     }),
   ],
   noise: {
     pods: [
       {
-        of: 'Deployment portal/api',
-        first: 1,
-        act: runs({
+        target: 'Deployment portal/api',
+        limit: 1,
+        behavior: runningPod({
           since: 8000,
           events: [
             {
@@ -181,40 +186,43 @@ export const platform: Application = {
                 'Startup probe failed: Get "http://{ip}:15021/healthz/ready": dial tcp {ip}:15021: connect: connection refused',
               count: 2,
               since: 58,
-              ago: 57,
+              minutesAgo: 57,
             },
           ],
         }),
       },
       {
-        of: 'Deployment operators/database-operator',
-        act: runs({
+        target: 'Deployment operators/database-operator',
+        behavior: runningPod({
           restarts: 11,
           since: 2900,
-          lastDied: { exitCode: 1, reason: 'Error', ago: 2901, ranMinutes: 800 },
+          lastTermination: { exitCode: 1, reason: 'Error', minutesAgo: 2901, ranMinutes: 800 },
           previousLog: ['leader election lost'],
         }),
       },
     ],
-    told: [
-      { of: 'Service ingress/ingress-public', is: { status: { loadBalancer: { ingress: [{ ip: '203.0.113.80' }] } } } },
-      { of: 'Ingress portal/portal', is: { status: { loadBalancer: { ingress: [{ ip: '203.0.113.80' }] } } } },
+    overrides: [
+      {
+        target: 'Service ingress/ingress-public',
+        patch: { status: { loadBalancer: { ingress: [{ ip: '203.0.113.80' }] } } },
+      },
+      { target: 'Ingress portal/portal', patch: { status: { loadBalancer: { ingress: [{ ip: '203.0.113.80' }] } } } },
     ],
     events: [
       {
-        of: 'Node aks-user-1',
+        target: 'Node aks-user-1',
         type: 'Normal',
         reason: 'NodeHasSufficientMemory',
         message: 'Node aks-user-1 status is now: NodeHasSufficientMemory',
-        ago: 50,
+        minutesAgo: 50,
       },
       {
-        of: 'Pod portal/api-6c4d-gone7',
+        target: 'Pod portal/api-6c4d-gone7',
         reason: 'FailedScheduling',
         message:
           '0/4 nodes are available: 1 node(s) had untolerated taint {CriticalAddonsOnly: true}, 1 node(s) were unschedulable, 2 Insufficient memory.',
-        by: 'default-scheduler',
-        ago: 54,
+        source: 'default-scheduler',
+        minutesAgo: 54,
       },
     ],
   },

@@ -1,34 +1,43 @@
-import type { Call, Series } from '../../../src/contracts/signals.ts';
-import { of, part } from '../manifests.ts';
+import type { MetricSeries, TraceEdge } from '../../../src/contracts/diagnosis/signals.ts';
+import { buildManifest, createComponentBuilder } from '../manifests.ts';
 import type { Application } from '../scenario.ts';
-import { systemParts } from './cluster-parts.ts';
+import { systemComponents } from './system-components.ts';
 
-const own = part({ labels: (name) => ({ run: name, team: 'vod' }), selects: (name) => ({ run: name }) });
+const component = createComponentBuilder({
+  labels: (name) => ({ run: name, team: 'vod' }),
+  selector: (name) => ({ run: name }),
+});
 export const [ingest, encode, delivery] = ['vod-ingest', 'vod-encode', 'vod-delivery'];
 export const registry = '318200451190.dkr.ecr.eu-central-1.amazonaws.com/vod';
-export const node = (address: string): string => `ip-10-40-${address}.eu-central-1.compute.internal`;
+/** Returns the EC2 node name for the last two address octets, such as `1-17`. */
+export const nodeName = (address: string): string => `ip-10-40-${address}.eu-central-1.compute.internal`;
 
-const at = '2026-09-11T20:35:00Z';
-const STEP = 300;
-/** Two hours of one figure, a point each five minutes. It moves a little all the time; `now` is what it is since `minutes`. */
-export function course(
+const observedAt = '2026-09-11T20:35:00Z';
+const STEP_SECONDS = 300;
+/** Builds a two-hour series with deterministic jitter that steps from `before` to `current` for the last `minutes`. */
+export function timeSeries(
   labels: Record<string, string>,
   name: string,
   before: number,
-  now = before,
+  current = before,
   minutes = 18,
-): Series {
-  const end = Date.parse(at) / 1000;
+): MetricSeries {
+  const end = Date.parse(observedAt) / 1000;
   const values = Array.from({ length: 24 }, (_, index): [number, number] => {
-    const time = end - (23 - index) * STEP;
-    const level = time > end - minutes * 60 ? now : before;
-    const wave = 1 + 0.04 * Math.sin(index * 2.4 + name.length);
-    return [time, Number((name.endsWith('percent') ? Math.min(100, level * (2 - wave)) : level * wave).toPrecision(3))];
+    const time = end - (23 - index) * STEP_SECONDS;
+    const level = time > end - minutes * 60 ? current : before;
+    const jitter = 1 + 0.04 * Math.sin(index * 2.4 + name.length);
+    return [
+      time,
+      Number((name.endsWith('percent') ? Math.min(100, level * (2 - jitter)) : level * jitter).toPrecision(3)),
+    ];
   });
   return { name, labels, values };
 }
-export const served = (workload: string) => ({ namespace: delivery, workload });
-export const call = (from: string, to: string, p90Milliseconds: number, errorPercent = 0.05): Call => ({
+/** Returns the metric labels of a workload in the delivery namespace. */
+export const deliveryLabels = (workload: string) => ({ namespace: delivery, workload });
+/** Builds a traced call in the delivery namespace. */
+export const tracedCall = (from: string, to: string, p90Milliseconds: number, errorPercent = 0.05): TraceEdge => ({
   from,
   to,
   namespace: delivery,
@@ -36,7 +45,7 @@ export const call = (from: string, to: string, p90Milliseconds: number, errorPer
   errorPercent,
   p90Milliseconds,
 });
-const ordinary: readonly [string, number][] = [
+const baselineLatencies: readonly [string, number][] = [
   ['player-api', 85],
   ['catalog', 31],
   ['license', 22],
@@ -53,18 +62,18 @@ const onEncodeNodes = {
   tolerations: [{ key: 'pool', value: 'encode', effect: 'NoSchedule' }],
 };
 
-/** Films from upload to player: queues, workers, object storage, a chain of small services. Figures and calls are kept. */
+/** A video-on-demand pipeline with queues, workers, object storage and microservices. Includes metrics and traces. */
 export const reels: Application = {
   name: 'reels',
-  at,
+  at: observedAt,
   nodes: [
     ...['1-17', '2-33', '3-90'].map((name, index) => ({
-      name: node(name),
+      name: nodeName(name),
       zone: `eu-central-1${'abc'[index]}`,
       labels: { pool: 'general' },
     })),
     ...['1-201', '2-214'].map((name, index) => ({
-      name: node(name),
+      name: nodeName(name),
       zone: `eu-central-1${'ab'[index]}`,
       labels: { pool: 'encode' },
       taints: [{ key: 'pool', value: 'encode', effect: 'NoSchedule' }],
@@ -72,31 +81,31 @@ export const reels: Application = {
       memory: '64Gi',
     })),
     {
-      name: node('1-77'),
+      name: nodeName('1-77'),
       zone: 'eu-central-1a',
       labels: { pool: 'gpu' },
       taints: [{ key: 'nvidia.com/gpu', value: 'present', effect: 'NoSchedule' }],
     },
   ],
-  usualLog: [
+  defaultLog: [
     'time="2026-09-11T20:30:14Z" level=info msg="job done" asset=a8812 took=41.2s',
     'time="2026-09-11T20:33:02Z" level=warning msg="retrying segment" asset=a8815 attempt=2 err="EOF"',
     'time="2026-09-11T20:34:40Z" level=info msg="job done" asset=a8815 took=39.8s failed=0',
   ],
   objects: [
-    ...systemParts({ class: 'gp3', driver: 'ebs.csi.aws.com' }),
-    of('PriorityClass studio-rush', { value: 1_000_000 }),
-    of(`Namespace ${ingest}`),
-    of(`Namespace ${encode}`),
-    of(`Namespace ${delivery}`),
-    ...own({
+    ...systemComponents({ class: 'gp3', driver: 'ebs.csi.aws.com' }),
+    buildManifest('PriorityClass studio-rush', { value: 1_000_000 }),
+    buildManifest(`Namespace ${ingest}`),
+    buildManifest(`Namespace ${encode}`),
+    buildManifest(`Namespace ${delivery}`),
+    ...component({
       namespace: ingest,
       name: 'upload-gateway',
       image: `${registry}/upload-gateway:2026.36`,
       replicas: 2,
       env: { S3_ENDPOINT: s3, AMQP_URL: amqp },
     }),
-    ...own({
+    ...component({
       namespace: ingest,
       name: 'inspector',
       image: `${registry}/inspector:2026.34`,
@@ -104,29 +113,29 @@ export const reels: Application = {
       replicas: 2,
       env: { S3_ENDPOINT: s3, AMQP_URL: amqp },
     }),
-    ...own({
+    ...component({
       kind: 'StatefulSet',
       namespace: ingest,
       name: 'rabbitmq',
       image: 'docker.io/library/rabbitmq:4.1.2-management',
       port: 5672,
       portName: 'amqp',
-      ready: 'tcp',
+      readiness: 'tcp',
       memory: '1Gi',
       disk: { name: 'data', path: '/var/lib/rabbitmq', size: '20Gi', class: 'gp3' },
     }),
-    ...own({
+    ...component({
       kind: 'StatefulSet',
       namespace: ingest,
       name: 'minio',
       image: 'quay.io/minio/minio:RELEASE.2025-04-22T22-12-26Z',
       port: 9000,
       portName: 's3',
-      ready: 'tcp',
+      readiness: 'tcp',
       memory: '2Gi',
       disk: { name: 'data', path: '/data', size: '2Ti', class: 'gp3' },
     }),
-    ...own({
+    ...component({
       namespace: encode,
       name: 'transcoder',
       image: `${registry}/transcoder:7.1.1`,
@@ -137,7 +146,7 @@ export const reels: Application = {
       env: { S3_ENDPOINT: s3, AMQP_URL: amqp },
       pod: onEncodeNodes,
     }),
-    ...own({
+    ...component({
       namespace: encode,
       name: 'packager',
       image: 'docker.io/google/shaka-packager:v3.4.2',
@@ -146,7 +155,7 @@ export const reels: Application = {
       env: { S3_ENDPOINT: s3 },
       pod: onEncodeNodes,
     }),
-    ...own({
+    ...component({
       namespace: encode,
       name: 'captions',
       image: `${registry}/captions:1.8.0`,
@@ -158,7 +167,7 @@ export const reels: Application = {
         tolerations: [{ key: 'nvidia.com/gpu', operator: 'Exists', effect: 'NoSchedule' }],
       },
     }),
-    ...own({
+    ...component({
       namespace: delivery,
       name: 'player-api',
       image: `${registry}/player-api:118`,
@@ -172,7 +181,7 @@ export const reels: Application = {
         RECOMMENDER: 'http://recommender',
       },
     }),
-    ...own({
+    ...component({
       namespace: delivery,
       name: 'catalog',
       image: `${registry}/catalog:64`,
@@ -180,8 +189,14 @@ export const reels: Application = {
       memory: '512Mi',
       env: { DB: database },
     }),
-    ...own({ namespace: delivery, name: 'license', image: `${registry}/license:3.2.9`, replicas: 2, memory: '512Mi' }),
-    ...own({
+    ...component({
+      namespace: delivery,
+      name: 'license',
+      image: `${registry}/license:3.2.9`,
+      replicas: 2,
+      memory: '512Mi',
+    }),
+    ...component({
       namespace: delivery,
       name: 'history',
       image: `${registry}/history:41`,
@@ -189,7 +204,7 @@ export const reels: Application = {
       memory: '256Mi',
       env: { DB: database },
     }),
-    ...own({
+    ...component({
       namespace: delivery,
       name: 'recommender',
       image: `${registry}/recommender:9.0`,
@@ -199,25 +214,25 @@ export const reels: Application = {
         resources: { requests: { cpu: '500m', memory: '1Gi' }, limits: { cpu: '2', memory: '1Gi' } },
       },
     }),
-    ...own({
+    ...component({
       namespace: delivery,
       name: 'origin',
       image: 'docker.io/library/nginx:1.29.1',
       replicas: 2,
       env: { UPSTREAM: s3 },
     }),
-    ...own({
+    ...component({
       kind: 'StatefulSet',
       namespace: delivery,
       name: 'postgres',
       image: 'docker.io/library/postgres:17.5',
       port: 5432,
       portName: 'postgres',
-      ready: 'tcp',
+      readiness: 'tcp',
       memory: '4Gi',
       disk: { name: 'data', path: '/var/lib/postgresql/data', size: '200Gi', class: 'gp3' },
     }),
-    of(`HorizontalPodAutoscaler ${delivery}/player-api`, {
+    buildManifest(`HorizontalPodAutoscaler ${delivery}/player-api`, {
       spec: {
         minReplicas: 3,
         maxReplicas: 5,
@@ -231,13 +246,13 @@ export const reels: Application = {
   noise: {
     pods: [
       {
-        of: `Deployment ${encode}/transcoder`,
-        first: 1,
-        act: {
+        target: `Deployment ${encode}/transcoder`,
+        limit: 1,
+        behavior: {
           ready: true,
           restarts: 2,
           state: { running: 2900 },
-          last: { exitCode: 1, reason: 'Error', ago: 2901, ranMinutes: 700 },
+          lastState: { exitCode: 1, reason: 'Error', minutesAgo: 2901, ranMinutes: 700 },
           log: [
             '[hls @ 0x5612d0] Opening seg_00412.ts for writing',
             '[h264 @ 0x56131f] error while decoding MB 53 20, bytestream -7',
@@ -247,47 +262,49 @@ export const reels: Application = {
       },
     ],
     metrics: [
-      ...ordinary.flatMap(([workload, milliseconds]) => [
-        course(served(workload), 'request_latency_p90_milliseconds', milliseconds),
-        course(served(workload), 'requests_per_second', 120),
-        course(served(workload), 'request_success_percent', 99.9),
-        course(served(workload), 'cpu_cores', 0.3),
+      ...baselineLatencies.flatMap(([workload, milliseconds]) => [
+        timeSeries(deliveryLabels(workload), 'request_latency_p90_milliseconds', milliseconds),
+        timeSeries(deliveryLabels(workload), 'requests_per_second', 120),
+        timeSeries(deliveryLabels(workload), 'request_success_percent', 99.9),
+        timeSeries(deliveryLabels(workload), 'cpu_cores', 0.3),
       ]),
-      course({ namespace: ingest, claim: 'data-minio-0' }, 'volume_used_percent', 64),
+      timeSeries({ namespace: ingest, claim: 'data-minio-0' }, 'volume_used_percent', 64),
     ],
     calls: [
-      call('player-api', 'catalog', 31),
-      call('player-api', 'license', 22),
-      call('player-api', 'history', 12),
-      call('player-api', 'recommender', 44),
-      call('recommender', 'history', 12),
-      call('catalog', 'postgres', 4),
-      call('history', 'postgres', 3),
+      tracedCall('player-api', 'catalog', 31),
+      tracedCall('player-api', 'license', 22),
+      tracedCall('player-api', 'history', 12),
+      tracedCall('player-api', 'recommender', 44),
+      tracedCall('recommender', 'history', 12),
+      tracedCall('catalog', 'postgres', 4),
+      tracedCall('history', 'postgres', 3),
     ],
-    told: [{ of: `HorizontalPodAutoscaler ${delivery}/player-api`, is: { status: playerScale(3, 31) } }],
+    overrides: [
+      { target: `HorizontalPodAutoscaler ${delivery}/player-api`, patch: { status: playerHpaStatus(3, 31) } },
+    ],
     events: [
       {
-        of: `Pod ${encode}/transcoder-6f7b-m2x9d`,
+        target: `Pod ${encode}/transcoder-6f7b-m2x9d`,
         reason: 'Evicted',
         message: 'The node was low on resource: ephemeral-storage. Threshold quantity: 10Gi, available: 9918Mi. ',
         since: 51,
-        ago: 51,
+        minutesAgo: 51,
       },
       {
-        of: `Pod ${encode}/captions-7d4f-wq2zc`,
+        target: `Pod ${encode}/captions-7d4f-wq2zc`,
         reason: 'FailedScheduling',
         message:
           "0/6 nodes are available: 1 Insufficient memory, 5 node(s) didn't match Pod's node affinity/selector. preemption: 0/6 nodes are available: 1 No preemption victims found for incoming pod, 5 Preemption is not helpful for scheduling.",
-        by: 'default-scheduler',
+        source: 'default-scheduler',
         since: 57,
-        ago: 55,
+        minutesAgo: 55,
       },
     ],
   },
 };
 
-/** What the autoscaler of the player writes when it has so many pods, as busy as that. */
-export function playerScale(replicas: number, utilization: number, wanted = replicas): Record<string, unknown> {
+/** Builds the player API's HorizontalPodAutoscaler status for a replica count and CPU utilization in percent. */
+export function playerHpaStatus(replicas: number, utilization: number, wanted = replicas): Record<string, unknown> {
   const limited = wanted > replicas;
   const lastTransitionTime = '2026-09-11T19:58:00Z';
   return {

@@ -1,48 +1,67 @@
-import { event, fromStatus, servesLog, started } from './pod-events.ts';
-import { containerId, firstStatus, forBad, HEAD, IMAGE_ID, rewrite, waitsFor } from './pod-status.ts';
-import { after, alive, fresh, holds, PRELUDE, running, type Stage, stage, status, waiting } from './stage.ts';
+import { event, fromStatus, serveLog, startedEvent } from './pod-events.ts';
+import {
+  containerId,
+  hasWaitingReason,
+  IMAGE_ID,
+  initialStatus,
+  selectFaultyContainers,
+  TEMPLATE_PRELUDE,
+  updateContainerStatuses,
+} from './pod-status.ts';
+import {
+  active,
+  after,
+  JQ_PRELUDE,
+  matchesJq,
+  newlyScheduled,
+  running,
+  type Stage,
+  stage,
+  status,
+  waiting,
+} from './stage.ts';
 
-const crash = (name: string, reason: string, exitCode: number, when: string): Stage =>
+const crashStage = (name: string, reason: string, exitCode: number, when: string): Stage =>
   stage(
     'Pod',
     name,
-    [alive, fresh, holds(when)],
+    [active, newlyScheduled, matchesJq(when)],
     [
       status(
-        HEAD +
-          forBad('true') +
-          firstStatus(
+        TEMPLATE_PRELUDE +
+          selectFaultyContainers('true') +
+          initialStatus(
             'Running',
             `imageID: ${IMAGE_ID}\ncontainerID: ${containerId(0)}\nstarted: false\nstate: {terminated: {reason: ${reason}, exitCode: ${exitCode}, containerID: "${containerId(0)}", startedAt: {{ $now | Quote }}, finishedAt: {{ $now | Quote }}}}`,
           ),
       ),
-      started(),
-      servesLog(name),
+      startedEvent(),
+      serveLog(name),
     ],
     { weight: 1e6, ...after(300) },
   );
 
-/** running -> terminated -> CrashLoopBackOff -> running …: OOMKilled below fault.sim/needs-memory, exit 1 without fault.sim/needs-env. */
-export const crashes: readonly Stage[] = [
-  crash(
+/** Simulates CrashLoopBackOff: OOMKilled below fault.sim/needs-memory, or exit code 1 without fault.sim/needs-env. */
+export const crashStages: readonly Stage[] = [
+  crashStage(
     'pod-oom-killed',
     'OOMKilled',
     137,
     `def bytes: capture("^(?<n>[0-9.]+)(?<u>[A-Za-z]*)$") | (.n | tonumber) * {"":1,"k":1e3,"M":1e6,"G":1e9,"T":1e12,"Ki":1024,"Mi":1048576,"Gi":1073741824,"Ti":1099511627776}[.u];
-    ${PRELUDE}($a["fault.sim/needs-memory"] | bytes) as $need | [$cs[].resources.limits.memory // empty | bytes < $need] | any`,
+    ${JQ_PRELUDE}($a["fault.sim/needs-memory"] | bytes) as $need | [$cs[].resources.limits.memory // empty | bytes < $need] | any`,
   ),
-  crash(
+  crashStage(
     'pod-exit-1',
     'Error',
     1,
-    `${PRELUDE}$a["fault.sim/needs-env"] as $e | $e != null and ([$cs[] | [(.env // [])[] | select(.name == $e and ((.value // "") != "" or .valueFrom != null))] | length == 0] | any)`,
+    `${JQ_PRELUDE}$a["fault.sim/needs-env"] as $e | $e != null and ([$cs[] | [(.env // [])[] | select(.name == $e and ((.value // "") != "" or .valueFrom != null))] | length == 0] | any)`,
   ),
   stage(
     'Pod',
     'pod-crash-backoff',
-    [alive, running, holds('[.status.containerStatuses[].state.terminated // empty | .exitCode != 0] | any')],
+    [active, running, matchesJq('[.status.containerStatuses[].state.terminated // empty | .exitCode != 0] | any')],
     [
-      rewrite(
+      updateContainerStatuses(
         '.state.terminated',
         `imageID: {{ .imageID | Quote }}
 containerID: {{ .containerID | Quote }}
@@ -66,14 +85,14 @@ state: {waiting: {reason: CrashLoopBackOff, message: {{ printf "back-off %s rest
     ],
     after(700),
   ),
-  // Ten times a kubelet's speed: 1s, 2s, 4s … 30s.
+  // Backs off ten times faster than a kubelet: 1 s, 2 s, 4 s, up to 30 s.
   stage(
     'Pod',
     'pod-crash-restart',
-    [alive, waiting('CrashLoopBackOff')],
+    [active, waiting('CrashLoopBackOff')],
     [
-      rewrite(
-        waitsFor('CrashLoopBackOff'),
+      updateContainerStatuses(
+        hasWaitingReason('CrashLoopBackOff'),
         `imageID: {{ .imageID | Quote }}
 containerID: ${containerId('(add 1 .restartCount)')}
 ready: false
@@ -82,7 +101,7 @@ restartCount: {{ add 1 .restartCount }}
 lastState: {{ toJson .lastState }}
 state: {running: {startedAt: {{ $now | Quote }}}}`,
       ),
-      started('{{ add 2 $r }}'),
+      startedEvent('{{ add 2 $r }}'),
     ],
     {
       delay: {
@@ -99,9 +118,12 @@ state: {running: {startedAt: {{ $now | Quote }}}}`,
   stage(
     'Pod',
     'pod-crash-again',
-    [alive, holds('[.status.containerStatuses[] | .state.running != null and .lastState.terminated != null] | any')],
     [
-      rewrite(
+      active,
+      matchesJq('[.status.containerStatuses[] | .state.running != null and .lastState.terminated != null] | any'),
+    ],
+    [
+      updateContainerStatuses(
         'and .state.running .lastState.terminated',
         `imageID: {{ .imageID | Quote }}
 containerID: {{ .containerID | Quote }}

@@ -1,28 +1,28 @@
-import { event, started, timesSinceStart } from './pod-events.ts';
-import { containerId, firstStatus, forBad, HEAD, IMAGE_ID } from './pod-status.ts';
-import { alive, every, fresh, holds, PRELUDE, type Stage, stage, status } from './stage.ts';
+import { event, startedEvent, timesSinceStart } from './pod-events.ts';
+import { containerId, IMAGE_ID, initialStatus, selectFaultyContainers, TEMPLATE_PRELUDE } from './pod-status.ts';
+import { active, every, JQ_PRELUDE, matchesJq, newlyScheduled, type Stage, stage, status } from './stage.ts';
 
-/** Running but never ready while the readiness probe aims at another port than fault.sim/listens-on. */
+/** Keeps a pod unready while its readiness probe port differs from fault.sim/listens-on. */
 export const failingProbe: readonly Stage[] = [
   stage(
     'Pod',
     'pod-probe-failing',
     [
-      alive,
-      fresh,
-      holds(`${PRELUDE}$a["fault.sim/listens-on"] as $l | $l != null and ([$cs[] | .ports as $ports | (.readinessProbe.httpGet // .readinessProbe.tcpSocket // empty) | .port
+      active,
+      newlyScheduled,
+      matchesJq(`${JQ_PRELUDE}$a["fault.sim/listens-on"] as $l | $l != null and ([$cs[] | .ports as $ports | (.readinessProbe.httpGet // .readinessProbe.tcpSocket // empty) | .port
     | if type == "string" then . as $n | ([($ports // [])[] | select(.name == $n) | .containerPort][0] // $n) else . end | tostring != $l] | any)`),
     ],
     [
       status(
-        HEAD +
-          forBad('.readinessProbe') +
-          firstStatus(
+        TEMPLATE_PRELUDE +
+          selectFaultyContainers('.readinessProbe') +
+          initialStatus(
             'Running',
             `imageID: ${IMAGE_ID}\ncontainerID: ${containerId(0)}\nstarted: true\nstate: {running: {startedAt: {{ $now | Quote }}}}`,
           ),
       ),
-      started(),
+      startedEvent(),
     ],
     { weight: 1 },
   ),
@@ -30,8 +30,8 @@ export const failingProbe: readonly Stage[] = [
     'Pod',
     'pod-probe-failing-event',
     [
-      alive,
-      holds(
+      active,
+      matchesJq(
         '[.status.containerStatuses[] | .state.running != null and .started and (.ready | not) and .lastState.terminated == null] | any',
       ),
     ],

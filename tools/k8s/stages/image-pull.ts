@@ -1,6 +1,12 @@
 import { event, fromSpec, fromStatus, timesSinceStart } from './pod-events.ts';
-import { firstStatus, forBad, HEAD, rewrite, waitsFor } from './pod-status.ts';
-import { after, alive, fresh, holds, PRELUDE, type Stage, stage, status, waiting } from './stage.ts';
+import {
+  hasWaitingReason,
+  initialStatus,
+  selectFaultyContainers,
+  TEMPLATE_PRELUDE,
+  updateContainerStatuses,
+} from './pod-status.ts';
+import { active, after, JQ_PRELUDE, matchesJq, newlyScheduled, type Stage, stage, status, waiting } from './stage.ts';
 
 const NOT_FOUND =
   'rpc error: code = NotFound desc = failed to pull and unpack image \\"%s\\": failed to resolve image: %s: not found';
@@ -9,10 +15,11 @@ const SETUP =
 const BAD_IMAGE = '(or (regexMatch ":bad[^/]*$" .image) (and $strict (not (has .image $ok))))';
 const ERR_PULL = `state: {waiting: {reason: ErrImagePull, message: {{ printf "${NOT_FOUND}" .image .image | Quote }}}}`;
 const BACK_OFF = `state: {waiting: {reason: ImagePullBackOff, message: {{ printf "Back-off pulling image \\"%s\\": ErrImagePull: ${NOT_FOUND}" .image .image .image | Quote }}}}`;
-const untried = (state: string): string => `imageID: ""\nready: false\nstarted: false\nrestartCount: 0\n${state}`;
+const notStartedStatus = (state: string): string =>
+  `imageID: ""\nready: false\nstarted: false\nrestartCount: 0\n${state}`;
 
 const bad = `and (or (not $c) (eq .name $c)) ${BAD_IMAGE}`;
-const failed = [
+const failureEvents = [
   event(
     'Warning',
     'Failed',
@@ -29,36 +36,41 @@ export const imagePull: readonly Stage[] = [
     'Pod',
     'pod-pull-failed',
     [
-      alive,
-      fresh,
-      holds(
-        `${PRELUDE}($a["fault.sim/good-images"] // "" | split(",") | map(select(. != ""))) as $ok | [$cs[].image | test(":bad[^/]*$") or (($ok | length) > 0 and (. as $i | $ok | index($i) == null))] | any`,
+      active,
+      newlyScheduled,
+      matchesJq(
+        `${JQ_PRELUDE}($a["fault.sim/good-images"] // "" | split(",") | map(select(. != ""))) as $ok | [$cs[].image | test(":bad[^/]*$") or (($ok | length) > 0 and (. as $i | $ok | index($i) == null))] | any`,
       ),
     ],
     [
-      status(HEAD + SETUP + forBad(BAD_IMAGE) + firstStatus('Pending', `imageID: ""\nstarted: false\n${ERR_PULL}`)),
-      ...failed,
+      status(
+        TEMPLATE_PRELUDE +
+          SETUP +
+          selectFaultyContainers(BAD_IMAGE) +
+          initialStatus('Pending', `imageID: ""\nstarted: false\n${ERR_PULL}`),
+      ),
+      ...failureEvents,
     ],
     { weight: 1e18, ...after(300) },
   ),
   stage(
     'Pod',
     'pod-pull-backoff',
-    [alive, waiting('ErrImagePull')],
+    [active, waiting('ErrImagePull')],
     [
-      rewrite(waitsFor('ErrImagePull'), untried(BACK_OFF)),
+      updateContainerStatuses(hasWaitingReason('ErrImagePull'), notStartedStatus(BACK_OFF)),
       event(
         'Normal',
         'BackOff',
         'backoff',
-        fromStatus(waitsFor('ErrImagePull'), 'printf "Back-off pulling image \\"%s\\"" .image'),
+        fromStatus(hasWaitingReason('ErrImagePull'), 'printf "Back-off pulling image \\"%s\\"" .image'),
         timesSinceStart(13),
       ),
       event(
         'Warning',
         'Failed',
         'errbackoff',
-        fromStatus(waitsFor('ErrImagePull'), '"Error: ImagePullBackOff"'),
+        fromStatus(hasWaitingReason('ErrImagePull'), '"Error: ImagePullBackOff"'),
         timesSinceStart(13),
       ),
     ],
@@ -67,8 +79,8 @@ export const imagePull: readonly Stage[] = [
   stage(
     'Pod',
     'pod-pull-retry',
-    [alive, waiting('ImagePullBackOff')],
-    [rewrite(waitsFor('ImagePullBackOff'), untried(ERR_PULL)), ...failed],
+    [active, waiting('ImagePullBackOff')],
+    [updateContainerStatuses(hasWaitingReason('ImagePullBackOff'), notStartedStatus(ERR_PULL)), ...failureEvents],
     after(12000),
   ),
 ];

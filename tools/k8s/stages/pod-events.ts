@@ -1,26 +1,28 @@
-import { HEAD } from './pod-status.ts';
+import { TEMPLATE_PRELUDE } from './pod-status.ts';
 import type { Step } from './stage.ts';
 
-/** Template text: how often something repeated every `seconds` has happened since the pod started. */
+/** Returns a template that counts the intervals of `seconds` since the pod started. */
 export const timesSinceStart = (seconds: number): string =>
   `{{ if .status.startTime }}{{ div (sub (now | unixEpoch | int64) (toDate "2006-01-02T15:04:05Z07:00" .status.startTime | unixEpoch | int64)) ${seconds} | add 1 }}{{ else }}1{{ end }}`;
 
-/** Sets $n and $m from the containers of the spec for which `condition` holds. */
+/** Returns a template that sets $n (name) and $m (message) from the container that matches `condition`. */
 export const fromSpec = (condition: string, message: string): string =>
   `{{ range .spec.containers }}{{ if ${condition} }}{{ $n = .name }}{{ $m = ${message} }}{{ end }}{{ end }}`;
 
-/** Sets $n, $r and $m from the container statuses for which `condition` holds. */
+/** Returns a template that sets $n (name), $r (restarts) and $m (message) from the matching container status. */
 export const fromStatus = (condition: string, message: string): string =>
   `{{ range .status.containerStatuses }}{{ if ${condition} }}{{ $n = .name }}{{ $r = .restartCount }}{{ $m = ${message} }}{{ end }}{{ end }}`;
 
-// KWOK's own event step has no templates and names kwok_controller as source; an apply step has both.
+// Uses an apply step because KWOK's event step supports neither templates nor a custom source.
 /**
- * An event as the kubelet writes it: one object per pod and id, its count growing.
- * `set` is template text that sets $n (container) and $m (message); `count` is template text.
+ * Builds a step that creates or updates a kubelet event, with one object per pod and `id`.
+ *
+ * @param set - A template that sets $n (container name) and $m (message).
+ * @param count - A template for the event count.
  */
 export const event = (type: 'Normal' | 'Warning', reason: string, id: string, set: string, count = '1'): Step => ({
   apply: {
-    template: `${HEAD}{{ $n := "" }}{{ $m := "" }}{{ $r := 0 }}
+    template: `${TEMPLATE_PRELUDE}{{ $n := "" }}{{ $m := "" }}{{ $r := 0 }}
 ${set}
 apiVersion: v1
 kind: Event
@@ -39,7 +41,8 @@ count: ${count}`,
   },
 });
 
-export const started = (count = '1'): Step =>
+/** Builds a step that emits the Started event. */
+export const startedEvent = (count = '1'): Step =>
   event(
     'Normal',
     'Started',
@@ -48,10 +51,10 @@ export const started = (count = '1'): Step =>
     count,
   );
 
-/** A Logs object, so that `kubectl logs` and `logs --previous` of the faulty container serve logs/<file>.log. */
-export const servesLog = (file: string): Step => ({
+/** Builds a step that serves logs/<file>.log as the faulty container's current and previous log. */
+export const serveLog = (file: string): Step => ({
   apply: {
-    template: `${HEAD}apiVersion: kwok.x-k8s.io/v1alpha1
+    template: `${TEMPLATE_PRELUDE}apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Logs
 metadata: {name: {{ .metadata.name }}, namespace: {{ .metadata.namespace }}, ownerReferences: [{apiVersion: v1, kind: Pod, name: {{ .metadata.name }}, uid: {{ .metadata.uid }}}]}
 {{ $f := get $a "fault.sim/log" | default "${file}" }}

@@ -1,26 +1,26 @@
 import { type Step, status } from './stage.ts';
 
-// Go template text that yields YAML. $p is the pod, $a its annotations, $c the one container meant, $bad the names of the
-// faulty containers.
-export const HEAD = `{{ $p := . }}{{ $now := now | date "2006-01-02T15:04:05.999999999Z07:00" }}{{ $a := .metadata.annotations | default dict }}{{ $c := get $a "fault.sim/container" }}{{ $bad := list }}\n`;
+// Go template variables: $p is the pod, $a its annotations, $c the target container and $bad the names of the faulty
+// containers.
+export const TEMPLATE_PRELUDE = `{{ $p := . }}{{ $now := now | date "2006-01-02T15:04:05.999999999Z07:00" }}{{ $a := .metadata.annotations | default dict }}{{ $c := get $a "fault.sim/container" }}{{ $bad := list }}\n`;
 
-/** Fills $bad with the containers for which `condition` holds. */
-export const forBad = (condition: string): string =>
+/** Returns a template that adds the containers matching `condition` to $bad. */
+export const selectFaultyContainers = (condition: string): string =>
   `{{ range .spec.containers }}{{ if and (or (not $c) (eq .name $c)) ${condition} }}{{ $bad = append $bad .name }}{{ end }}{{ end }}\n`;
 
-/** A container id that changes with every restart, as a runtime's does. */
+/** Returns a template for a container ID that changes on every restart. */
 export const containerId = (restarts: number | string): string =>
   `containerd://{{ printf "%s%s%d" $p.metadata.uid .name (int ${restarts}) | sha256sum }}`;
 
 export const IMAGE_ID = '{{ printf "%s@sha256:%s" .image (.image | sha256sum) | Quote }}';
 
-/** Condition on a container status: it waits for this reason. */
-export const waitsFor = (reason: string): string => `eq (dig "state" "waiting" "reason" "" .) "${reason}"`;
+/** Returns a template condition that matches a container's waiting reason. */
+export const hasWaitingReason = (reason: string): string => `eq (dig "state" "waiting" "reason" "" .) "${reason}"`;
 
-// Patch podIP, never podIPs: its merge key is the ip, so a stage played twice would add a second address (422). The server
-// derives the list.
-/** The whole status of a pod seen for the first time; `faulty` = the state lines of a container in $bad. */
-export const firstStatus = (phase: string, faulty: string): string => `
+// Patch podIP and let the server derive podIPs. That list merges by IP, so running a stage twice would add a second
+// address and fail with 422.
+/** Returns the status template for a new pod. `faulty` is the YAML status of the containers in $bad. */
+export const initialStatus = (phase: string, faulty: string): string => `
 phase: ${phase}
 startTime: {{ $now | Quote }}
 conditions:
@@ -75,9 +75,9 @@ hostIPs: [{ip: {{ NodeIPWith .spec.nodeName | Quote }}}]
 podIP: {{ $ip | Quote }}
 `;
 
-/** Rewrites the container statuses for which `condition` holds; the others stay as they are. */
-export const rewrite = (condition: string, lines: string): Step =>
-  status(`${HEAD}containerStatuses:
+/** Builds a step that replaces the container statuses matching `condition`. */
+export const updateContainerStatuses = (condition: string, lines: string): Step =>
+  status(`${TEMPLATE_PRELUDE}containerStatuses:
 {{ range .status.containerStatuses }}
 {{ if ${condition} }}
 - name: {{ .name | Quote }}

@@ -1,46 +1,55 @@
-/** One KWOK Stage (kwok.x-k8s.io/v1alpha1): when `match` holds for an object, wait, then play the steps. */
+/** A KWOK Stage (kwok.x-k8s.io/v1alpha1): steps that run on matching objects after an optional delay. */
 export type Stage = {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: { readonly name: string };
   readonly spec: Readonly<Record<string, unknown>>;
 };
+/** A selector expression of a stage. */
 export type Match = {
   readonly jq: { readonly key: string; readonly operator: string; readonly values?: readonly string[] };
 };
+/** An action that a stage performs. */
 export type Step = Readonly<Record<string, unknown>>;
-/** `weight`: of several matching stages KWOK draws one by weight; 0 is the fallback. */
+/** A stage's delay and weight. KWOK chooses randomly by weight among matching stages; 0 marks the fallback. */
 export type Timing = { readonly weight?: number; readonly delay?: Readonly<Record<string, unknown>> };
 
-// Selectors are jq, not CEL: a jq error reads as "absent", a CEL error stops ALL stages of that pod, deletion included.
+// Selectors use jq because a jq error counts as an absent value. A CEL error blocks all stages, including deletion.
+/** Matches if the expression has no value. */
 export const absent = (key: string): Match => ({ jq: { key, operator: 'DoesNotExist' } });
+/** Matches if the expression has a value. */
 export const present = (key: string): Match => ({ jq: { key, operator: 'Exists' } });
+/** Matches if the expression yields one of the values. */
 export const oneOf = (key: string, ...values: string[]): Match => ({ jq: { key, operator: 'In', values } });
+/** Matches if the expression yields none of the values. */
 export const noneOf = (key: string, ...values: string[]): Match => ({ jq: { key, operator: 'NotIn', values } });
-export const holds = (key: string): Match => oneOf(key, 'true');
+/** Matches if the expression is true. */
+export const matchesJq = (key: string): Match => oneOf(key, 'true');
 
-/** Pods and nodes with this annotation are played by whoever wrote it: of ours only their deletion happens. */
-const played = '.metadata.annotations["fault.sim/played"]';
-export const unplayed = absent(played);
-export const alive = absent(`.metadata.deletionTimestamp // ${played}`);
-/** No status yet: the pod has just been bound to its node. */
-export const fresh = absent('.status.containerStatuses');
+/** Marks pods and nodes whose status is set by the incident recorder. KWOK still handles pod deletion. */
+const simulatedAnnotation = '.metadata.annotations["fault.sim/played"]';
+export const managedByKwok = absent(simulatedAnnotation);
+export const active = absent(`.metadata.deletionTimestamp // ${simulatedAnnotation}`);
+/** Matches scheduled pods that have no container status yet. */
+export const newlyScheduled = absent('.status.containerStatuses');
 export const running = oneOf('.status.phase', 'Running');
-export const allReady = holds('[.status.containerStatuses[].ready] | all');
+export const allReady = matchesJq('[.status.containerStatuses[].ready] | all');
+/** Matches pods with a container that is waiting for the given reason. */
 export const waiting = (reason: string): Match => oneOf('.status.containerStatuses[].state.waiting.reason', reason);
 
-/** jq prelude: $a the annotations, $c the one container meant (or ""), $cs the containers the knobs apply to. */
-export const PRELUDE = `(.metadata.annotations // {}) as $a | ($a["fault.sim/container"] // "") as $c | [.spec.containers[] | select($c == "" or .name == $c)] as $cs | `;
+/** Defines the jq variables $a (annotations), $c (target container name or "") and $cs (target containers). */
+export const JQ_PRELUDE = `(.metadata.annotations // {}) as $a | ($a["fault.sim/container"] // "") as $c | [.spec.containers[] | select($c == "" or .name == $c)] as $cs | `;
 
+/** Delays a stage by a fixed time. */
 export const after = (milliseconds: number): Timing => ({ delay: { durationMilliseconds: milliseconds } });
 
-/** First after `first` ms, then every `then` ms. A lastProbeTime on the Ready condition tells which. */
-export const every = (first: number, then: number): Timing => ({
+/** Runs after `first` ms and then every `interval` ms. The Ready condition's lastProbeTime marks a repeat. */
+export const every = (first: number, interval: number): Timing => ({
   delay: {
-    durationMilliseconds: then,
+    durationMilliseconds: interval,
     durationFrom: {
       jq: {
-        expression: `if ([.status.conditions[] | select(.type == "Ready" and .lastProbeTime != null)] | length) > 0 then "${then}ms" else "${first}ms" end`,
+        expression: `if ([.status.conditions[] | select(.type == "Ready" and .lastProbeTime != null)] | length) > 0 then "${interval}ms" else "${first}ms" end`,
       },
     },
   },
@@ -49,6 +58,7 @@ export const every = (first: number, then: number): Timing => ({
 /** A step that patches the status subresource; `template` is Go template text that yields YAML. */
 export const status = (template: string): Step => ({ patch: { subresource: 'status', root: 'status', template } });
 
+/** Builds a stage that runs when all expressions match. */
 export function stage(
   kind: 'Pod' | 'Node',
   name: string,

@@ -1,31 +1,41 @@
-import type { KubeObject } from '../../../../src/contracts/kube.ts';
-import { app, object } from '../network-objects.ts';
-import { condition, node } from '../nodes.ts';
-import { ago, container, deployment, event, owner, pod, setName, template, waiting } from '../objects.ts';
-import { runs } from '../platform-objects.ts';
-import { autoscaler, findNothingIn, type Loose } from './states.ts';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { app, object } from '../builders/network.ts';
+import { condition, node } from '../builders/nodes.ts';
+import {
+  ago,
+  container,
+  deployment,
+  event,
+  owner,
+  pod,
+  replicaSetName,
+  template,
+  waiting,
+} from '../builders/objects.ts';
+import { runningWorkload } from '../builders/platform.ts';
+import { autoscaler, type Fields, testHealthyScenarios } from './fixtures.ts';
 
-const unplaced = (name: string, told: { metadata: Loose; spec: Loose; message: string }): KubeObject => {
-  const made = pod(name, {
+const unschedulablePod = (name: string, options: { metadata: Fields; spec: Fields; message: string }): KubeObject => {
+  const base = pod(name, {
     phase: 'Pending',
     statuses: [],
-    metadata: told.metadata,
+    metadata: options.metadata,
     conditions: [
       {
         type: 'PodScheduled',
         status: 'False',
         reason: 'Unschedulable',
-        message: told.message,
+        message: options.message,
         lastTransitionTime: ago(9000),
       },
     ],
   });
-  const { nodeName: _, ...spec } = made.spec as Loose;
-  return { ...made, spec: { ...spec, ...told.spec } };
+  const { nodeName: _, ...spec } = base.spec as Fields;
+  return { ...base, spec: { ...spec, ...options.spec } };
 };
 
-findNothingIn({
-  'an autoscaler is pinned to one number': {
+testHealthyScenarios({
+  'an HPA has equal minimum and maximum replicas': {
     objects: [
       ...app('cart'),
       autoscaler(
@@ -34,7 +44,7 @@ findNothingIn({
       ),
     ],
   },
-  'a DaemonSet is switched off by a selector no node has': {
+  'a DaemonSet is disabled with a node selector that matches nothing': {
     objects: [
       node('node-1'),
       object('DaemonSet', 'agent', {
@@ -63,7 +73,7 @@ findNothingIn({
       ),
     ],
   },
-  'an old claim that no pod mounts waits for a class that went away': {
+  'an old, unused PVC references a deleted StorageClass': {
     objects: [
       ...app('cart'),
       object('StorageClass', 'standard', { provisioner: 'disk.csi.example' }),
@@ -74,12 +84,12 @@ findNothingIn({
       }),
     ],
   },
-  'a budget came today and nobody drains a node': {
+  'a PodDisruptionBudget is new and no node is being drained': {
     objects: [
       node('node-1'),
-      ...[...app('cart'), pod('cart-2', { set: setName('cart', 1), ready: true })].map((each) => ({
-        ...each,
-        metadata: { ...each.metadata, creationTimestamp: ago(86_400) },
+      ...[...app('cart'), pod('cart-2', { set: replicaSetName('cart', 1), ready: true })].map((item) => ({
+        ...item,
+        metadata: { ...item.metadata, creationTimestamp: ago(86_400) },
       })),
       object('PodDisruptionBudget', 'cart', {
         metadata: { creationTimestamp: ago(60) },
@@ -88,7 +98,7 @@ findNothingIn({
       }),
     ],
   },
-  'an autoscaler takes a node away': {
+  'Cluster Autoscaler is removing a node': {
     objects: [
       node('node-1'),
       node('node-2', [condition('Ready', 'Unknown', 'NodeStatusUnknown', 'Kubelet stopped posting node status.', 90)], {
@@ -99,16 +109,16 @@ findNothingIn({
       }),
     ],
   },
-  'nodes of a pool are added when somebody asks for them': (() => {
-    const [made, set] = deployment(
+  'a node pool is scaling up from zero': (() => {
+    const [base, set] = deployment(
       'train',
       [{ number: 1, template: template('train', [container()], { nodeSelector: { pool: 'gpu' } }) }],
       {
         spec: { replicas: 1 },
       },
     );
-    const waits = pod('train-x', {
-      set: setName('train', 1),
+    const pendingPod = pod('train-x', {
+      set: replicaSetName('train', 1),
       phase: 'Pending',
       statuses: [],
       metadata: { creationTimestamp: ago(120) },
@@ -122,15 +132,15 @@ findNothingIn({
         },
       ],
     });
-    const { nodeName: _, ...spec } = waits.spec as Loose;
-    const asks = { ...waits, spec: { ...spec, nodeSelector: { pool: 'gpu' } } };
+    const { nodeName: _, ...spec } = pendingPod.spec as Fields;
+    const gpuPod = { ...pendingPod, spec: { ...spec, nodeSelector: { pool: 'gpu' } } };
     return {
       objects: [
         node('node-1'),
-        made as KubeObject,
+        base as KubeObject,
         set as KubeObject,
-        asks,
-        event(waits, 'TriggeredScaleUp', 'pod triggered scale-up: [{gpu 0->1 (max: 4)}]', {
+        gpuPod,
+        event(pendingPod, 'TriggeredScaleUp', 'pod triggered scale-up: [{gpu 0->1 (max: 4)}]', {
           type: 'Normal',
           first: 100,
           last: 100,
@@ -139,11 +149,11 @@ findNothingIn({
       ],
     };
   })(),
-  'a large image is pulled for minutes': {
+  'a large image takes minutes to pull': {
     objects: [
       ...deployment('cart', [{ number: 1, template: template('cart'), age: 400 }]),
       pod('cart-x', {
-        set: setName('cart', 1),
+        set: replicaSetName('cart', 1),
         phase: 'Pending',
         readySince: 390,
         metadata: { creationTimestamp: ago(400) },
@@ -158,11 +168,11 @@ findNothingIn({
       }),
     ],
   },
-  'many pods start at once on a node, and its kubelet lets their images wait': {
+  'the kubelet rate-limits image pulls': {
     objects: [
       ...deployment('cart', [{ number: 1, template: template('cart'), age: 40 }]),
       pod('cart-x', {
-        set: setName('cart', 1),
+        set: replicaSetName('cart', 1),
         phase: 'Pending',
         readySince: 35,
         metadata: { creationTimestamp: ago(40) },
@@ -171,7 +181,7 @@ findNothingIn({
       }),
     ],
   },
-  'a node was renewed, and its new pods have not been ready for long': {
+  'pods are still starting on a replacement node': {
     objects: [
       node('node-1'),
       node('node-2', [condition('Ready', 'True', 'KubeletReady', '', 100)], { age: 130 }),
@@ -190,7 +200,7 @@ findNothingIn({
       }),
     ],
   },
-  'a claim waits for its first pod': {
+  'a PVC is waiting for its first consumer': {
     objects: [
       ...app('cart'),
       object('StorageClass', 'standard', {
@@ -208,7 +218,7 @@ findNothingIn({
       }),
     ],
   },
-  'a node is cordoned while nobody waits': {
+  'a node is cordoned and no pods are pending': {
     objects: [
       node('node-1', [], {
         spec: { unschedulable: true, taints: [{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }] },
@@ -217,12 +227,12 @@ findNothingIn({
       ...app('cart'),
     ],
   },
-  'a pod was evicted days ago and never cleaned away': {
+  'a pod was evicted days ago and never deleted': {
     objects: [
       node('node-1'),
       ...app('cart'),
       pod('cart-evicted', {
-        set: setName('cart', 1),
+        set: replicaSetName('cart', 1),
         phase: 'Failed',
         metadata: { creationTimestamp: ago(400_000) },
         status: { reason: 'Evicted', message: 'The node was low on resource: memory.', startTime: ago(400_000) },
@@ -230,15 +240,15 @@ findNothingIn({
       }),
     ],
   },
-  'a DaemonSet that tolerates everything has a pod for a node of Fargate, where none ever runs': {
+  'a DaemonSet that tolerates all taints has a pending pod for a Fargate node': {
     objects: [
       node('node-1'),
       node('fargate-ip-10-0-1-7', [], {
         labels: { 'eks.amazonaws.com/compute-type': 'fargate' },
         spec: { taints: [{ key: 'eks.amazonaws.com/compute-type', value: 'fargate', effect: 'NoSchedule' }] },
       }),
-      ...runs('shop', 'agent', { kind: 'DaemonSet', pod: { tolerations: [{ operator: 'Exists' }] } }),
-      unplaced('agent-fargate', {
+      ...runningWorkload('shop', 'agent', { kind: 'DaemonSet', pod: { tolerations: [{ operator: 'Exists' }] } }),
+      unschedulablePod('agent-fargate', {
         metadata: { creationTimestamp: ago(90_000), ownerReferences: [owner('DaemonSet', 'agent')] },
         spec: {
           tolerations: [{ operator: 'Exists' }],

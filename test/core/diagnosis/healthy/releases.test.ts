@@ -1,14 +1,14 @@
-import type { KubeObject } from '../../../../src/contracts/kube.ts';
-import { namespace, object } from '../network-objects.ts';
-import { node } from '../nodes.ts';
-import { ago, container, deployment, event, pod, setName, template } from '../objects.ts';
-import { atZero, runs, serves } from '../platform-objects.ts';
-import { findNothingIn } from './states.ts';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { namespace, object } from '../builders/network.ts';
+import { node } from '../builders/nodes.ts';
+import { ago, container, deployment, event, pod, replicaSetName, template } from '../builders/objects.ts';
+import { clusterIpService, runningWorkload, zeroReplicaDeployment } from '../builders/platform.ts';
+import { testHealthyScenarios } from './fixtures.ts';
 
 const shop = [namespace('shop'), node('node-1')];
 const ports = [{ port: 80, targetPort: 'http' }];
 const HASH = 'rollouts-pod-template-hash';
-const routed = (name: string, host: string): KubeObject =>
+const ingress = (name: string, host: string): KubeObject =>
   object('Ingress', name, {
     metadata: { creationTimestamp: ago(900_000) },
     spec: {
@@ -21,7 +21,7 @@ const routed = (name: string, host: string): KubeObject =>
     },
     status: { loadBalancer: { ingress: [{ ip: '10.0.0.9' }] } },
   });
-/** A revision as Argo Rollouts keeps it. */
+/** Builds a ReplicaSet owned by an Argo Rollout. */
 const revision = (hash: string, replicas: number): KubeObject =>
   object('ReplicaSet', `cart-${hash}`, {
     metadata: {
@@ -36,11 +36,11 @@ const revision = (hash: string, replicas: number): KubeObject =>
     },
     status: { replicas, readyReplicas: replicas, availableReplicas: replicas },
   });
-const side = (color: string) => ({ app: 'cart', color });
-const [green] = atZero('shop', 'cart-green') as [KubeObject];
+const colorLabels = (color: string) => ({ app: 'cart', color });
+const [green] = zeroReplicaDeployment('shop', 'cart-green') as [KubeObject];
 
-findNothingIn({
-  'Kruise holds a Deployment paused while it moves a fifth of its pods': {
+testHealthyScenarios({
+  'OpenKruise pauses a Deployment at a 20% partition': {
     objects: [
       ...shop,
       ...deployment(
@@ -66,37 +66,39 @@ findNothingIn({
           status: { updatedReplicas: 1, replicas: 5, availableReplicas: 5, readyReplicas: 5 },
         },
       ),
-      ...['a', 'b', 'c', 'd'].map((each) => pod(`cart-old-${each}`, { set: setName('cart', 1), ready: true })),
-      pod('cart-new-a', { set: setName('cart', 2), ready: true }),
+      ...['a', 'b', 'c', 'd'].map((suffix) =>
+        pod(`cart-old-${suffix}`, { set: replicaSetName('cart', 1), ready: true }),
+      ),
+      pod('cart-new-a', { set: replicaSetName('cart', 2), ready: true }),
     ],
   },
-  'the preview of Argo Rollouts has had no pods since the last release': {
+  'an Argo Rollouts preview Service has no pods between releases': {
     objects: [
       ...shop,
       revision('6b8f', 0),
       revision('7d9c', 1),
       pod('cart-7d9c-x2k8p', { set: 'cart-7d9c', ready: true, labels: { [HASH]: '7d9c' } }),
-      serves('shop', 'cart-active', { selector: { app: 'cart', [HASH]: '7d9c' }, ports }),
-      serves('shop', 'cart-preview', { selector: { app: 'cart', [HASH]: '6b8f' }, ports }),
-      routed('cart-active', 'a.example'),
-      routed('cart-preview', 'preview.example'),
+      clusterIpService('shop', 'cart-active', { selector: { app: 'cart', [HASH]: '7d9c' }, ports }),
+      clusterIpService('shop', 'cart-preview', { selector: { app: 'cart', [HASH]: '6b8f' }, ports }),
+      ingress('cart-active', 'a.example'),
+      ingress('cart-preview', 'preview.example'),
     ],
   },
-  'green was scaled down after blue took over, and keeps its host for tests': {
+  'the inactive side of a blue-green deployment is scaled down but keeps its Ingress': {
     objects: [
       ...shop,
-      ...runs('shop', 'cart-blue', { labels: side('blue'), container: container() }),
-      ...atZero('shop', 'cart-green', {
-        spec: { replicas: 0, template: { ...template('cart'), metadata: { labels: side('green') } } },
+      ...runningWorkload('shop', 'cart-blue', { labels: colorLabels('blue'), container: container() }),
+      ...zeroReplicaDeployment('shop', 'cart-green', {
+        spec: { replicas: 0, template: { ...template('cart'), metadata: { labels: colorLabels('green') } } },
       }),
       event(green, 'ScalingReplicaSet', 'Scaled down replica set cart-green-5f9 to 0 from 2', {
         type: 'Normal',
         count: 1,
       }),
-      serves('shop', 'cart', { selector: side('blue'), ports }),
-      serves('shop', 'cart-green', { selector: side('green'), ports }),
-      routed('cart', 'a.example'),
-      routed('cart-green', 'green.example'),
+      clusterIpService('shop', 'cart', { selector: colorLabels('blue'), ports }),
+      clusterIpService('shop', 'cart-green', { selector: colorLabels('green'), ports }),
+      ingress('cart', 'a.example'),
+      ingress('cart-green', 'green.example'),
     ],
   },
 });

@@ -1,29 +1,44 @@
-import type { KubeObject } from '../../../../src/contracts/kube.ts';
-import { app, configMap, object } from '../network-objects.ts';
-import { ago, container, deployment, ended, event, log, pod, running, service, setName, template } from '../objects.ts';
-import { atZero } from '../platform-objects.ts';
-import { cron, findNothingIn, gone, job, often } from './states.ts';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { app, configMap, object } from '../builders/network.ts';
+import {
+  ago,
+  container,
+  deployment,
+  event,
+  log,
+  pod,
+  replicaSetName,
+  running,
+  service,
+  template,
+  terminatedState,
+} from '../builders/objects.ts';
+import { zeroReplicaDeployment } from '../builders/platform.ts';
+import { cron, deletedObject, job, repeatedLog, testHealthyScenarios } from './fixtures.ts';
 
-/** A pod that nobody owns, as Airflow makes one for each try. */
-const tried = (name: string, exitCode: number, ended_: number): KubeObject =>
+/** Builds a standalone pod like the one that Airflow creates for each task attempt. */
+const taskAttempt = (name: string, exitCode: number, finishedAgo: number): KubeObject =>
   pod(name, {
     phase: exitCode === 0 ? 'Succeeded' : 'Failed',
     metadata: {
       ownerReferences: [],
-      creationTimestamp: ago(ended_ + 100),
+      creationTimestamp: ago(finishedAgo + 100),
       labels: { dag_id: 'etl', task_id: 'load', run_id: 'nightly', try_number: exitCode === 0 ? '2' : '1' },
     },
     statuses: [
-      running('app', { ready: false, state: ended(exitCode, exitCode === 0 ? 'Completed' : 'Error', ended_) }),
+      running('app', {
+        ready: false,
+        state: terminatedState(exitCode, exitCode === 0 ? 'Completed' : 'Error', finishedAgo),
+      }),
     ],
   });
 const annotated = (object: KubeObject, annotations: Record<string, string>): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, annotations },
 });
-/** Scaled down ten minutes ago by a tool that remembers what it was. */
-function asleep(name: string): KubeObject[] {
-  const [workload, ...rest] = atZero('shop', name) as [KubeObject, ...KubeObject[]];
+/** Builds a workload that kube-downscaler scaled to zero ten minutes ago. */
+function downscaled(name: string): KubeObject[] {
+  const [workload, ...rest] = zeroReplicaDeployment('shop', name) as [KubeObject, ...KubeObject[]];
   return [
     annotated(workload, { 'downscaler/original-replicas': '2' }),
     ...rest,
@@ -33,7 +48,7 @@ function asleep(name: string): KubeObject[] {
     }),
   ];
 }
-const routed = (name: string): KubeObject =>
+const ingress = (name: string): KubeObject =>
   object('Ingress', name, {
     spec: {
       rules: [
@@ -42,20 +57,20 @@ const routed = (name: string): KubeObject =>
     },
   });
 
-findNothingIn({
-  'a preStop hook is cut short by the end of the program it stops': {
+testHealthyScenarios({
+  'a preStop hook is killed because the container exits': {
     objects: [
       ...app('cart'),
-      ...['a', 'b', 'c'].map((each) =>
+      ...['a', 'b', 'c'].map((suffix) =>
         event(
-          gone('Pod', `${setName('cart', 1)}-${each}`),
+          deletedObject('Pod', `${replicaSetName('cart', 1)}-${suffix}`),
           'FailedPreStopHook',
           "PreStopHook failed: command 'sleep 15' exited with 137: ",
         ),
       ),
     ],
   },
-  'a CronJob follows the hours of another time zone': {
+  'a CronJob is scheduled in another time zone': {
     // Tuesday 10:00 UTC is 02:00 in Los Angeles.
     objects: [
       cron(
@@ -64,16 +79,16 @@ findNothingIn({
       ),
     ],
   },
-  'runs of a CronJob overlap and are cleaned away at once': {
+  'CronJob runs overlap and no history is kept': {
     objects: [
       cron(
         { schedule: '* * * * *', successfulJobsHistoryLimit: 0 },
         { lastScheduleTime: ago(20), lastSuccessfulTime: ago(15) },
       ),
-      ...[20, 80, 140, 200, 260, 320].map((began) => job(`sync-${began}`, 'sync', began, { active: 1 })),
+      ...[20, 80, 140, 200, 260, 320].map((age) => job(`sync-${age}`, 'sync', age, { active: 1 })),
     ],
   },
-  'a CronJob starts its endless run anew whenever it ends': {
+  'a CronJob is used to restart a long-running Job': {
     objects: [
       cron(
         { schedule: '* * * * *', concurrencyPolicy: 'Forbid' },
@@ -87,16 +102,16 @@ findNothingIn({
       }),
     ],
   },
-  'something nobody calls is scaled to zero': {
+  'a workload without callers is scaled to zero': {
     objects: [...app('cart', { spec: { replicas: 0 }, pod: 'none' }), service('cart')],
   },
-  'an optional ConfigMap is not there': {
+  'an optional ConfigMap is missing': {
     objects: [
       ...app('cart', { container: { envFrom: [{ configMapRef: { name: 'extras', optional: true } }] } }),
       configMap('other', { a: 'b' }),
     ],
   },
-  'a Job failed last week and nobody cleaned it away': {
+  'a Job failed last week and was not deleted': {
     objects: [
       job('import', undefined, 700_000, {
         failed: 7,
@@ -106,7 +121,7 @@ findNothingIn({
       }),
     ],
   },
-  'a pod that somebody started by hand ended with an error last week': {
+  'a standalone pod failed last week': {
     objects: [
       ...app('cart'),
       pod('debug', {
@@ -121,7 +136,7 @@ findNothingIn({
       }),
     ],
   },
-  'a slow program is rolled out': {
+  'a slow-starting application is rolling out': {
     objects: [
       ...deployment('cart', [
         { number: 1, template: template('cart'), available: 2, age: 864_000 },
@@ -132,9 +147,9 @@ findNothingIn({
           age: 150,
         },
       ]),
-      ...['a', 'b'].map((each) =>
-        pod(`cart-old-${each}`, {
-          set: setName('cart', 1),
+      ...['a', 'b'].map((suffix) =>
+        pod(`cart-old-${suffix}`, {
+          set: replicaSetName('cart', 1),
           ready: true,
           readySince: 863_800,
           metadata: { creationTimestamp: ago(864_000) },
@@ -143,7 +158,7 @@ findNothingIn({
         }),
       ),
       pod('cart-new', {
-        set: setName('cart', 2),
+        set: replicaSetName('cart', 2),
         readySince: 148,
         metadata: { creationTimestamp: ago(150) },
         status: { startTime: ago(149) },
@@ -151,9 +166,9 @@ findNothingIn({
       }),
     ],
   },
-  'a downscaler sends programs and CronJobs to sleep for the night': {
+  'a downscaler stops workloads and CronJobs overnight': {
     objects: [
-      ...asleep('cart'),
+      ...downscaled('cart'),
       service('cart'),
       ...app('web'),
       annotated(
@@ -163,20 +178,20 @@ findNothingIn({
         ),
         { 'downscaler/original-replicas': '1' },
       ),
-      routed('cart'),
+      ingress('cart'),
     ],
   },
-  'a whole namespace rests, and its CronJob with it': {
+  'a whole namespace is scaled to zero and its CronJob is suspended': {
     objects: [
-      ...atZero('shop', 'cart'),
-      ...atZero('shop', 'web'),
+      ...zeroReplicaDeployment('shop', 'cart'),
+      ...zeroReplicaDeployment('shop', 'web'),
       cron(
         { schedule: '*/10 * * * *', suspend: true },
         { lastScheduleTime: ago(30_000), lastSuccessfulTime: ago(29_900) },
       ),
     ],
   },
-  'people left the terminals of pods they looked around from': {
+  'interactive debug pods exited with errors': {
     objects: [
       ...app('cart'),
       ...[
@@ -187,12 +202,12 @@ findNothingIn({
           phase: 'Failed',
           metadata: { ownerReferences: [], creationTimestamp: ago(900) },
           containers: [{ name: 'shell', image: 'busybox', stdin: true, stdinOnce: true, tty: true }],
-          statuses: [running('shell', { ready: false, state: ended(Number(exitCode), 'Error', 300) })],
+          statuses: [running('shell', { ready: false, state: terminatedState(Number(exitCode), 'Error', 300) })],
         }),
       ),
     ],
   },
-  'one run of something that runs each five minutes failed, and the next will try again': {
+  'a single run of a frequent CronJob failed': {
     objects: [
       cron(
         { schedule: '*/5 * * * *', failedJobsHistoryLimit: 1 },
@@ -205,15 +220,15 @@ findNothingIn({
       pod('sync-3-x2k8p', {
         owner: { kind: 'Job', name: 'sync-3', uid: 'sync-3-uid', controller: true },
         phase: 'Failed',
-        statuses: [running('app', { ready: false, state: ended(1, 'Error', 100) })],
+        statuses: [running('app', { ready: false, state: terminatedState(1, 'Error', 100) })],
       }),
     ],
   },
-  'a scheduler of tasks tried again what failed': {
-    objects: [tried('etl-load-7rwq0', 1, 1200), tried('etl-load-x3ke9', 0, 900)],
+  'Airflow successfully retried a failed task': {
+    objects: [taskAttempt('etl-load-7rwq0', 1, 1200), taskAttempt('etl-load-x3ke9', 0, 900)],
     reads: [false, true].map((previous) => log(pod('etl-load-7rwq0'), 'Marking task as UP_FOR_RETRY\n', previous)),
   },
-  'of two brokers one waits to lead, and only the leader says that he is ready': {
+  'a standby replica is not ready until it becomes the leader': {
     objects: [
       ...deployment('broker', [{ number: 1, template: template('broker'), available: 1, age: 864_000 }], {
         status: {
@@ -230,7 +245,7 @@ findNothingIn({
       }),
       ...[true, false].map((ready) =>
         pod(ready ? 'broker-a' : 'broker-b', {
-          set: setName('broker', 1),
+          set: replicaSetName('broker', 1),
           ready,
           readySince: 863_900,
           metadata: { creationTimestamp: ago(864_000) },
@@ -243,6 +258,6 @@ findNothingIn({
         count: 700,
       }),
     ],
-    reads: [log(pod('broker-b'), often('INFO waiting to acquire the lock, the leader is broker-a'), false)],
+    reads: [log(pod('broker-b'), repeatedLog('INFO waiting to acquire the lock, the leader is broker-a'), false)],
   },
 });

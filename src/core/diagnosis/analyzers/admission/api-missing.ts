@@ -1,74 +1,81 @@
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, podText } from '../../finding.ts';
-import { heardPods } from '../../logs/heard-pods.ts';
-import { lineIn, lineOfSick, type SaidLine } from '../../logs/line-of-sick.ts';
-import { saidOfLate } from '../../logs/said-of-late.ts';
-import { logAsks } from '../../pods/log-asks.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import type { WorkloadView } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
+import { createFinding, formatPodRef } from '../../model/finding.ts';
+import {
+  findLineInUnhealthyPods,
+  findLogLine,
+  findRecentLogLines,
+  type MatchedLogLine,
+} from '../../model/logs/search.ts';
+import { listPodsWithLogs } from '../../model/logs/workload-signals.ts';
+import { buildLogQueries } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 
-/** How the clients of Kubernetes say that the API server does not know a kind, or no longer in this version. */
-const unknownKind = /no matches for kind "(?<kind>[A-Za-z]{1,63})" in (?:version|group) "(?<api>[\w./-]{1,120})"/;
+/** Logged by Kubernetes clients when the API server does not serve a kind or API version. */
+const UNKNOWN_KIND = /no matches for kind "(?<kind>[A-Za-z]{1,63})" in (?:version|group) "(?<api>[\w./-]{1,120})"/;
 
-/** `(get ingresses.extensions)`: the older way to say it. */
-const unknownResource =
+/** The older form of the error, which ends in `(get ingresses.extensions)`. */
+const UNKNOWN_RESOURCE =
   /could not find the requested resource \((?:\w{2,10}) (?<kind>[a-z]{2,63})\.(?<api>[a-z0-9.-]{1,120})\)/;
 
+/** Detects applications that use a removed API version or a CRD that is not installed. */
 export const apiMissing: Analyzer & { id: 'workload.api-missing' } = {
   id: 'workload.api-missing',
-  title: 'Program needs a kind of object that this cluster does not serve',
+  title: 'Required Kubernetes API or CRD is not available',
   version: 1,
-  modes: [69],
-  about: workloadKinds,
-  needs: ['Pod'],
-  remedies: ['reference.create', 'workload.set-image', 'escalate'],
-  judge: ofWorkload((world, view) => {
-    const said =
-      lineOfSick(world, view, 'no matches for kind', unknownKind) ??
-      lineOfSick(world, view, 'find the requested resource', unknownResource) ??
-      lineOfWell(world, view);
-    if (said === undefined) return { is: 'healthy' };
-    const { ask, from, line, groups } = said;
+  failureModes: [69],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod'],
+  recommendations: ['reference.create', 'workload.set-image', 'escalate'],
+  analyze: forWorkload((cluster, view) => {
+    const match =
+      findLineInUnhealthyPods(cluster, view, 'no matches for kind', UNKNOWN_KIND) ??
+      findLineInUnhealthyPods(cluster, view, 'find the requested resource', UNKNOWN_RESOURCE) ??
+      findInReadyPods(cluster, view);
+    if (match === undefined) return { is: 'healthy' };
+    const { query, from, line, groups } = match;
     const { kind = '', api = '' } = groups;
-    return finding(apiMissing, world, {
+    return createFinding(apiMissing, cluster, {
       view,
-      container: ask.container,
-      confidence: view.troubles.length > 0 ? 0.9 : 0.78,
-      evidence: [{ from, says: line }],
+      container: query.container,
+      confidence: view.problems.length > 0 ? 0.9 : 0.78,
+      evidence: [{ from, message: line }],
       facts: { kind, api },
-      remedies: isBuiltIn(api)
+      recommendations: isBuiltIn(api)
         ? [
             {
               id: 'workload.set-image',
-              says: `Take a version of the program that uses what replaced ${kind} in ${api}`,
+              message: `Upgrade to an application version that no longer uses ${kind} in ${api}`,
             },
           ]
         : [
             {
               id: 'reference.create',
-              says: `Install what brings ${kind} of ${api}, its definitions (CRDs) or the server behind it, before the program starts`,
+              message: `Install the CRDs or the aggregated API server for ${kind} in ${api} before starting the application`,
             },
           ],
-      pods: view.pods.filter((pod) => podText(pod).endsWith(`/${ask.pod}`)),
+      pods: view.pods.filter((pod) => formatPodRef(pod).endsWith(`/${query.pod}`)),
     });
   }),
 };
 
-const OFTEN = 2;
-/** Controllers stay ready, ask for what they want to watch again and again, and do nothing. */
-function lineOfWell(world: World, view: WorkloadView): SaidLine | undefined {
-  if (view.troubles.length > 0) return undefined;
-  const heard = heardPods(world, view);
-  for (const when of [unknownKind, unknownResource]) {
-    const pod = heard.find((each) => (saidOfLate(world, each, ({ line }) => when.test(line))?.count ?? 0) >= OFTEN);
-    const said = pod && lineIn(world, logAsks(pod, true), '', when);
-    if (said !== undefined) return said;
+const MIN_OCCURRENCES = 2;
+/** Controllers often stay ready while retrying a failed watch indefinitely. */
+function findInReadyPods(cluster: ClusterState, view: WorkloadView): MatchedLogLine | undefined {
+  if (view.problems.length > 0) return undefined;
+  const pods = listPodsWithLogs(cluster, view);
+  for (const when of [UNKNOWN_KIND, UNKNOWN_RESOURCE]) {
+    const pod = pods.find(
+      (candidate) =>
+        (findRecentLogLines(cluster, candidate, ({ line }) => when.test(line))?.count ?? 0) >= MIN_OCCURRENCES,
+    );
+    const match = pod && findLogLine(cluster, buildLogQueries(pod, true), '', when);
+    if (match !== undefined) return match;
   }
   return undefined;
 }
 
-/** Groups of Kubernetes itself are short or end in k8s.io; they lose versions, and never come back by installing something. */
+/** Whether the API group ships with Kubernetes. A removed built-in version cannot be reinstalled. */
 const isBuiltIn = (api: string): boolean => {
   const group = api.split('/')[0] ?? '';
   return (

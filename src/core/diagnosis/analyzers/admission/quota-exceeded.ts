@@ -1,54 +1,64 @@
-import { shortagesIn, shortageText } from '../../admission/quota-words.ts';
-import { refusalLine, refusedFor } from '../../admission/refused.ts';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding } from '../../finding.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
+import { formatQuotaShortage, parseQuotaShortages } from '../../model/admission/rejection-messages.ts';
+import { analyzeRejection, toRejectionEvidence } from '../../model/admission/rejections.ts';
+import { createFinding } from '../../model/finding.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
 
+/** Detects pods that are rejected because they would exceed a ResourceQuota. */
 export const quotaExceeded: Analyzer & { id: 'workload.quota-exceeded' } = {
   id: 'workload.quota-exceeded',
-  title: 'The quota of its namespace leaves no room for its pods',
+  title: 'FailedCreate: ResourceQuota exceeded',
   version: 1,
-  modes: [50, 61, 111],
-  about: workloadKinds,
-  needs: ['Event'],
-  remedies: ['workload.scale', 'workload.set-resources', 'escalate', 'quota.set-limits'],
-  judge: refusedFor(['quota-exceeded'], (world, view, refused) => {
-    const { name: quota, detail } = refused.words;
-    const shortages = shortagesIn(detail);
-    const resources = shortages.map((each) => each.resource).sort();
-    const what = resources.join(', ') || 'what it counts';
-    // Of objects there are more or fewer; only of resources a pod can ask for less.
-    const areCounted = resources.length > 0 && !resources.some((each) => /cpu|memory|storage|^requests\./.test(each));
-    return finding(quotaExceeded, world, {
+  failureModes: [50, 61, 111],
+  kinds: workloadKinds,
+  requiredKinds: ['Event'],
+  recommendations: ['workload.scale', 'workload.set-resources', 'escalate', 'quota.set-limits'],
+  analyze: analyzeRejection(['quota-exceeded'], (cluster, view, rejection) => {
+    const { name: quota, detail } = rejection.error;
+    const shortages = parseQuotaShortages(detail);
+    const resources = shortages.map((item) => item.resource).sort();
+    const resourceList = resources.join(', ') || 'the limited resources';
+    // Lowering requests helps with compute and storage quotas, but not with object counts.
+    const isObjectCount =
+      resources.length > 0 && !resources.some((item) => /cpu|memory|storage|^requests\./.test(item));
+    return createFinding(quotaExceeded, cluster, {
       view,
       confidence: 0.94,
       evidence: [
-        refusalLine(refused),
-        ...shortages.map((each) => ({
+        toRejectionEvidence(rejection),
+        ...shortages.map((item) => ({
           from: `resourcequota/${view.namespace ?? ''}/${quota ?? ''}`,
-          says: `no room for ${shortageText(each)}`,
+          message: `quota exceeded for ${formatQuotaShortage(item)}`,
         })),
       ],
       facts: { quota: quota ?? null, resources },
-      remedies: [
+      recommendations: [
         {
           id: 'workload.scale',
-          says: `Run fewer pods in ${view.namespace ?? 'the namespace'}, here or of another workload`,
+          message: `Scale down this or another workload in ${view.namespace ?? 'the namespace'}`,
         },
-        ...(areCounted
+        ...(isObjectCount
           ? resources
-              .filter((each) => !/^(?:count\/)?pods$/.test(each))
-              .map((each) => ({ id: 'escalate' as const, says: `Or ask whose ${each} there can go` }))
-          : [{ id: 'workload.set-resources' as const, says: `Ask for less ${what} per pod, if its usage allows` }]),
+              .filter((item) => !/^(?:count\/)?pods$/.test(item))
+              .map((item) => ({
+                id: 'escalate' as const,
+                message: `Or check which ${item} in the namespace can be deleted`,
+              }))
+          : [
+              {
+                id: 'workload.set-resources' as const,
+                message: `Reduce ${resourceList} per pod if actual usage allows`,
+              },
+            ]),
         {
           id: 'quota.set-limits',
-          says:
+          message:
             quota === undefined
-              ? `Or make a quota for such pods: they need one that can ${detail}`
-              : `Or raise ${what} in quota ${quota}`,
+              ? `Or create the quota that these pods require: it must ${detail}`
+              : `Or raise ${resourceList} in quota ${quota}`,
         },
       ],
-      because:
+      causedBy:
         quota === undefined
           ? []
           : [

@@ -1,51 +1,56 @@
-import type { PodTemplate } from '../../../../contracts/kube.ts';
-import { ResourceQuota } from '../../../../contracts/objects/resource-quota.ts';
-import { one, type Quantity, readQuantity } from '../../../../contracts/quantity.ts';
-import { refusedWorkloads } from '../../admission/refused-workloads.ts';
-import { resourceText } from '../../amount-text.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { servingIn } from '../../figures/serving.ts';
-import { finding, type Line, objectText } from '../../finding.ts';
-import { readAmounts, requestsOf } from '../../placement/requests.ts';
-import { autoscalersOf } from '../../scaling/autoscalers.ts';
-import type { WorkloadView } from '../../workloads/workload.ts';
-import { reader } from '../../world/parsed.ts';
+import { ResourceQuota } from '../../../../contracts/kubernetes/cluster.ts';
+import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import { parseQuantity, type Quantity, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { listRejectedWorkloads } from '../../model/admission/rejections.ts';
+import { createListParser } from '../../model/cluster-state/parse.ts';
+import { createFinding, type Evidence, formatObjectRef } from '../../model/finding.ts';
+import { formatResourceQuantity } from '../../model/format.ts';
+import { listServingWorkloads } from '../../model/metrics/serving-workloads.ts';
+import { listAutoscalers } from '../../model/scaling/autoscalers.ts';
+import { getPodRequests, parseResourceAmounts } from '../../model/scheduling/node-resources.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 
-const readQuotas = reader(ResourceQuota);
-/** In tenths of what it allows. */
-const NEARLY = 9n;
+const readQuotas = createListParser(ResourceQuota);
+/** A quota is nearly full at 90% of its hard limit. */
+const THRESHOLD_TENTHS = 9n;
 
 /**
- * Many quotas are full by design. One is worth a word before it refuses anything when the next rollout of something that runs in it
- * cannot begin, or its autoscaler cannot do its work: no pod may go before a new one is there, and for that there is no room.
+ * Detects a nearly full quota that would block the next rollout or autoscaler scale-up. Other full quotas are not
+ * reported, because many are full by design.
  */
 export const quotaNearlyFull: Analyzer & { id: 'quota.nearly-full' } = {
   id: 'quota.nearly-full',
-  title: 'Quota is nearly used up: the next rollout will be refused',
+  title: 'ResourceQuota is nearly full and will block the next rollout',
   version: 1,
-  modes: [62],
-  about: ['ResourceQuota'],
-  needs: ['Event', 'Pod'],
-  remedies: ['quota.set-limits', 'workload.set-resources'],
-  judge(world, candidate) {
-    const quota = readQuotas([candidate]).good[0];
-    if (quota === undefined || refusedWorkloads(world, quota.metadata.namespace).length > 0) return { is: 'healthy' };
-    const hard = readAmounts(quota.status?.hard);
-    const used = readAmounts(quota.status?.used);
-    for (const [resource, most] of [...hard].sort(([a], [b]) => (a < b ? -1 : 1))) {
-      const taken = used.get(resource) ?? 0n;
-      if (most <= 0n || taken * 10n < most * NEARLY || taken > most) continue;
-      const stopped = stoppedBy(world, quota.metadata.namespace, resource, most - taken);
-      if (stopped === undefined) continue;
-      const text = (amount: Quantity) => resourceText(resource.replace(/^(?:requests|limits)\./, ''), amount);
-      return finding(quotaNearlyFull, world, {
+  failureModes: [62],
+  kinds: ['ResourceQuota'],
+  requiredKinds: ['Event', 'Pod'],
+  recommendations: ['quota.set-limits', 'workload.set-resources'],
+  analyze(cluster, candidate) {
+    const quota = readQuotas([candidate]).valid[0];
+    if (quota === undefined || listRejectedWorkloads(cluster, quota.metadata.namespace).length > 0)
+      return { is: 'healthy' };
+    const hard = parseResourceAmounts(quota.status?.hard);
+    const used = parseResourceAmounts(quota.status?.used);
+    for (const [resource, limit] of [...hard].sort(([a], [b]) => (a < b ? -1 : 1))) {
+      const inUse = used.get(resource) ?? 0n;
+      if (limit <= 0n || inUse * 10n < limit * THRESHOLD_TENTHS || inUse > limit) continue;
+      const blocked = findBlockedWorkload(cluster, quota.metadata.namespace, resource, limit - inUse);
+      if (blocked === undefined) continue;
+      const format = (amount: Quantity) =>
+        formatResourceQuantity(resource.replace(/^(?:requests|limits)\./, ''), amount);
+      return createFinding(quotaNearlyFull, cluster, {
         view: candidate,
         confidence: 0.7,
-        evidence: [{ from: objectText(candidate), says: `${resource}: ${text(taken)} of ${text(most)} used` }, stopped],
+        evidence: [
+          { from: formatObjectRef(candidate), message: `${resource}: ${format(inUse)} of ${format(limit)} used` },
+          blocked,
+        ],
         facts: { resource },
-        remedies: [
-          { id: 'quota.set-limits', says: `Raise ${resource} above ${text(most)} before the next deployment` },
-          { id: 'workload.set-resources', says: 'Or ask for less where pods use less than they ask for' },
+        recommendations: [
+          { id: 'quota.set-limits', message: `Raise ${resource} above ${format(limit)} before the next deployment` },
+          { id: 'workload.set-resources', message: 'Or lower the requests of overprovisioned pods' },
         ],
       });
     }
@@ -53,39 +58,47 @@ export const quotaNearlyFull: Analyzer & { id: 'quota.nearly-full' } = {
   },
 };
 
-function stoppedBy(world: World, namespace: string | undefined, resource: string, left: Quantity): Line | undefined {
-  for (const { view } of servingIn(world, namespace)) {
-    if (view === undefined || neededOf(view.template, resource) <= left) continue;
+function findBlockedWorkload(
+  cluster: ClusterState,
+  namespace: string | undefined,
+  resource: string,
+  remaining: Quantity,
+): Evidence | undefined {
+  for (const { view } of listServingWorkloads(cluster, namespace)) {
+    if (view === undefined || getQuotaUsagePerPod(view.template, resource) <= remaining) continue;
     const from = `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`;
-    if (view.kind === 'Deployment' && !mayLoseOne(view))
-      return { from, says: 'replaces its pods one by one, the new one first, and there is no room for one more' };
-    const [scaler] = autoscalersOf(world, view);
-    if (scaler !== undefined && (scaler.status?.currentReplicas ?? 0) < (scaler.spec.maxReplicas ?? 0))
-      return { from, says: `may grow to ${scaler.spec.maxReplicas} pods, and there is no room for one more` };
+    if (view.kind === 'Deployment' && !allowsUnavailablePod(view))
+      return { from, message: 'needs a surge pod for rolling updates, which would exceed the quota' };
+    const [autoscaler] = listAutoscalers(cluster, view);
+    if (autoscaler !== undefined && (autoscaler.status?.currentReplicas ?? 0) < (autoscaler.spec.maxReplicas ?? 0))
+      return {
+        from,
+        message: `can autoscale to ${autoscaler.spec.maxReplicas} pods, but one more would exceed the quota`,
+      };
   }
   return undefined;
 }
 
-/** By its strategy, whose shares of the number of pods are rounded down for those that may be missing. */
-function mayLoseOne({ object }: WorkloadView): boolean {
+/** Whether the strategy can remove a pod before creating its replacement. A `maxUnavailable` percentage rounds down. */
+function allowsUnavailablePod({ object }: WorkloadView): boolean {
   const { strategy, replicas = 1 } = object.spec as { strategy?: Strategy | null; replicas?: number };
   if (strategy?.type === 'Recreate') return true;
-  const missing = strategy?.rollingUpdate?.maxUnavailable ?? '25%';
-  const share = /^(\d{1,3})%$/.exec(String(missing));
-  return share === null ? Number(missing) >= 1 : Math.floor((replicas * Number(share[1])) / 100) >= 1;
+  const maxUnavailable = strategy?.rollingUpdate?.maxUnavailable ?? '25%';
+  const percent = /^(\d{1,3})%$/.exec(String(maxUnavailable));
+  return percent === null ? Number(maxUnavailable) >= 1 : Math.floor((replicas * Number(percent[1])) / 100) >= 1;
 }
 interface Strategy {
   type?: string;
   rollingUpdate?: { maxUnavailable?: string | number } | null;
 }
 
-/** What one more pod takes of this resource, in the names that quotas have. */
-function neededOf(template: PodTemplate, resource: string): Quantity {
-  if (/^(?:count\/)?pods$/.test(resource)) return one;
+/** Returns how much of a quota resource (such as `requests.cpu`) one pod consumes. */
+function getQuotaUsagePerPod(template: PodTemplate, resource: string): Quantity {
+  if (/^(?:count\/)?pods$/.test(resource)) return unitQuantity;
   const name = resource.replace(/^requests\./, '');
-  if (!resource.startsWith('limits.')) return requestsOf(template).get(name) ?? 0n;
+  if (!resource.startsWith('limits.')) return getPodRequests(template).get(name) ?? 0n;
   return template.spec.containers.reduce(
-    (sum, { resources }) => sum + (readQuantity(resources?.limits?.[resource.slice('limits.'.length)]) ?? 0n),
+    (sum, { resources }) => sum + (parseQuantity(resources?.limits?.[resource.slice('limits.'.length)]) ?? 0n),
     0n,
   );
 }

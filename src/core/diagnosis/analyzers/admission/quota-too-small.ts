@@ -1,83 +1,87 @@
-import { readInstant } from '../../../../contracts/instant.ts';
-import { ResourceQuota } from '../../../../contracts/objects/resource-quota.ts';
-import { readQuantity } from '../../../../contracts/quantity.ts';
-import { shortagesIn, shortageText } from '../../admission/quota-words.ts';
-import { type RefusedWorkload, refusedWorkloads } from '../../admission/refused-workloads.ts';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { reader } from '../../world/parsed.ts';
+import { parseInstant } from '../../../../contracts/common/time.ts';
+import { ResourceQuota } from '../../../../contracts/kubernetes/cluster.ts';
+import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { formatQuotaShortage, parseQuotaShortages } from '../../model/admission/rejection-messages.ts';
+import { listRejectedWorkloads, type RejectedWorkload } from '../../model/admission/rejections.ts';
+import { createListParser } from '../../model/cluster-state/parse.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import type { Analyzer } from '../../model/types.ts';
 
-const readQuotas = reader(ResourceQuota);
+const readQuotas = createListParser(ResourceQuota);
 
 /**
- * One workload that asks for more than there is left is that workload's trouble. The quota is at fault when it came after what it
- * refuses, when it allows less than was in use already, or when it stops several workloads.
+ * Reports the quota as the cause if it is newer than the workload it blocks, is below current usage, or blocks several
+ * workloads. Otherwise the rejection is attributed to the workload.
  */
 export const quotaTooSmall: Analyzer & { id: 'quota.too-small' } = {
   id: 'quota.too-small',
-  title: 'Quota allows less than its namespace runs',
+  title: 'ResourceQuota is too small for the namespace',
   version: 1,
-  modes: [61],
-  about: ['ResourceQuota'],
-  needs: ['Event'],
-  remedies: ['quota.set-limits', 'workload.scale'],
-  judge(world, candidate) {
-    const quota = readQuotas([candidate]).good[0];
+  failureModes: [61],
+  kinds: ['ResourceQuota'],
+  requiredKinds: ['Event'],
+  recommendations: ['quota.set-limits', 'workload.scale'],
+  analyze(cluster, candidate) {
+    const quota = readQuotas([candidate]).valid[0];
     if (quota === undefined) return { is: 'healthy' };
-    const refused = refusedWorkloads(world, quota.metadata.namespace).filter(
-      ({ refused: { words } }) => words.is === 'quota-exceeded' && words.name === quota.metadata.name,
+    const rejected = listRejectedWorkloads(cluster, quota.metadata.namespace).filter(
+      ({ rejection: { error } }) => error.is === 'quota-exceeded' && error.name === quota.metadata.name,
     );
-    const [first] = refused;
+    const [first] = rejected;
     if (first === undefined) return { is: 'healthy' };
-    const why = lowered(quota) ?? later(quota, refused) ?? shared(refused);
-    if (why === undefined) return { is: 'healthy' };
-    const shortages = shortagesIn(first.refused.words.detail);
-    const resources = shortages.map((each) => each.resource).sort();
-    return finding(quotaTooSmall, world, {
+    const reason = describeLoweredQuota(quota) ?? describeNewerQuota(quota, rejected) ?? describeSharedImpact(rejected);
+    if (reason === undefined) return { is: 'healthy' };
+    const shortages = parseQuotaShortages(first.rejection.error.detail);
+    const resources = shortages.map((shortage) => shortage.resource).sort();
+    return createFinding(quotaTooSmall, cluster, {
       view: quota,
       confidence: 0.92,
       evidence: [
-        { from: objectText(quota), says: why },
-        ...refused.slice(0, 3).map(({ view, refused: { says } }) => ({
+        { from: formatObjectRef(quota), message: reason },
+        ...rejected.slice(0, 3).map(({ view, rejection: { message } }) => ({
           from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
-          says: `pods are refused: ${says.slice(0, 300)}`,
+          message: `pod creation failed: ${message.slice(0, 300)}`,
         })),
       ],
       facts: { resources },
-      remedies: [
+      recommendations: [
         {
           id: 'quota.set-limits',
-          says: `Raise the quota where it has no room: ${shortages.map(shortageText).join('; ') || 'see its status'}`,
+          message: `Raise the exceeded quota limits: ${shortages.map(formatQuotaShortage).join('; ') || 'see its status'}`,
         },
-        { id: 'workload.scale', says: 'Or run fewer pods in this namespace' },
+        { id: 'workload.scale', message: 'Or run fewer pods in this namespace' },
       ],
     });
   },
 };
 
-/** More in use than allowed: admission never lets that happen, only a lower limit does. */
-function lowered({ status }: ResourceQuota): string | undefined {
+/** Admission never lets usage exceed a quota, so this state means that the quota was lowered. */
+function describeLoweredQuota({ status }: ResourceQuota): string | undefined {
   const hard = status?.hard ?? {};
-  const over = Object.entries(status?.used ?? {}).flatMap(([resource, used]) => {
-    const [has, may] = [readQuantity(used), readQuantity(hard[resource])];
-    return has !== undefined && may !== undefined && has > may ? [`${resource} ${used} of ${hard[resource]}`] : [];
+  const exceeded = Object.entries(status?.used ?? {}).flatMap(([resource, used]) => {
+    const [inUse, limit] = [parseQuantity(used), parseQuantity(hard[resource])];
+    return inUse !== undefined && limit !== undefined && inUse > limit
+      ? [`${resource} ${used} of ${hard[resource]}`]
+      : [];
   });
-  return over.length === 0 ? undefined : `more is in use than it allows, so it was lowered: ${over.sort().join(', ')}`;
+  return exceeded.length === 0 ? undefined : `was lowered below current usage: ${exceeded.sort().join(', ')}`;
 }
 
-function later(quota: ResourceQuota, refused: readonly RefusedWorkload[]): string | undefined {
-  const made = readInstant(quota.metadata.creationTimestamp);
-  const before = refused.find(({ view }) => {
-    const since = view.current?.createdAt ?? readInstant(view.object.metadata.creationTimestamp);
-    return made !== undefined && since !== undefined && since < made;
+function describeNewerQuota(quota: ResourceQuota, rejected: readonly RejectedWorkload[]): string | undefined {
+  const createdAt = parseInstant(quota.metadata.creationTimestamp);
+  const olderWorkload = rejected.find(({ view }) => {
+    const since = view.current?.createdAt ?? parseInstant(view.object.metadata.creationTimestamp);
+    return createdAt !== undefined && since !== undefined && since < createdAt;
   });
-  return before === undefined ? undefined : `made at ${made}, after ${before.view.name} and its present revision`;
-}
-
-const shared = (refused: readonly RefusedWorkload[]): string | undefined =>
-  refused.length < 2
+  return olderWorkload === undefined
     ? undefined
-    : `stops ${refused.length} workloads: ${refused
+    : `created at ${createdAt}, after the current revision of ${olderWorkload.view.name}`;
+}
+
+const describeSharedImpact = (rejected: readonly RejectedWorkload[]): string | undefined =>
+  rejected.length < 2
+    ? undefined
+    : `blocks ${rejected.length} workloads: ${rejected
         .slice(0, 5)
         .map(({ view }) => view.name)
         .join(', ')}`;

@@ -1,53 +1,54 @@
-import { readInstant } from '../../../../contracts/instant.ts';
-import type { KubeObject } from '../../../../contracts/kube.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { readCronJob } from '../../batch/last-run.ts';
-import { readSchedule, wasDue } from '../../batch/schedule.ts';
-import { finding, objectText } from '../../finding.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { isPutToSleep } from '../../workloads/put-to-sleep.ts';
+import { parseInstant } from '../../../../contracts/common/time.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { readCronJob } from '../../model/batch/runs.ts';
+import { parseSchedule, wasDue } from '../../model/batch/schedule.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { isScaledDownOnSchedule } from '../../model/workloads/scaling.ts';
 
-const MISSED = 3;
-/** Off for longer is off on purpose. */
+const MIN_MISSED_RUNS = 3;
+/** A longer suspension is assumed to be intentional. */
 const RETIRED_SECONDS = 30 * 86_400;
 
-/** One that never ran was made to be started by hand. */
+/** Detects a recently suspended CronJob. One that has never run is assumed to be a template for manual runs. */
 export const cronSuspended: Analyzer & { id: 'cron.suspended' } = {
   id: 'cron.suspended',
-  title: 'CronJob is suspended and misses its runs',
+  title: 'CronJob is suspended and missing runs',
   version: 1,
-  modes: [83],
-  about: ['CronJob'],
-  needs: ['Deployment', 'StatefulSet'],
-  remedies: ['cron.resume'],
-  judge(world, candidate) {
+  failureModes: [83],
+  kinds: ['CronJob'],
+  requiredKinds: ['Deployment', 'StatefulSet'],
+  recommendations: ['cron.resume'],
+  analyze(cluster, candidate) {
     const cron = readCronJob(candidate);
-    const last = readInstant(cron?.status?.lastScheduleTime);
+    const last = parseInstant(cron?.status?.lastScheduleTime);
     if (cron?.spec.suspend !== true || last === undefined) return { is: 'healthy' };
-    const schedule = readSchedule(cron.spec.schedule);
-    if (schedule === undefined || (ageSeconds(last, world.at) ?? 0) > RETIRED_SECONDS) return { is: 'healthy' };
-    if (!wasDue(schedule, last, world.at, MISSED) || isAsleep(world, candidate)) return { is: 'healthy' };
-    return finding(cronSuspended, world, {
+    const schedule = parseSchedule(cron.spec.schedule);
+    if (schedule === undefined || (ageSeconds(last, cluster.at) ?? 0) > RETIRED_SECONDS) return { is: 'healthy' };
+    if (!wasDue(schedule, last, cluster.at, MIN_MISSED_RUNS) || isHibernated(cluster, candidate))
+      return { is: 'healthy' };
+    return createFinding(cronSuspended, cluster, {
       view: candidate,
       confidence: 0.65,
       evidence: [
         {
-          from: objectText(candidate),
-          says: `spec.suspend is true; due by "${cron.spec.schedule}", last started at ${last}`,
+          from: formatObjectRef(candidate),
+          message: `spec.suspend is true; schedule is "${cron.spec.schedule}", last started at ${last}`,
         },
       ],
       facts: { schedule: cron.spec.schedule },
-      remedies: [{ id: 'cron.resume', says: 'Resume it, if nobody stopped it for a reason that still holds' }],
+      recommendations: [{ id: 'cron.resume', message: 'Resume the CronJob unless the suspension is still needed' }],
     });
   },
 };
 
-/** Somebody sends it to sleep, alone or with all that serves in its namespace. */
-function isAsleep(world: World, candidate: KubeObject): boolean {
-  const serving = (['Deployment', 'StatefulSet'] as const).flatMap((kind) => {
-    const listed = world.list(kind, candidate.metadata.namespace);
+/** Whether a downscaler manages the CronJob, or its whole namespace is scaled to zero. */
+function isHibernated(cluster: ClusterState, candidate: KubeObject): boolean {
+  const workloads = (['Deployment', 'StatefulSet'] as const).flatMap((kind) => {
+    const listed = cluster.list(kind, candidate.metadata.namespace);
     return listed.is === 'found' ? listed.objects : [];
   });
   const isAtZero = ({ spec }: KubeObject): boolean => (spec as { replicas?: unknown } | undefined)?.replicas === 0;
-  return isPutToSleep(candidate) || (serving.length > 0 && serving.every(isAtZero));
+  return isScaledDownOnSchedule(candidate) || (workloads.length > 0 && workloads.every(isAtZero));
 }

@@ -1,72 +1,81 @@
-import type { Analyzer, BlindAnswer, World } from '../../analyzer.ts';
-import { finding, type Line, type Remedy } from '../../finding.ts';
-import { containersOf, type Seen } from '../../pods/pod-state.ts';
-import { pullsOf } from '../../pods/pulls.ts';
-import { startWordsOf } from '../../pods/start-words.ts';
-import { toldReasonOf } from '../../pods/told-reason.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import type { WorkloadView } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
-import { readNodes } from '../../world/parsed.ts';
+import { parseNodes } from '../../model/cluster-state/parse.ts';
+import { createFinding, type Evidence, type Recommendation } from '../../model/finding.ts';
+import { listFailedPulls } from '../../model/pods/image-pulls.ts';
+import { findLoggedFailure } from '../../model/pods/logged-failure.ts';
+import { listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
+import { findStartError } from '../../model/pods/start-errors.ts';
+import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 
-/** The kernel's words for a program made for another processor, or a script without its first line. */
-const foreign = /exec format error/i;
+/** The kernel's error for a binary of another architecture, or a script without a shebang. */
+const EXEC_FORMAT_ERROR = /exec format error/i;
 
+/** Detects an image that cannot run on the node's CPU architecture or operating system. */
 export const imageWrongPlatform: Analyzer & { id: 'pod.image-wrong-platform' } = {
   id: 'pod.image-wrong-platform',
-  title: 'Image is made for another processor or system than the node has',
+  title: "Image does not match the node's architecture or OS",
   version: 1,
-  modes: [6],
-  about: workloadKinds,
-  needs: ['Pod', 'ReplicaSet', 'Event'],
-  remedies: ['workload.set-image', 'workload.set-scheduling'],
-  judge: ofWorkload((world, view) => {
-    if (view.troubles.length === 0) return { is: 'healthy' };
-    const found = shownBy(world, view);
+  failureModes: [6],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-image', 'workload.set-scheduling'],
+  analyze: forWorkload((cluster, view) => {
+    if (view.problems.length === 0) return { is: 'healthy' };
+    const found = findPlatformError(cluster, view);
     if (found === undefined || 'is' in found) return found ?? { is: 'healthy' };
-    const { seen, lines } = found;
-    const image = seen.spec.image ?? '';
-    const platform = platformOf(world, seen.pod.spec.nodeName);
-    const remedies: Remedy[] = [
-      { id: 'workload.set-image', says: `Build or take ${image} for ${platform ?? 'the platform of the nodes'}` },
+    const { podContainer, evidence } = found;
+    const image = podContainer.spec.image ?? '';
+    const platform = getNodePlatform(cluster, podContainer.pod.spec.nodeName);
+    const remedies: Recommendation[] = [
+      { id: 'workload.set-image', message: `Use a build of ${image} for ${platform ?? 'the node platform'}` },
       {
         id: 'workload.set-scheduling',
-        says: 'Or run it only on nodes of the platform it is built for (label kubernetes.io/arch)',
+        message: 'Or schedule the pods on nodes that match the image (label kubernetes.io/arch)',
       },
     ];
-    return finding(imageWrongPlatform, world, {
+    return createFinding(imageWrongPlatform, cluster, {
       view,
-      container: seen.spec.name,
+      container: podContainer.spec.name,
       confidence: 0.92,
       evidence:
-        platform === undefined ? lines : [...lines, { from: `node/${seen.pod.spec.nodeName}`, says: `is ${platform}` }],
-      facts: { container: seen.spec.name, image },
-      remedies,
-      pods: view.troubles.map(({ pod }) => pod),
+        platform === undefined
+          ? evidence
+          : [...evidence, { from: `node/${podContainer.pod.spec.nodeName}`, message: `is ${platform}` }],
+      facts: { container: podContainer.spec.name, image },
+      recommendations: remedies,
+      pods: view.problems.map(({ pod }) => pod),
     });
   }),
 };
 
-/** The registry has no image for the node, the runtime cannot start it, or its shell says so in the log. */
-function shownBy(world: World, view: WorkloadView): { seen: Seen; lines: Line[] } | BlindAnswer | undefined {
-  const pull = pullsOf(world, view).pulls.find(({ trouble }) => trouble === 'platform');
-  if (pull !== undefined) return { seen: pull, lines: pull.lines };
-  let blind: BlindAnswer | undefined;
-  for (const seen of view.troubles.flatMap(({ pod }) => containersOf(pod))) {
-    const words = startWordsOf(world, seen);
-    if (words !== undefined && 'is' in words) blind ??= words;
-    else if (words !== undefined && foreign.test(words.text)) return { seen, lines: [words.line] };
+/** Looks for a platform mismatch in pull errors, container start errors and logs, in that order. */
+function findPlatformError(
+  cluster: ClusterState,
+  view: WorkloadView,
+): { podContainer: PodContainer; evidence: Evidence[] } | UnknownResult | undefined {
+  const pull = listFailedPulls(cluster, view).pulls.find(({ errorKind }) => errorKind === 'platform');
+  if (pull !== undefined) return { podContainer: pull, evidence: pull.evidence };
+  let gap: UnknownResult | undefined;
+  for (const podContainer of view.problems.flatMap(({ pod }) => listContainers(pod))) {
+    const startError = findStartError(cluster, podContainer);
+    if (startError !== undefined && 'is' in startError) gap ??= startError;
+    else if (startError !== undefined && EXEC_FORMAT_ERROR.test(startError.text))
+      return { podContainer, evidence: [startError.line] };
   }
-  const { reason } = toldReasonOf(world, view);
-  if (reason === undefined || !foreign.test(reason.fact.line)) return blind;
-  return { seen: reason.seen, lines: [{ from: reason.fact.from, says: reason.fact.line }] };
+  const { failure } = findLoggedFailure(cluster, view);
+  if (failure === undefined || !EXEC_FORMAT_ERROR.test(failure.signal.line)) return gap;
+  return {
+    podContainer: failure.podContainer,
+    evidence: [{ from: failure.signal.from, message: failure.signal.line }],
+  };
 }
 
-/** Context only: who did not list nodes still knows the cause. */
-function platformOf(world: World, name: string | undefined): string | undefined {
-  const listed = world.list('Node', undefined);
-  if (listed.is === 'blind') return undefined;
-  const node = readNodes(listed.objects).good.find((each) => each.metadata.name === name);
-  const [os, arch] = ['os', 'arch'].map((each) => node?.metadata.labels?.[`kubernetes.io/${each}`]);
+/** Returns `os/arch`. This is optional context, so unreadable nodes are not an evidence gap. */
+function getNodePlatform(cluster: ClusterState, name: string | undefined): string | undefined {
+  const listed = cluster.list('Node', undefined);
+  if (listed.is === 'unknown') return undefined;
+  const node = parseNodes(listed.objects).valid.find((item) => item.metadata.name === name);
+  const [os, arch] = ['os', 'arch'].map((item) => node?.metadata.labels?.[`kubernetes.io/${item}`]);
   return arch === undefined ? undefined : `${os ?? 'linux'}/${arch}`;
 }

@@ -1,131 +1,146 @@
-import { readQuantity } from '../../../../contracts/quantity.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, podText } from '../../finding.ts';
-import { isBelowAnyProcess } from '../../pods/memory-floor.ts';
-import { type Death, deathOf, type Seen } from '../../pods/pod-state.ts';
-import { usageOf } from '../../pods/usage.ts';
-import { containerIn } from '../../settings/environment.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { lastGoodOf } from '../../workloads/revisions.ts';
-import type { WorkloadView } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
-import { eventsOf } from '../../world/events.ts';
-import { compare } from '../../world/world.ts';
+import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { createFinding, formatPodRef } from '../../model/finding.ts';
+import { getRecentTermination, type PodContainer, type Termination } from '../../model/pods/pod-state.ts';
+import { getContainerUsage, hasUnusableMemoryLimit } from '../../model/pods/resources.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 
-interface Kill extends Seen {
-  death: Death;
+interface OomKill extends PodContainer {
+  termination: Termination;
   limit: string;
 }
 
-/** A limit of a few MiB kills the container's very first process, or the runtime refuses it: nothing ever runs. */
-const tooLow = /oom-?killed|memory limit.{0,60}too low|minimum memory limit/i;
-/** The kernel killed it for memory: exit 137 alone may be anybody's SIGKILL and is not enough. */
-const isMemoryKill = (death: Death): boolean =>
-  death.reason === 'OOMKilled' ||
-  (/^(?:StartError|ContainerCannotRun)$/.test(death.reason) && tooLow.test(death.message));
+/** With a limit of a few MiB, the container's init process is killed or the runtime rejects the limit. */
+const LIMIT_TOO_LOW = /oom-?killed|memory limit.{0,60}too low|minimum memory limit/i;
+/** Exit code 137 alone is not enough, because any SIGKILL produces it. */
+const isOomKill = (termination: Termination): boolean =>
+  termination.reason === 'OOMKilled' ||
+  (/^(?:StartError|ContainerCannotRun)$/.test(termination.reason) && LIMIT_TOO_LOW.test(termination.message));
 
+/** Detects containers that are OOM-killed, or cannot start, because of their own memory limit. */
 export const memoryLimitExceeded: Analyzer & { id: 'pod.memory-limit-exceeded' } = {
   id: 'pod.memory-limit-exceeded',
-  title: 'Memory limit below what the container needs',
+  title: 'OOMKilled: memory limit too low',
   version: 2,
-  modes: [1, 109],
-  about: workloadKinds,
-  needs: ['Pod', 'ReplicaSet', 'Event', 'PodMetrics'],
-  remedies: ['workload.set-resources'],
-  judge: ofWorkload((world, view) => {
-    const kills = view.eventful.flatMap((seen) => killOf(seen, world));
-    kills.sort(worstFirst);
+  failureModes: [1, 109],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event', 'PodMetrics'],
+  recommendations: ['workload.set-resources'],
+  analyze: forWorkload((cluster, view) => {
+    const kills = view.unstableContainers.flatMap((podContainer) => findOomKill(podContainer, cluster));
+    kills.sort(compareBySeverity);
     const worst = kills[0];
     if (worst === undefined) return { is: 'healthy' };
-    const same = kills.filter((kill) => kill.spec.name === worst.spec.name);
-    const usage = usageOf(world, worst.pod, worst.spec);
-    const before = higherBefore(view, worst);
-    const evidence = same.slice(0, 3).map((kill) => ({ from: podText(kill.pod), says: sentence(kill) }));
-    if (same.length > 3) evidence.push({ from: podText(worst.pod), says: `${same.length} pods show the same` });
+    const affected = kills.filter((kill) => kill.spec.name === worst.spec.name);
+    const usage = getContainerUsage(cluster, worst.pod, worst.spec);
+    const previous = findPreviousHigherLimit(view, worst);
+    const evidence = affected
+      .slice(0, 3)
+      .map((kill) => ({ from: formatPodRef(kill.pod), message: describeKill(kill) }));
+    if (affected.length > 3)
+      evidence.push({ from: formatPodRef(worst.pod), message: `${affected.length} pods are affected` });
     if (usage !== undefined) evidence.push(usage);
-    if (before !== undefined) evidence.push({ from: before.from, says: `ran with a memory limit of ${before.limit}` });
-    return finding(memoryLimitExceeded, world, {
+    if (previous !== undefined)
+      evidence.push({ from: previous.from, message: `ran with a memory limit of ${previous.limit}` });
+    return createFinding(memoryLimitExceeded, cluster, {
       view,
       container: worst.spec.name,
-      confidence: confidence(worst, same.length, usage?.memoryShare),
+      confidence: scoreConfidence(worst, affected.length, usage?.memoryShare),
       evidence,
       facts: {
         container: worst.spec.name,
         memoryLimit: worst.limit,
-        ...(before !== undefined && { lastGoodLimit: before.limit }),
+        ...(previous !== undefined && { lastGoodLimit: previous.limit }),
       },
-      remedies: [{ id: 'workload.set-resources', says: adviceOn(worst, before?.limit) }],
-      pods: same.map((kill) => kill.pod),
+      recommendations: [{ id: 'workload.set-resources', message: recommendLimit(worst, previous?.limit) }],
+      pods: affected.map((kill) => kill.pod),
     });
   }),
 };
 
-/** What the newest revision that ran allowed the same container, if that was more. */
-function higherBefore(view: WorkloadView, { spec, limit }: Kill): { from: string; limit: string } | undefined {
-  const good = lastGoodOf(view.earlier);
-  const then = good === undefined ? undefined : containerIn(good.template, spec.name)?.resources?.limits?.memory;
-  const [was, is] = [readQuantity(then), readQuantity(limit)];
-  return good === undefined || was === undefined || is === undefined || was <= is
+/** Returns the container's memory limit in the last working revision, if it was higher. */
+function findPreviousHigherLimit(
+  view: WorkloadView,
+  { spec, limit }: OomKill,
+): { from: string; limit: string } | undefined {
+  const lastGood = findLastGoodRevision(view.earlier);
+  const previous =
+    lastGood === undefined ? undefined : findContainer(lastGood.template, spec.name)?.resources?.limits?.memory;
+  const [previousBytes, currentBytes] = [parseQuantity(previous), parseQuantity(limit)];
+  return lastGood === undefined ||
+    previousBytes === undefined ||
+    currentBytes === undefined ||
+    previousBytes <= currentBytes
     ? undefined
-    : { from: good.from, limit: String(then) };
+    : { from: lastGood.from, limit: String(previous) };
 }
 
-function adviceOn({ spec, limit }: Kill, before: string | undefined): string {
-  if (before !== undefined)
-    return `Set the memory limit of ${spec.name} back to ${before}: with ${limit} it cannot run`;
-  if (!isBelowAnyProcess(spec)) return `Raise the memory limit of ${spec.name} above ${limit}`;
-  // `m` is a thousandth: right for CPU, and half a byte of memory.
-  const meant = /^(\d{1,9})m$/.exec(limit)?.[1];
-  return `Correct the memory limit of ${spec.name}: ${limit} is too little for any program${meant === undefined ? '; mind the unit' : `, ${meant}Mi was probably meant`}`;
+function recommendLimit({ spec, limit }: OomKill, previous: string | undefined): string {
+  if (previous !== undefined) return `Set the memory limit of ${spec.name} back to ${previous}: ${limit} is too low`;
+  if (!hasUnusableMemoryLimit(spec)) return `Raise the memory limit of ${spec.name} above ${limit}`;
+  // The suffix `m` means milli, so `512m` of memory is about half a byte.
+  const intendedMebibytes = /^(\d{1,9})m$/.exec(limit)?.[1];
+  return `Correct the memory limit of ${spec.name}: ${limit} is too low for any process${intendedMebibytes === undefined ? '; check the unit' : `; ${intendedMebibytes}Mi was probably intended`}`;
 }
 
-function killOf(seen: Seen, world: World): Kill[] {
-  const death = deathOf(seen.status, world.at);
-  const limit = seen.spec.resources?.limits?.memory;
-  if (death === undefined && limit !== undefined && seen.status.state?.waiting !== undefined) {
-    const refused = refusalOf(seen, world);
-    if (refused !== undefined) return [{ ...seen, death: refused, limit: String(limit) }];
+function findOomKill(podContainer: PodContainer, cluster: ClusterState): OomKill[] {
+  const termination = getRecentTermination(podContainer.status, cluster.at);
+  const limit = podContainer.spec.resources?.limits?.memory;
+  if (termination === undefined && limit !== undefined && podContainer.status.state?.waiting !== undefined) {
+    const startFailure = findStartFailure(podContainer, cluster);
+    if (startFailure !== undefined) return [{ ...podContainer, termination: startFailure, limit: String(limit) }];
   }
-  // Without a limit of its own the node ran out, which is another cause with another answer.
-  if (death === undefined || limit === undefined || !isMemoryKill(death)) return [];
-  return [{ ...seen, death, limit: String(limit) }];
+  // An OOM kill without a limit means that the node ran out of memory. See `nodeOutOfMemory`.
+  if (termination === undefined || limit === undefined || !isOomKill(termination)) return [];
+  return [{ ...podContainer, termination, limit: String(limit) }];
 }
 
-/** Refused before there was a process that could end. */
-function refusalOf(seen: Seen, world: World): Death | undefined {
-  const { reason = '', message = '' } = seen.status.state?.waiting ?? {};
-  const isRefused = (text: string) => tooLow.test(text) || isBelowAnyProcess(seen.spec);
-  const told = { exitCode: 128, startedAt: undefined, finishedAt: undefined };
+/** Represents a container or sandbox creation failure caused by the memory limit as a termination. */
+function findStartFailure(podContainer: PodContainer, cluster: ClusterState): Termination | undefined {
+  const { reason = '', message = '' } = podContainer.status.state?.waiting ?? {};
+  const isLimitError = (text: string) => LIMIT_TOO_LOW.test(text) || hasUnusableMemoryLimit(podContainer.spec);
+  const defaults = { exitCode: 128, startedAt: undefined, finishedAt: undefined };
   if (reason === 'CreateContainerError' || reason === 'RunContainerError')
-    return isRefused(message) ? { ...told, reason, message } : undefined;
+    return isLimitError(message) ? { ...defaults, reason, message } : undefined;
   if (reason !== 'ContainerCreating') return undefined;
-  const found = eventsOf(world, seen.pod);
+  const found = getObjectEvents(cluster, podContainer.pod);
   const event =
-    found.is === 'blind' ? undefined : found.events.findLast((each) => each.reason === 'FailedCreatePodSandBox');
-  if (event === undefined || !isRefused(event.message)) return undefined;
-  return { ...told, reason: event.reason, message: event.message };
+    found.is === 'unknown' ? undefined : found.events.findLast((item) => item.reason === 'FailedCreatePodSandBox');
+  if (event === undefined || !isLimitError(event.message)) return undefined;
+  return { ...defaults, reason: event.reason, message: event.message };
 }
 
-const worstFirst = (a: Kill, b: Kill): number =>
+const compareBySeverity = (a: OomKill, b: OomKill): number =>
   b.status.restartCount - a.status.restartCount ||
-  compare(a.spec.name, b.spec.name) ||
-  compare(a.pod.metadata.name, b.pod.metadata.name);
+  compareStrings(a.spec.name, b.spec.name) ||
+  compareStrings(a.pod.metadata.name, b.pod.metadata.name);
 
-function sentence(kill: Kill): string {
-  if (kill.status.restartCount === 0 && kill.death.finishedAt === undefined && kill.death.message !== '')
-    return `container ${kill.spec.name}: limit ${kill.limit}; ${kill.death.reason}: ${kill.death.message.slice(0, 300)}`;
-  const where = kill.status.state?.terminated === undefined ? 'lastState' : 'state';
-  const when = kill.death.finishedAt === undefined ? '' : ` at ${kill.death.finishedAt}`;
-  const now = kill.status.state?.waiting?.reason;
+function describeKill(kill: OomKill): string {
+  if (kill.status.restartCount === 0 && kill.termination.finishedAt === undefined && kill.termination.message !== '')
+    return `container ${kill.spec.name}: limit ${kill.limit}; ${kill.termination.reason}: ${kill.termination.message.slice(0, 300)}`;
+  const stateField = kill.status.state?.terminated === undefined ? 'lastState' : 'state';
+  const timeSuffix = kill.termination.finishedAt === undefined ? '' : ` at ${kill.termination.finishedAt}`;
+  const waitingReason = kill.status.state?.waiting?.reason;
   return (
-    `container ${kill.spec.name}: ${where} ${kill.death.reason}, exit ${kill.death.exitCode}${when}, ` +
-    `${kill.status.restartCount} restarts, limit ${kill.limit}${now === undefined ? '' : `, now ${now}`}`
+    `container ${kill.spec.name}: ${stateField} ${kill.termination.reason}, exit ${kill.termination.exitCode}${timeSuffix}, ` +
+    `${kill.status.restartCount} restarts, limit ${kill.limit}${waitingReason === undefined ? '' : `, now ${waitingReason}`}`
   );
 }
 
-/** One kill on a container that came back may be a spike; each repetition, pod and full reading makes chance less likely. */
-function confidence(worst: Kill, pods: number, share: number | undefined): number {
-  const down = worst.status.ready ? 0 : 0.08;
-  const again = Math.min(worst.status.restartCount, 4) * 0.03;
-  return 0.75 + down + again + (pods > 1 ? 0.02 : 0) + (share !== undefined && share >= 0.8 ? 0.03 : 0);
+/** A single kill may be a spike. Restarts, additional pods and high current usage raise the confidence. */
+function scoreConfidence(worst: OomKill, pods: number, utilization: number | undefined): number {
+  const notReadyBonus = worst.status.ready ? 0 : 0.08;
+  const restartBonus = Math.min(worst.status.restartCount, 4) * 0.03;
+  return (
+    0.75 +
+    notReadyBonus +
+    restartBonus +
+    (pods > 1 ? 0.02 : 0) +
+    (utilization !== undefined && utilization >= 0.8 ? 0.03 : 0)
+  );
 }

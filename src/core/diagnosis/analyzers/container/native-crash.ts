@@ -1,75 +1,85 @@
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, podText } from '../../finding.ts';
-import { heard } from '../../logs/heard.ts';
-import { containersOf, deathOf } from '../../pods/pod-state.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { lastGoodOf } from '../../workloads/revisions.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
+import { createFinding, formatPodRef } from '../../model/finding.ts';
+import { getLogSignals } from '../../model/logs/workload-signals.ts';
+import { getRecentTermination, listContainers } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
 
-/** 128 and the signal's number. */
-const signals: Readonly<Record<number, { name: string; says: string }>> = {
-  132: { name: 'SIGILL', says: 'used an instruction its processor does not have' },
-  134: { name: 'SIGABRT', says: 'gave up on itself' },
-  135: { name: 'SIGBUS', says: 'used memory that was taken away' },
-  136: { name: 'SIGFPE', says: 'divided by zero' },
-  139: { name: 'SIGSEGV', says: 'used memory that is not its own' },
-  159: { name: 'SIGSYS', says: 'made a system call that its seccomp profile forbids' },
+/** Keyed by exit code, which is 128 plus the signal number. */
+const FATAL_SIGNALS: Readonly<Record<number, { name: string; message: string }>> = {
+  132: { name: 'SIGILL', message: 'illegal CPU instruction' },
+  134: { name: 'SIGABRT', message: 'process aborted' },
+  135: { name: 'SIGBUS', message: 'bus error' },
+  136: { name: 'SIGFPE', message: 'arithmetic error' },
+  139: { name: 'SIGSEGV', message: 'segmentation fault' },
+  159: { name: 'SIGSYS', message: 'system call blocked by seccomp' },
 };
 
-const ABORTED = 134;
-const managed = /\bunhandled exception\b/i;
+const SIGABRT_EXIT_CODE = 134;
+const UNHANDLED_EXCEPTION = /\bunhandled exception\b/i;
 
+/** Detects a process that is terminated by a fatal signal such as SIGSEGV or SIGILL. */
 export const nativeCrash: Analyzer & { id: 'pod.native-crash' } = {
   id: 'pod.native-crash',
-  title: 'Program is ended by a fatal signal of its own making',
+  title: 'CrashLoopBackOff: process crashes with a fatal signal',
   version: 1,
-  modes: [7],
-  about: workloadKinds,
-  needs: ['Pod', 'ReplicaSet', 'Event'],
-  remedies: ['workload.roll-back', 'workload.set-image', 'workload.set-scheduling'],
-  judge: ofWorkload((world, view) => {
-    const crashes = view.troubles.flatMap(({ pod }) =>
-      containersOf(pod).flatMap((seen) => {
-        const code = deathOf(seen.status, world.at)?.exitCode ?? 0;
-        const signal = Object.hasOwn(signals, code) ? signals[code] : undefined;
-        return signal === undefined ? [] : [{ seen, code, signal }];
+  failureModes: [7],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.roll-back', 'workload.set-image', 'workload.set-scheduling'],
+  analyze: forWorkload((cluster, view) => {
+    const crashes = view.problems.flatMap(({ pod }) =>
+      listContainers(pod).flatMap((podContainer) => {
+        const code = getRecentTermination(podContainer.status, cluster.at)?.exitCode ?? 0;
+        const signal = Object.hasOwn(FATAL_SIGNALS, code) ? FATAL_SIGNALS[code] : undefined;
+        return signal === undefined ? [] : [{ podContainer, code, signal }];
       }),
     );
     const [first] = crashes;
     if (first === undefined) return { is: 'healthy' };
-    const { facts } = heard(world, view);
-    const told = facts[0];
-    // Runtimes abort when their heap is full or a file is missing, too: then the log says more than the signal.
-    if (facts.some(({ is }) => is !== 'crashed')) return { is: 'healthy' };
-    // Managed runtimes abort for any exception: the signal tells nothing, and the exception is the program's own.
-    if (first.code === ABORTED && (told === undefined || managed.test(told.line))) return { is: 'healthy' };
-    const { seen, code, signal } = first;
-    const { name } = seen.spec;
-    const good = lastGoodOf(view.earlier);
-    return finding(nativeCrash, world, {
+    const { signals } = getLogSignals(cluster, view);
+    const logSignal = signals[0];
+    // Runtimes also abort on a full heap or a missing file. The log error is then more specific than the signal.
+    if (signals.some(({ kind }) => kind !== 'crashed')) return { is: 'healthy' };
+    // Managed runtimes abort on any unhandled exception, which is an application error and not a native crash.
+    if (first.code === SIGABRT_EXIT_CODE && (logSignal === undefined || UNHANDLED_EXCEPTION.test(logSignal.line)))
+      return { is: 'healthy' };
+    const { podContainer, code, signal } = first;
+    const { name } = podContainer.spec;
+    const lastGood = findLastGoodRevision(view.earlier);
+    return createFinding(nativeCrash, cluster, {
       view,
       container: name,
-      confidence: (code === ABORTED ? 0.75 : 0.86) + (good === undefined ? 0 : 0.04),
+      confidence: (code === SIGABRT_EXIT_CODE ? 0.75 : 0.86) + (lastGood === undefined ? 0 : 0.04),
       evidence: [
         {
-          from: podText(seen.pod),
-          says: `container ${name}: exit ${code} (${signal.name}), it ${signal.says}, ${seen.status.restartCount} restarts`,
+          from: formatPodRef(podContainer.pod),
+          message: `container ${name}: exit ${code} (${signal.name}), ${signal.message}, ${podContainer.status.restartCount} restarts`,
         },
-        ...(told === undefined ? [] : [{ from: told.from, says: told.line }]),
+        ...(logSignal === undefined ? [] : [{ from: logSignal.from, message: logSignal.line }]),
       ],
       facts: { container: name, signal: signal.name },
-      remedies: [
-        ...(good === undefined
+      recommendations: [
+        ...(lastGood === undefined
           ? []
-          : [{ id: 'workload.roll-back' as const, says: `Go back to revision ${good.number}, which ran` }]),
+          : [
+              {
+                id: 'workload.roll-back' as const,
+                message: `Roll back to revision ${lastGood.number}, the last working revision`,
+              },
+            ]),
         code === 132
           ? {
               id: 'workload.set-scheduling',
-              says: `Run it on nodes with the processor ${name} is built for, or build it for older ones`,
+              message: `Schedule ${name} on nodes with the CPU features it requires, or rebuild it for older CPUs`,
             }
-          : { id: 'workload.set-image', says: `Take an image of ${name} without this bug; more memory would not help` },
+          : {
+              id: 'workload.set-image',
+              message: `Use an image of ${name} that fixes the crash; more memory will not help`,
+            },
       ],
-      pods: crashes.map((each) => each.seen.pod),
+      pods: crashes.map((crash) => crash.podContainer.pod),
     });
   }),
 };

@@ -1,89 +1,99 @@
-import { secondsBetween } from '../../../../contracts/instant.ts';
-import type { Pod } from '../../../../contracts/kube.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, type Line, podText } from '../../finding.ts';
-import { containersOf, type Death, deathOf, type Seen } from '../../pods/pod-state.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
-import { eventsOf } from '../../world/events.ts';
+import { secondsBetween } from '../../../../contracts/common/time.ts';
+import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
+import {
+  getRecentTermination,
+  listContainers,
+  type PodContainer,
+  type Termination,
+} from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
 
-/** The kernel's kill and the container's end are told by two clocks. */
-const TOGETHER_SECONDS = 120;
+/** Allowed difference between the node's OOM event and the container's termination time. */
+const CLOCK_SKEW_SECONDS = 120;
 
-interface Kill {
-  seen: Seen;
-  death: Death;
-  lines: Line[];
+interface OomKill {
+  podContainer: PodContainer;
+  termination: Termination;
+  evidence: Evidence[];
   confidence: number;
 }
 
+/** Detects containers that are killed by a node-level OOM instead of their own memory limit. */
 export const nodeOutOfMemory: Analyzer & { id: 'pod.node-out-of-memory' } = {
   id: 'pod.node-out-of-memory',
-  title: 'Killed because its node ran out of memory, not for a limit of its own',
+  title: 'OOMKilled: node ran out of memory',
   version: 1,
-  modes: [2],
-  about: workloadKinds,
-  needs: ['Pod', 'ReplicaSet', 'Event'],
-  remedies: ['workload.set-resources', 'escalate'],
-  judge: ofWorkload((world, view) => {
-    const kills = view.troubles.flatMap(({ pod }) => containersOf(pod).flatMap((seen) => killOf(world, seen)));
+  failureModes: [2],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-resources', 'escalate'],
+  analyze: forWorkload((cluster, view) => {
+    const kills = view.problems.flatMap(({ pod }) =>
+      listContainers(pod).flatMap((podContainer) => findOomKill(cluster, podContainer)),
+    );
     const [first] = kills;
     if (first === undefined) return { is: 'healthy' };
-    const { spec } = first.seen;
+    const { spec } = first.podContainer;
     const limit = spec.resources?.limits?.memory;
     const request = spec.resources?.requests?.memory;
-    const node = first.seen.pod.spec.nodeName;
-    return finding(nodeOutOfMemory, world, {
+    const node = first.podContainer.pod.spec.nodeName;
+    return createFinding(nodeOutOfMemory, cluster, {
       view,
       container: spec.name,
       confidence: first.confidence,
       evidence: [
-        ...first.lines,
+        ...first.evidence,
         {
-          from: podText(first.seen.pod),
-          says: `container ${spec.name} requests ${request ?? 'no'} memory, its limit is ${limit ?? 'none'}`,
+          from: formatPodRef(first.podContainer.pod),
+          message: `container ${spec.name} requests ${request ?? 'no'} memory, its limit is ${limit ?? 'none'}`,
         },
       ],
       facts: { container: spec.name },
-      remedies: [
+      recommendations: [
         {
           id: 'workload.set-resources',
-          says: `Let ${spec.name} request the memory it really uses, so that no node takes more than fits, and give it a limit`,
+          message: `Set the memory request of ${spec.name} to its actual usage so that nodes are not overcommitted, and add a limit`,
         },
-        { id: 'escalate', says: `Find out what else fills the memory of ${node ?? 'the node'}` },
+        { id: 'escalate', message: `Check what else is using memory on ${node ?? 'the node'}` },
       ],
-      pods: kills.map((each) => each.seen.pod),
-      ...(node === undefined ? {} : { because: [{ kind: 'Node', name: node }] }),
+      pods: kills.map((kill) => kill.podContainer.pod),
+      ...(node === undefined ? {} : { causedBy: [{ kind: 'Node', name: node }] }),
     });
   }),
 };
 
-function killOf(world: World, seen: Seen): Kill[] {
-  const death = deathOf(seen.status, world.at);
-  if (death?.exitCode !== 137 && death?.reason !== 'OOMKilled') return [];
-  const limit = seen.spec.resources?.limits?.memory;
-  const ended = {
-    from: podText(seen.pod),
-    says: `container ${seen.spec.name}: ${death.reason}, exit ${death.exitCode}`,
+function findOomKill(cluster: ClusterState, podContainer: PodContainer): OomKill[] {
+  const termination = getRecentTermination(podContainer.status, cluster.at);
+  if (termination?.exitCode !== 137 && termination?.reason !== 'OOMKilled') return [];
+  const limit = podContainer.spec.resources?.limits?.memory;
+  const exitEvidence = {
+    from: formatPodRef(podContainer.pod),
+    message: `container ${podContainer.spec.name}: ${termination.reason}, exit ${termination.exitCode}`,
   };
-  // Without a limit there is none it could have hit.
-  if (death.reason === 'OOMKilled')
-    return limit === undefined ? [{ seen, death, lines: [ended], confidence: 0.88 }] : [];
-  const told = nodeKill(world, seen.pod, death);
-  return told === undefined ? [] : [{ seen, death, lines: [ended, told], confidence: 0.8 }];
+  // A container without a limit can only be OOM-killed when the node runs out.
+  if (termination.reason === 'OOMKilled')
+    return limit === undefined ? [{ podContainer, termination, evidence: [exitEvidence], confidence: 0.88 }] : [];
+  const nodeEvidence = findNodeOomEvent(cluster, podContainer.pod, termination);
+  return nodeEvidence === undefined
+    ? []
+    : [{ podContainer, termination, evidence: [exitEvidence, nodeEvidence], confidence: 0.8 }];
 }
 
-/** Exit 137 alone may be anybody's SIGKILL: the node must tell of a memory kill at that time. */
-function nodeKill(world: World, pod: Pod, { finishedAt }: Death): Line | undefined {
+/** Any SIGKILL produces exit code 137, so require a node OOM event at about the same time. */
+function findNodeOomEvent(cluster: ClusterState, pod: Pod, { finishedAt }: Termination): Evidence | undefined {
   const { nodeName } = pod.spec;
   if (nodeName === undefined || finishedAt === undefined) return undefined;
-  const found = eventsOf(world, { kind: 'Node', metadata: { name: nodeName } });
-  if (found.is === 'blind') return undefined;
+  const found = getObjectEvents(cluster, { kind: 'Node', metadata: { name: nodeName } });
+  if (found.is === 'unknown') return undefined;
   const event = found.events.find(
     ({ reason, first, last }) =>
       /^(?:SystemOOM|OOMKilling)$/.test(reason) &&
-      secondsBetween(first ?? last ?? finishedAt, finishedAt) >= -TOGETHER_SECONDS &&
-      secondsBetween(finishedAt, last ?? first ?? finishedAt) >= -TOGETHER_SECONDS,
+      secondsBetween(first ?? last ?? finishedAt, finishedAt) >= -CLOCK_SKEW_SECONDS &&
+      secondsBetween(finishedAt, last ?? first ?? finishedAt) >= -CLOCK_SKEW_SECONDS,
   );
-  return event && { from: event.from, says: `${event.reason}: ${event.message.slice(0, 300)}` };
+  return event && { from: event.from, message: `${event.reason}: ${event.message.slice(0, 300)}` };
 }

@@ -1,83 +1,84 @@
 import canonicalize from 'canonicalize';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding } from '../../finding.ts';
-import { containersOf, deathOf, type Seen } from '../../pods/pod-state.ts';
-import { type ProbeName, probeNames } from '../../probes/probes.ts';
-import { containerIn } from '../../settings/environment.ts';
-import { type ChangedField, changedFields } from '../../workloads/changed-fields.ts';
-import { lastGoodOf } from '../../workloads/revisions.ts';
-import { viewWorkload } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
-import { probeImpatient } from './probe-impatient.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { createFinding } from '../../model/finding.ts';
+import { getRecentTermination, listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
+import { type ProbeName, probeNames } from '../../model/probes/container-probes.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { type ChangedField, diffTemplates } from '../../model/workloads/template-diff.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { probeMismatch } from './probe-mismatch.ts';
+import { probeTooAggressive } from './probe-too-aggressive.ts';
 import { probeWrongPort } from './probe-wrong-port.ts';
 
-/** Those who know what is wrong with the probe, where an event still tells. */
-const moreExact: readonly Analyzer[] = [probeWrongPort, probeMismatch, probeImpatient];
-const text = (value: unknown): string => canonicalize(value) ?? '';
+/** These take precedence, because they identify the exact problem while probe events are available. */
+const specificAnalyzers: readonly Analyzer[] = [probeWrongPort, probeMismatch, probeTooAggressive];
+const serialize = (value: unknown): string => canonicalize(value) ?? '';
 
+/** Detects a failing container whose only change since the last working revision is a probe. */
 export const probeChanged: Analyzer & { id: 'pod.probe-changed' } = {
   id: 'pod.probe-changed',
-  title: 'Nothing but a probe was changed, and since then it fails',
+  title: 'Pods fail after a probe change',
   version: 1,
-  modes: [8, 9, 10, 106],
-  about: workloadKinds,
-  needs: ['Pod', 'ReplicaSet', 'Event'],
-  remedies: ['workload.set-probe', 'workload.roll-back'],
-  judge(world, candidate) {
-    const viewed = viewWorkload(world, candidate);
-    if (viewed.is === 'blind') return viewed;
-    if (viewed.is === 'idle') return { is: 'healthy' };
-    const { view } = viewed;
-    const good = lastGoodOf(view.earlier);
-    if (good === undefined || view.troubles.length === 0) return { is: 'healthy' };
-    const changed = changedFields(good.template, view.template);
-    for (const seen of view.troubles.flatMap(({ pod }) => containersOf(pod))) {
-      const { name } = seen.spec;
-      const [then, now] = [containerIn(good.template, name), containerIn(view.template, name)];
-      const probe = onlyChange(changed, name);
+  failureModes: [8, 9, 10, 106],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-probe', 'workload.roll-back'],
+  analyze(cluster, candidate) {
+    const lookup = getWorkloadView(cluster, candidate);
+    if (lookup.is === 'unknown') return lookup;
+    if (lookup.is === 'idle') return { is: 'healthy' };
+    const { view } = lookup;
+    const lastGood = findLastGoodRevision(view.earlier);
+    if (lastGood === undefined || view.problems.length === 0) return { is: 'healthy' };
+    const changed = diffTemplates(lastGood.template, view.template);
+    for (const podContainer of view.problems.flatMap(({ pod }) => listContainers(pod))) {
+      const { name } = podContainer.spec;
+      const [previous, current] = [findContainer(lastGood.template, name), findContainer(view.template, name)];
+      const probe = findSoleProbeChange(changed, name);
       if (
         probe === undefined ||
-        now?.[probe] === undefined ||
-        !fits(probe, seen, deathOf(seen.status, world.at)?.exitCode)
+        current?.[probe] === undefined ||
+        !matchesProbeFailure(probe, podContainer, getRecentTermination(podContainer.status, cluster.at)?.exitCode)
       )
         continue;
-      if (moreExact.some((each) => each.judge(world, candidate).is === 'finding')) return { is: 'healthy' };
-      const before = then?.[probe];
-      return finding(probeChanged, world, {
+      if (specificAnalyzers.some((item) => item.analyze(cluster, candidate).is === 'finding')) return { is: 'healthy' };
+      const previousProbe = previous?.[probe];
+      return createFinding(probeChanged, cluster, {
         view,
         container: name,
         confidence: 0.85,
         evidence: [
           {
             from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
-            says: `${probe} of ${name} is now ${text(now[probe]).slice(0, 300)}`,
+            message: `${probe} of ${name} is now ${serialize(current[probe]).slice(0, 300)}`,
           },
           {
-            from: `replicaset/${view.namespace ?? ''}/${good.replicaSet}`,
-            says: `revision ${good.number} ran with ${before === undefined ? 'none' : text(before).slice(0, 300)}`,
+            from: `replicaset/${view.namespace ?? ''}/${lastGood.replicaSet}`,
+            message: `revision ${lastGood.number} ran with ${previousProbe === undefined ? 'none' : serialize(previousProbe).slice(0, 300)}`,
           },
         ],
         facts: { container: name, probe },
-        remedies: [
-          { id: 'workload.set-probe', says: `Take back the change of ${probe} of ${name}` },
-          { id: 'workload.roll-back', says: `Or go back to revision ${good.number}` },
+        recommendations: [
+          { id: 'workload.set-probe', message: `Revert the change to the ${probe} of ${name}` },
+          { id: 'workload.roll-back', message: `Or roll back to revision ${lastGood.number}` },
         ],
-        pods: view.troubles.map(({ pod }) => pod),
+        pods: view.problems.map(({ pod }) => pod),
       });
     }
     return { is: 'healthy' };
   },
 };
 
-/** The one probe of the container that differs, when nothing else of it does. */
-function onlyChange(changed: readonly ChangedField[], name: string): ProbeName | undefined {
-  const [field, ...more] = changed.filter(({ container }) => container === name).map((each) => each.field);
-  return more.length > 0 ? undefined : probeNames.find((each) => each === field);
+/** Returns the changed probe if it is the container's only changed field. */
+function findSoleProbeChange(changed: readonly ChangedField[], name: string): ProbeName | undefined {
+  const [field, ...otherFields] = changed.filter(({ container }) => container === name).map((item) => item.field);
+  return otherFields.length > 0 ? undefined : probeNames.find((item) => item === field);
 }
 
-/** Readiness leaves it running; the others kill it: gently, or by force where it does not listen. */
-function fits(probe: ProbeName, { status }: Seen, exitCode = 0): boolean {
+/** A failed readiness probe leaves the container running. Other probes stop it with SIGTERM, then SIGKILL. */
+function matchesProbeFailure(probe: ProbeName, { status }: PodContainer, exitCode = 0): boolean {
   if (probe === 'readinessProbe')
     return !status.ready && status.state?.running !== undefined && status.restartCount === 0;
   return (

@@ -1,226 +1,238 @@
-import type { Analyzer, BlindAnswer, World } from '../../analyzer.ts';
-import { finding, podText, type Remedy } from '../../finding.ts';
-import { lineOfSick } from '../../logs/line-of-sick.ts';
-import { containersOf, type Seen } from '../../pods/pod-state.ts';
-import { type ProbeFailure, probeFailuresOf } from '../../probes/probe-failures.ts';
-import { speaksTls } from '../../probes/speaks-tls.ts';
-import { containerIn } from '../../settings/environment.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { lastGoodOf } from '../../workloads/revisions.ts';
-import type { WorkloadView } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { createFinding, formatPodRef, type Recommendation } from '../../model/finding.ts';
+import { findLineInUnhealthyPods } from '../../model/logs/search.ts';
+import { listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
+import { listProbeFailures, type ProbeFailure } from '../../model/probes/container-probes.ts';
+import { servesTls } from '../../model/probes/listeners.ts';
+import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 
-interface Row {
-  /** The part of the probe that does not fit. */
-  wrong: 'path' | 'scheme' | 'host' | 'protocol' | 'command' | 'service';
+interface Rule {
+  /** The misconfigured part of the probe. */
+  field: 'path' | 'scheme' | 'host' | 'protocol' | 'command' | 'service';
   handler: 'httpGet' | 'tcpSocket' | 'grpc' | 'exec';
-  when: RegExp;
-  /** The answer means this only where the container speaks TLS on that port. */
-  ofTls?: true;
-  /** The answer means this only where the log refuses the address of the pod as a host. */
-  ofHost?: true;
-  says: string;
+  pattern: RegExp;
+  /** Applies only if the container serves TLS on the probed port. */
+  requiresTls?: true;
+  /** Applies only if the log shows that the pod IP was rejected as a Host header. */
+  requiresHostError?: true;
+  message: string;
   fix: string;
 }
 
 /**
- * Answers that prove that somebody is there and was asked in the wrong way. Sources: net/http, grpc-go and the kubelet's
- * probers; a server's error page (5xx) is no such proof.
+ * Responses that show a running application and a misconfigured probe. A 5xx response does not qualify. Taken from
+ * net/http, grpc-go and the kubelet's probers.
  */
-const rows: readonly Row[] = [
+const rules: readonly Rule[] = [
   {
-    wrong: 'scheme',
+    field: 'scheme',
     handler: 'httpGet',
-    when: /server gave HTTP response to HTTPS client/i,
-    says: 'asks by HTTPS, the container answers in plain HTTP',
+    pattern: /server gave HTTP response to HTTPS client/i,
+    message: 'uses HTTPS, but the container serves plain HTTP',
     fix: 'Set its scheme to HTTP',
   },
   {
-    wrong: 'scheme',
+    field: 'scheme',
     handler: 'httpGet',
-    when: /malformed HTTP (?:response|status code|version) "\\x1[56]\\x03|HTTP request (?:was sent )?to an? HTTPS/i,
-    says: 'asks by plain HTTP, the container answers in TLS',
+    pattern: /malformed HTTP (?:response|status code|version) "\\x1[56]\\x03|HTTP request (?:was sent )?to an? HTTPS/i,
+    message: 'uses plain HTTP, but the container serves TLS',
     fix: 'Set its scheme to HTTPS',
   },
   {
-    wrong: 'scheme',
+    field: 'scheme',
     handler: 'httpGet',
-    when: /statuscode: 400\b|: EOF\b|connection reset by peer/i,
-    ofTls: true,
-    says: 'asks a TLS port by plain HTTP',
+    pattern: /statuscode: 400\b|: EOF\b|connection reset by peer/i,
+    requiresTls: true,
+    message: 'sends plain HTTP to a TLS port',
     fix: 'Set its scheme to HTTPS',
   },
   {
-    wrong: 'protocol',
+    field: 'protocol',
     handler: 'httpGet',
-    when: /malformed HTTP (?:response|status code|version)|frame too large|unexpected HTTP\/2/i,
-    says: 'asks by HTTP, the container speaks another protocol',
-    fix: 'Ask by grpc where it serves gRPC, by tcpSocket otherwise',
+    pattern: /malformed HTTP (?:response|status code|version)|frame too large|unexpected HTTP\/2/i,
+    message: 'uses HTTP, but the container serves another protocol',
+    fix: 'Use a grpc probe for a gRPC server, or tcpSocket otherwise',
   },
   {
-    wrong: 'path',
+    field: 'path',
     handler: 'httpGet',
-    when: /statuscode: (?:404|405|410)\b/i,
-    says: 'asks for a path that the container does not serve',
-    fix: 'Ask for a path that it serves',
+    pattern: /statuscode: (?:404|405|410)\b/i,
+    message: 'requests a path that the container does not serve',
+    fix: 'Use a path that the application serves',
   },
   {
-    wrong: 'host',
+    field: 'host',
     handler: 'httpGet',
-    when: /statuscode: (?:400|403)\b/i,
-    ofHost: true,
-    says: 'asks for the address of the pod, and the container answers to names it knows',
-    fix: 'Let it send a Host header that the program allows, or let the program allow every host on that path',
+    pattern: /statuscode: (?:400|403)\b/i,
+    requiresHostError: true,
+    message: 'sends the pod IP as the Host header, which the application rejects',
+    fix: 'Set an allowed Host header on the probe, or allow any host on that path',
   },
   {
-    wrong: 'path',
+    field: 'path',
     handler: 'httpGet',
-    when: /statuscode: (?:401|403)\b/i,
-    says: 'asks for a path that only opens to who signs in',
-    fix: 'Ask for a path that is open to everybody',
+    pattern: /statuscode: (?:401|403)\b/i,
+    message: 'requests a path that requires authentication',
+    fix: 'Use a path that does not require authentication',
   },
   {
-    wrong: 'service',
+    field: 'service',
     handler: 'grpc',
-    when: /does not implement the grpc health protocol|unknown service/i,
-    says: 'asks for a gRPC health service that the container does not have',
-    fix: 'Ask by tcpSocket, or let the program serve grpc.health.v1.Health under the name that is asked for',
+    pattern: /does not implement the grpc health protocol|unknown service/i,
+    message: 'calls a gRPC health service that the container does not implement',
+    fix: 'Use tcpSocket, or implement grpc.health.v1.Health for the requested service name',
   },
   {
-    wrong: 'protocol',
+    field: 'protocol',
     handler: 'grpc',
-    when: /looked like an HTTP\/1|server preface|first record does not look like a TLS/i,
-    says: 'asks by gRPC, the container speaks another protocol',
-    fix: 'Ask by httpGet or tcpSocket',
+    pattern: /looked like an HTTP\/1|server preface|first record does not look like a TLS/i,
+    message: 'uses gRPC, but the container serves another protocol',
+    fix: 'Use httpGet or tcpSocket',
   },
   {
-    wrong: 'command',
+    field: 'command',
     handler: 'exec',
-    when: /executable file.{0,300}not found|exec: .{0,300}(?:no such file|permission denied)|: (?:command )?not found\b|exec failed.{0,400}no such file/i,
-    says: 'runs a command that is not in the image',
-    fix: 'Give it a command that the image has',
+    pattern:
+      /executable file.{0,300}not found|exec: .{0,300}(?:no such file|permission denied)|: (?:command )?not found\b|exec failed.{0,400}no such file/i,
+    message: 'runs a command that is not in the image',
+    fix: 'Use a command that exists in the image',
   },
   {
-    wrong: 'command',
+    field: 'command',
     handler: 'exec',
-    when: /no such file or directory|can't open '/i,
-    says: 'looks for a file that is not there',
-    fix: 'Let it look for what the program really makes',
+    pattern: /no such file or directory|can't open '/i,
+    message: 'checks a file that does not exist',
+    fix: 'Check a file that the application creates',
   },
 ];
 
-interface Wrong {
-  row: Row;
-  seen: Seen;
+interface Mismatch {
+  rule: Rule;
+  podContainer: PodContainer;
   failure: ProbeFailure;
-  asked: string | undefined;
+  configured: string | undefined;
 }
 
+/** Detects a probe whose path, scheme, host, protocol or command does not match the application. */
 export const probeMismatch: Analyzer & { id: 'pod.probe-mismatch' } = {
   id: 'pod.probe-mismatch',
-  title: 'Probe asks in a way the container does not answer',
+  title: 'Unhealthy: probe does not match the application',
   version: 1,
-  modes: [106, 9],
-  about: workloadKinds,
-  needs: ['Pod', 'ReplicaSet', 'Event'],
-  remedies: ['workload.set-probe', 'workload.roll-back'],
-  judge: ofWorkload((world, view) => {
-    const wrongs: Wrong[] = [];
-    let blind: BlindAnswer | undefined;
-    for (const seen of view.troubles.flatMap(({ pod }) => containersOf(pod))) {
-      const found = wrongsOf(world, seen, view);
-      if ('is' in found) blind ??= found;
-      else wrongs.push(...found);
+  failureModes: [106, 9],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-probe', 'workload.roll-back'],
+  analyze: forWorkload((cluster, view) => {
+    const mismatches: Mismatch[] = [];
+    let gap: UnknownResult | undefined;
+    for (const podContainer of view.problems.flatMap(({ pod }) => listContainers(pod))) {
+      const found = findMismatches(cluster, podContainer, view);
+      if ('is' in found) gap ??= found;
+      else mismatches.push(...found);
     }
-    const [first] = wrongs;
-    if (first === undefined) return blind ?? { is: 'healthy' };
-    const { row, seen, failure, asked } = first;
-    const good = lastGoodOf(view.earlier);
-    const before = askedBy(
-      containerIn(good?.template ?? { spec: { containers: [] } }, seen.spec.name)?.[failure.probe],
-      row,
+    const [first] = mismatches;
+    if (first === undefined) return gap ?? { is: 'healthy' };
+    const { rule, podContainer, failure, configured } = first;
+    const lastGood = findLastGoodRevision(view.earlier);
+    const previous = getProbeSetting(
+      findContainer(lastGood?.template ?? { spec: { containers: [] } }, podContainer.spec.name)?.[failure.probe],
+      rule,
     );
-    const moved = good !== undefined && before !== asked;
-    const back: Remedy[] =
-      good === undefined
+    const hasChanged = lastGood !== undefined && previous !== configured;
+    const rollback: Recommendation[] =
+      lastGood === undefined
         ? []
         : [
             {
               id: 'workload.roll-back',
-              says: `Or go back to revision ${good.number}, which answered ${failure.probe}`,
+              message: `Or roll back to revision ${lastGood.number}, which passed its ${failure.probe}`,
             },
           ];
     const hint =
-      moved && before !== undefined && row.wrong !== 'command'
-        ? `; revision ${good.number} was asked for ${before}`
+      hasChanged && previous !== undefined && rule.field !== 'command'
+        ? `; revision ${lastGood.number} used ${previous}`
         : '';
-    return finding(probeMismatch, world, {
+    return createFinding(probeMismatch, cluster, {
       view,
-      container: seen.spec.name,
-      confidence: 0.82 + (moved ? 0.1 : 0) + (failure.event.count >= 3 ? 0.04 : 0),
+      container: podContainer.spec.name,
+      confidence: 0.82 + (hasChanged ? 0.1 : 0) + (failure.event.count >= 3 ? 0.04 : 0),
       evidence: [
-        { from: failure.event.from, says: `Unhealthy x${failure.event.count}: ${failure.event.message.slice(0, 300)}` },
         {
-          from: podText(seen.pod),
-          says: `${failure.probe} of ${seen.spec.name} ${row.says}${asked === undefined ? '' : `: ${asked}`}`,
+          from: failure.event.from,
+          message: `Unhealthy x${failure.event.count}: ${failure.event.message.slice(0, 300)}`,
+        },
+        {
+          from: formatPodRef(podContainer.pod),
+          message: `${failure.probe} of ${podContainer.spec.name} ${rule.message}${configured === undefined ? '' : `: ${configured}`}`,
         },
       ],
       facts: {
-        container: seen.spec.name,
+        container: podContainer.spec.name,
         probe: failure.probe,
-        wrong: row.wrong,
-        ...(asked === undefined ? {} : { asked }),
+        field: rule.field,
+        ...(configured === undefined ? {} : { configured }),
       },
-      remedies: [
-        { id: 'workload.set-probe', says: `${failure.probe} of ${seen.spec.name}: ${lower(row.fix)}${hint}` },
-        ...back,
+      recommendations: [
+        {
+          id: 'workload.set-probe',
+          message: `${failure.probe} of ${podContainer.spec.name}: ${lowercaseFirst(rule.fix)}${hint}`,
+        },
+        ...rollback,
       ],
-      pods: wrongs.filter((each) => each.row === row).map((each) => each.seen.pod),
+      pods: mismatches.filter((item) => item.rule === rule).map((item) => item.podContainer.pod),
     });
   }),
 };
 
-function wrongsOf(world: World, seen: Seen, view: WorkloadView): Wrong[] | BlindAnswer {
-  const failures = probeFailuresOf(world, seen);
+function findMismatches(
+  cluster: ClusterState,
+  podContainer: PodContainer,
+  view: WorkloadView,
+): Mismatch[] | UnknownResult {
+  const failures = listProbeFailures(cluster, podContainer);
   if ('is' in failures) return failures;
   return failures.flatMap((failure) => {
-    const probe = containerIn(view.template, seen.spec.name)?.[failure.probe];
+    const probe = findContainer(view.template, podContainer.spec.name)?.[failure.probe];
     const port = probe?.httpGet?.port;
-    const row = rows.find(
-      (each) =>
-        probe?.[each.handler] !== undefined &&
-        each.when.test(failure.says) &&
-        (!each.ofHost || refusesHost(world, seen, view)) &&
-        (!each.ofTls || (port !== undefined && probe.httpGet?.scheme !== 'HTTPS' && speaksTls(world, seen, port))),
+    const rule = rules.find(
+      (item) =>
+        probe?.[item.handler] !== undefined &&
+        item.pattern.test(failure.message) &&
+        (!item.requiresHostError || rejectsHostHeader(cluster, podContainer, view)) &&
+        (!item.requiresTls ||
+          (port !== undefined && probe.httpGet?.scheme !== 'HTTPS' && servesTls(cluster, podContainer, port))),
     );
-    // A server may answer 404 until all of it is loaded.
-    const isPatient = failure.event.count >= (probe?.failureThreshold ?? 3);
-    if (row === undefined || !isPatient) return [];
-    const asked = askedBy(probe, row);
-    // A mesh rewrites the probes of the pod and leaves the template: what fails then is not what the template says.
-    if (asked !== askedBy(seen.spec[failure.probe], row)) return [];
-    return [{ row, seen, failure, asked }];
+    // A server may return 404 until it has finished loading.
+    const reachedThreshold = failure.event.count >= (probe?.failureThreshold ?? 3);
+    if (rule === undefined || !reachedThreshold) return [];
+    const configured = getProbeSetting(probe, rule);
+    // A service mesh may rewrite the pod's probes. The failing probe is then not the one in the template.
+    if (configured !== getProbeSetting(podContainer.spec[failure.probe], rule)) return [];
+    return [{ rule, podContainer, failure, configured }];
   });
 }
 
-/** The kubelet asks for the pod by its address. Django, Rails and ASP.NET say whom they turned away. */
-const refusesHost = (world: World, { pod }: Seen, view: WorkloadView): boolean =>
+/** The kubelet sends the pod IP as the Host header. Django, Rails and ASP.NET log the hosts that they reject. */
+const rejectsHostHeader = (cluster: ClusterState, { pod }: PodContainer, view: WorkloadView): boolean =>
   pod.status?.podIP !== undefined &&
-  lineOfSick(
-    world,
+  findLineInUnhealthyPods(
+    cluster,
     view,
     pod.status.podIP,
     /(?<host>(?:invalid|blocked|disallowed|not allowed).{0,20}host|\bhost\b.{0,60}(?:not allowed|not match))/i,
   ) !== undefined;
 
-/** What the probe asks for, as far as the row is about it. */
-function askedBy(probe: Seen['spec']['readinessProbe'], { handler, wrong }: Row): string | undefined {
+/** Returns the probe's command, path or scheme, whichever the rule concerns. */
+function getProbeSetting(probe: PodContainer['spec']['readinessProbe'], { handler, field }: Rule): string | undefined {
   if (handler === 'exec') {
     const { command } = (probe?.exec ?? {}) as { command?: unknown };
     return Array.isArray(command) ? command.join(' ').slice(0, 200) : undefined;
   }
-  if (handler !== 'httpGet' || probe?.httpGet === undefined || wrong === 'host') return undefined;
-  return wrong === 'path' ? (probe.httpGet.path ?? '/') : (probe.httpGet.scheme ?? 'HTTP');
+  if (handler !== 'httpGet' || probe?.httpGet === undefined || field === 'host') return undefined;
+  return field === 'path' ? (probe.httpGet.path ?? '/') : (probe.httpGet.scheme ?? 'HTTP');
 }
 
-const lower = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
+const lowercaseFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);

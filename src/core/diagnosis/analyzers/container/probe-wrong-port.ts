@@ -1,174 +1,219 @@
-import type { Analyzer, BlindAnswer, World } from '../../analyzer.ts';
-import { finding, type Line, podText } from '../../finding.ts';
-import { ageSeconds, type Seen } from '../../pods/pod-state.ts';
+import { getObjectEvents, type NormalizedEvent } from '../../model/cluster-state/events.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
+import { ageSeconds, type PodContainer } from '../../model/pods/pod-state.ts';
 import {
-  aimOf,
-  fittingPort,
-  isRefused,
-  type ProbeAim,
-  portsText,
+  findLikelyProbePort,
+  formatPorts,
+  getProbeTarget,
+  isProbeConnectionRefused,
+  type ProbeTarget,
   probeNames,
   resolvePort,
-} from '../../probes/probes.ts';
-import { containerIn } from '../../settings/environment.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { lastGoodOf } from '../../workloads/revisions.ts';
-import type { WorkloadView } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
-import { eventsOf, type SeenEvent } from '../../world/events.ts';
+} from '../../model/probes/container-probes.ts';
+import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 
-/** A port that was never declared may still open late: without a better port before, refusals must last this long. */
-const PATIENCE_SECONDS = 30;
-/** A probe that has been quiet for longer no longer fails. */
-const FRESH_SECONDS = 600;
+/** An undeclared port may still open late. Unless an earlier revision used another port, wait this long. */
+const GRACE_SECONDS = 30;
+/** A probe without a failure in this window is considered to be passing. */
+const MAX_AGE_SECONDS = 600;
 
-interface Wrong {
-  seen: Seen;
-  aim: ProbeAim;
-  /** Absent where events are gone and the revisions alone prove it. */
-  event?: SeenEvent;
-  right: number | string;
-  why: Line;
+interface PortMismatch {
+  podContainer: PodContainer;
+  target: ProbeTarget;
+  /** Absent if events have expired and the revision history is the only evidence. */
+  event?: NormalizedEvent;
+  correctPort: number | string;
+  reason: Evidence;
   confidence: number;
 }
 
+/** Detects a probe that targets a closed port, and determines the correct port. */
 export const probeWrongPort: Analyzer & { id: 'pod.probe-wrong-port' } = {
   id: 'pod.probe-wrong-port',
-  title: 'Probe asks a port the container does not serve',
+  title: 'Unhealthy: probe targets the wrong port',
   version: 1,
-  modes: [9, 106],
-  about: workloadKinds,
-  needs: ['Pod', 'ReplicaSet', 'Event'],
-  remedies: ['workload.set-probe'],
-  judge: ofWorkload((world, view) => {
-    const wrongs: Wrong[] = [];
-    let blind: BlindAnswer | undefined;
-    for (const seen of view.eventful) {
+  failureModes: [9, 106],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-probe'],
+  analyze: forWorkload((cluster, view) => {
+    const mismatches: PortMismatch[] = [];
+    let gap: UnknownResult | undefined;
+    for (const podContainer of view.unstableContainers) {
       for (const probe of probeNames) {
-        const aim = aimOf(containerIn(view.template, seen.spec.name), probe);
-        if (aim === undefined || !isTroubled(seen, aim)) continue;
-        const right = rightPort(view, seen, aim);
-        if (right === undefined) continue;
-        const refused = refusals(world, seen, aim);
-        if (isProven(view, seen, aim, right.before, refused)) wrongs.push({ seen, aim, ...right, confidence: 0.85 });
-        else if ('is' in refused) blind ??= refused;
-        else if (refused.event !== undefined && isPatient(world, seen, refused.event, right.before)) {
-          const repeated = refused.event.count >= aim.failureThreshold ? 0.06 : 0;
-          wrongs.push({ seen, aim, event: refused.event, ...right, confidence: right.confidence + repeated });
+        const target = getProbeTarget(findContainer(view.template, podContainer.spec.name), probe);
+        if (target === undefined || !isAffectedByProbe(podContainer, target)) continue;
+        const correction = findCorrectPort(view, podContainer, target);
+        if (correction === undefined) continue;
+        const refused = findRefusedConnections(cluster, podContainer, target);
+        if (isProvenByRevisions(view, podContainer, target, correction.fromRevision, refused))
+          mismatches.push({ podContainer, target, ...correction, confidence: 0.85 });
+        else if ('is' in refused) gap ??= refused;
+        else if (
+          refused.event !== undefined &&
+          isPastGracePeriod(cluster, podContainer, refused.event, correction.fromRevision)
+        ) {
+          const repeatBonus = refused.event.count >= target.failureThreshold ? 0.06 : 0;
+          mismatches.push({
+            podContainer,
+            target,
+            event: refused.event,
+            ...correction,
+            confidence: correction.confidence + repeatBonus,
+          });
         }
       }
     }
-    const [first] = wrongs;
-    if (first === undefined) return blind ?? { is: 'healthy' };
-    const same = wrongs.filter(
-      (each) => each.seen.spec.name === first.seen.spec.name && each.aim.probe === first.aim.probe,
+    const [first] = mismatches;
+    if (first === undefined) return gap ?? { is: 'healthy' };
+    const affected = mismatches.filter(
+      (item) =>
+        item.podContainer.spec.name === first.podContainer.spec.name && item.target.probe === first.target.probe,
     );
-    const { seen, aim, event } = first;
-    const state = seen.status.ready ? 'ready' : 'not ready';
-    return finding(probeWrongPort, world, {
+    const { podContainer, target, event } = first;
+    const state = podContainer.status.ready ? 'ready' : 'not ready';
+    return createFinding(probeWrongPort, cluster, {
       view,
-      container: seen.spec.name,
+      container: podContainer.spec.name,
       confidence: first.confidence,
       evidence: [
         {
-          from: podText(seen.pod),
-          says: `container ${seen.spec.name} runs, ${state}, ${seen.status.restartCount} restarts`,
+          from: formatPodRef(podContainer.pod),
+          message: `container ${podContainer.spec.name} is running, ${state}, ${podContainer.status.restartCount} restarts`,
         },
         ...(event === undefined
           ? []
-          : [{ from: event.from, says: `${event.reason} x${event.count}: ${event.message.slice(0, 300)}` }]),
+          : [{ from: event.from, message: `${event.reason} x${event.count}: ${event.message.slice(0, 300)}` }]),
         {
-          from: podText(seen.pod),
-          says: `${aim.probe} ${aim.handler} asks port ${aim.port}; declared: ${portsText(seen.spec)}`,
+          from: formatPodRef(podContainer.pod),
+          message: `${target.probe} ${target.handler} targets port ${target.port}; declared: ${formatPorts(podContainer.spec)}`,
         },
-        first.why,
+        first.reason,
       ],
       facts: {
-        container: seen.spec.name,
-        probe: aim.probe,
-        handler: aim.handler,
-        port: aim.port,
-        rightPort: first.right,
+        container: podContainer.spec.name,
+        probe: target.probe,
+        handler: target.handler,
+        port: target.port,
+        expectedPort: first.correctPort,
       },
-      remedies: [{ id: 'workload.set-probe', says: `Point ${aim.probe} of ${seen.spec.name} at port ${first.right}` }],
-      pods: same.map((each) => each.seen.pod),
+      recommendations: [
+        {
+          id: 'workload.set-probe',
+          message: `Point ${target.probe} of ${podContainer.spec.name} at port ${first.correctPort}`,
+        },
+      ],
+      pods: affected.map((item) => item.podContainer.pod),
     });
   }),
 };
 
-/** Readiness keeps it out of service without a restart; liveness and startup kill it, ready or not. */
-function isTroubled({ status }: Seen, aim: ProbeAim): boolean {
-  if (aim.probe === 'readinessProbe') return !status.ready && status.state?.running !== undefined;
+/** Readiness failures make a container unready. Liveness and startup failures restart it, even if it is ready now. */
+function isAffectedByProbe({ status }: PodContainer, target: ProbeTarget): boolean {
+  if (target.probe === 'readinessProbe') return !status.ready && status.state?.running !== undefined;
   return status.restartCount > 0 || !status.ready;
 }
 
-/** The port it should ask, and how we know; undefined when the present one may well be right. */
-function rightPort(view: WorkloadView, seen: Seen, aim: ProbeAim) {
-  // A mesh rewrites the probes of the pod and leaves the template: what fails then is not what the template says.
-  if (aimOf(seen.spec, aim.probe)?.port !== aim.port) return undefined;
-  const port = resolvePort(seen.spec, aim.port);
-  const others = [...seen.pod.spec.containers, ...(seen.pod.spec.initContainers ?? [])];
-  const elsewhere = others.some(
-    (other) => other.name !== seen.spec.name && other.ports?.some((each) => each.containerPort === port),
+/** Returns the correct port with supporting evidence, or undefined if the current port may be correct. */
+function findCorrectPort(view: WorkloadView, podContainer: PodContainer, target: ProbeTarget) {
+  // A service mesh may rewrite the pod's probes. The failing probe is then not the one in the template.
+  if (getProbeTarget(podContainer.spec, target.probe)?.port !== target.port) return undefined;
+  const port = resolvePort(podContainer.spec, target.port);
+  const containers = [...podContainer.pod.spec.containers, ...(podContainer.pod.spec.initContainers ?? [])];
+  const belongsToOtherContainer = containers.some(
+    (other) => other.name !== podContainer.spec.name && other.ports?.some((item) => item.containerPort === port),
   );
-  if (elsewhere) return undefined;
-  const good = lastGoodOf(view.earlier);
-  const then = good === undefined ? undefined : containerIn(good.template, seen.spec.name);
-  const before = aimOf(then, aim.probe);
-  if (good !== undefined && then !== undefined && before !== undefined) {
-    const from = good.from;
-    const was = resolvePort(then, before.port);
-    // It ran with this very port: the port is right and something else is wrong.
-    if (was === port && port !== undefined) return undefined;
-    // The port the good one asked must still lead somewhere in the container as it is now.
-    if (before.handler === aim.handler && was !== undefined && resolvePort(seen.spec, before.port) === was) {
-      const why = { from, says: `revision ${good.number} ran with ${aim.probe} on port ${before.port}` };
-      // A number is answered with a number, whatever the older template wrote: it is the smaller change to read.
-      const right = typeof aim.port === 'number' ? was : before.port;
-      return { right, why, before: true, confidence: 0.9 };
+  if (belongsToOtherContainer) return undefined;
+  const lastGood = findLastGoodRevision(view.earlier);
+  const previous = lastGood === undefined ? undefined : findContainer(lastGood.template, podContainer.spec.name);
+  const previousTarget = getProbeTarget(previous, target.probe);
+  if (lastGood !== undefined && previous !== undefined && previousTarget !== undefined) {
+    const from = lastGood.from;
+    const previousPort = resolvePort(previous, previousTarget.port);
+    // The last working revision used the same port, so the cause is something else.
+    if (previousPort === port && port !== undefined) return undefined;
+    // The previous port must still resolve to the same number in the current container.
+    if (
+      previousTarget.handler === target.handler &&
+      previousPort !== undefined &&
+      resolvePort(podContainer.spec, previousTarget.port) === previousPort
+    ) {
+      const reason = {
+        from,
+        message: `revision ${lastGood.number} ran with ${target.probe} on port ${previousTarget.port}`,
+      };
+      // Replace a number with a number, even if the old template used a name, to keep the diff easy to read.
+      const correctPort = typeof target.port === 'number' ? previousPort : previousTarget.port;
+      return { correctPort, reason, fromRevision: true, confidence: 0.9 };
     }
   }
-  if (port !== undefined && seen.spec.ports?.some((each) => each.containerPort === port)) return undefined;
-  const fit = fittingPort(seen.spec, aim.handler);
-  if (fit === undefined) return undefined;
-  const right =
-    typeof aim.port === 'string' && fit.name !== undefined && aim.handler !== 'grpc' ? fit.name : fit.containerPort;
-  const why = {
-    from: podText(seen.pod),
-    says: `port ${portsText({ ...seen.spec, ports: [fit] })} is the one declared port that fits`,
+  if (port !== undefined && podContainer.spec.ports?.some((item) => item.containerPort === port)) return undefined;
+  const likelyPort = findLikelyProbePort(podContainer.spec, target.handler);
+  if (likelyPort === undefined) return undefined;
+  const correctPort =
+    typeof target.port === 'string' && likelyPort.name !== undefined && target.handler !== 'grpc'
+      ? likelyPort.name
+      : likelyPort.containerPort;
+  const reason = {
+    from: formatPodRef(podContainer.pod),
+    message: `port ${formatPorts({ ...podContainer.spec, ports: [likelyPort] })} is the only suitable declared port`,
   };
-  return { right, why, before: false, confidence: 0.82 };
+  return { correctPort, reason, fromRevision: false, confidence: 0.82 };
 }
 
-type Refusals = { event: SeenEvent | undefined; silent: boolean } | BlindAnswer;
+type RefusedConnections = { event: NormalizedEvent | undefined; hasNoEvents: boolean } | UnknownResult;
 
 /**
- * Events are gone after an hour, and many dumps have none. The same image that was ready when another port was asked, and stays
- * unready since, is proof enough where nobody tells otherwise.
+ * Events expire after an hour and many snapshots omit them. Without events, it is enough that the same image was ready
+ * with another probe port and is unready now.
  */
-function isProven(view: WorkloadView, seen: Seen, aim: ProbeAim, before: boolean, refused: Refusals): boolean {
-  if (!before || aim.probe !== 'readinessProbe' || !('is' in refused || refused.silent)) return false;
-  const good = lastGoodOf(view.earlier);
-  const same = good !== undefined && containerIn(good.template, seen.spec.name)?.image === seen.spec.image;
-  return same && view.troubles.some(({ pod, symptom }) => pod === seen.pod && symptom === 'not-ready');
+function isProvenByRevisions(
+  view: WorkloadView,
+  podContainer: PodContainer,
+  target: ProbeTarget,
+  fromRevision: boolean,
+  refused: RefusedConnections,
+): boolean {
+  if (!fromRevision || target.probe !== 'readinessProbe' || !('is' in refused || refused.hasNoEvents)) return false;
+  const lastGood = findLastGoodRevision(view.earlier);
+  const isSameImage =
+    lastGood !== undefined &&
+    findContainer(lastGood.template, podContainer.spec.name)?.image === podContainer.spec.image;
+  return isSameImage && view.problems.some(({ pod, symptom }) => pod === podContainer.pod && symptom === 'not-ready');
 }
 
-/** All events are read: the latest is often another. */
-function refusals(world: World, seen: Seen, aim: ProbeAim): Refusals {
-  const found = eventsOf(world, seen.pod);
-  if (found.is === 'blind') return found;
-  const port = resolvePort(seen.spec, aim.port);
+/** Searches all probe events, because the latest one is often unrelated. */
+function findRefusedConnections(
+  cluster: ClusterState,
+  podContainer: PodContainer,
+  target: ProbeTarget,
+): RefusedConnections {
+  const found = getObjectEvents(cluster, podContainer.pod);
+  if (found.is === 'unknown') return found;
+  const port = resolvePort(podContainer.spec, target.port);
   const failed = found.events.filter(
-    (event) => event.reason === 'Unhealthy' && (event.container === undefined || event.container === seen.spec.name),
+    (event) =>
+      event.reason === 'Unhealthy' && (event.container === undefined || event.container === podContainer.spec.name),
   );
   const event = failed.findLast(
-    ({ last, message }) => (ageSeconds(last, world.at) ?? 0) <= FRESH_SECONDS && isRefused(message, aim.probe, port),
+    ({ last, message }) =>
+      (ageSeconds(last, cluster.at) ?? 0) <= MAX_AGE_SECONDS && isProbeConnectionRefused(message, target.probe, port),
   );
-  return { event, silent: failed.length === 0 };
+  return { event, hasNoEvents: failed.length === 0 };
 }
 
-function isPatient(world: World, seen: Seen, event: SeenEvent, before: boolean): boolean {
-  const up =
-    ageSeconds(seen.status.state?.running?.startedAt, world.at) ?? ageSeconds(seen.pod.status?.startTime, world.at);
-  return before || event.count >= 3 || seen.status.restartCount > 0 || (up ?? 0) >= PATIENCE_SECONDS;
+function isPastGracePeriod(
+  cluster: ClusterState,
+  podContainer: PodContainer,
+  event: NormalizedEvent,
+  fromRevision: boolean,
+): boolean {
+  const uptime =
+    ageSeconds(podContainer.status.state?.running?.startedAt, cluster.at) ??
+    ageSeconds(podContainer.pod.status?.startTime, cluster.at);
+  return fromRevision || event.count >= 3 || podContainer.status.restartCount > 0 || (uptime ?? 0) >= GRACE_SECONDS;
 }

@@ -1,170 +1,202 @@
-import type { Pod } from '../../../../contracts/kube.ts';
-import type { Analyzer, BlindAnswer, World } from '../../analyzer.ts';
-import { finding, type Line, podText, type Remedy } from '../../finding.ts';
-import { ageSeconds, containersOf } from '../../pods/pod-state.ts';
-import { type MissingObject, missingObjectIn } from '../../settings/missing-object.ts';
-import { nearestName } from '../../settings/nearest-name.ts';
-import { type Reference, referencesOf } from '../../settings/references.ts';
-import { secretMakers } from '../../settings/secret-makers.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { lastGoodOf } from '../../workloads/revisions.ts';
-import { viewWorkload, type WorkloadView } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
-import { eventsOf } from '../../world/events.ts';
-import { quotasFullOf } from '../admission/quota-count-full.ts';
+import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import {
+  type ConfigReference,
+  listConfigReferences,
+  type MissingObject,
+  parseMissingObject,
+} from '../../model/configuration/references.ts';
+import { findFailingSecretControllers } from '../../model/configuration/secret-controllers.ts';
+import { createFinding, type Evidence, formatPodRef, type Recommendation } from '../../model/finding.ts';
+import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { findExhaustedQuotas } from '../admission/quota-object-count.ts';
 
-/** What a chart installs in one go is there after this; until then a missing object is one that is still to come. */
-const PATIENCE_SECONDS = 10;
-/** A kubelet mounts again every two minutes: what it last refused longer ago is there by now. */
-const FRESH_SECONDS = 600;
+/** Objects that are installed together, as in a Helm release, can appear a few seconds apart. */
+const GRACE_SECONDS = 10;
+/** The kubelet retries mounts every two minutes, so an older failure has been resolved. */
+const MAX_AGE_SECONDS = 600;
 
-interface Missing {
+interface MissingReference {
   kind: MissingObject['kind'];
   name: string;
   key: string | undefined;
   container: string | undefined;
   pod: Pod;
-  lines: Line[];
+  evidence: Evidence[];
 }
 
+/** Detects pods that cannot start because an object or key in their template does not exist. */
 export const referenceMissing: Analyzer & { id: 'pod.reference-missing' } = {
   id: 'pod.reference-missing',
-  title: 'ConfigMap, Secret or key that the pods need does not exist',
+  title: 'Referenced ConfigMap, Secret or key not found',
   version: 1,
-  modes: [17, 18, 19, 73],
-  about: workloadKinds,
-  needs: ['Pod', 'ReplicaSet', 'Event'],
-  remedies: ['workload.roll-back', 'workload.set-env', 'workload.set-volumes', 'reference.create'],
-  follow(world, candidate) {
-    const viewed = viewWorkload(world, candidate);
-    if (viewed.is !== 'found' || stuck(viewed.view, world).length === 0) return [];
-    const asks = referencesOf(viewed.view.template).some(({ kind }) => kind === 'ConfigMap');
-    return asks ? [{ verb: 'list', kind: 'ConfigMap', namespace: viewed.view.namespace }] : [];
+  failureModes: [17, 18, 19, 73],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.roll-back', 'workload.set-env', 'workload.set-volumes', 'reference.create'],
+  followUpQueries(cluster, candidate) {
+    const lookup = getWorkloadView(cluster, candidate);
+    if (lookup.is !== 'found' || listStuckPods(lookup.view, cluster).length === 0) return [];
+    const usesConfigMap = listConfigReferences(lookup.view.template).some(({ kind }) => kind === 'ConfigMap');
+    return usesConfigMap ? [{ verb: 'list', kind: 'ConfigMap', namespace: lookup.view.namespace }] : [];
   },
-  judge: ofWorkload((world, view) => {
-    const pods = stuck(view, world);
+  analyze: forWorkload((cluster, view) => {
+    const pods = listStuckPods(view, cluster);
     if (pods.length === 0) return { is: 'healthy' };
-    let blind: BlindAnswer | undefined;
-    const told = pods.flatMap((pod) => {
-      const found = toldBy(pod, view, world);
-      if (found !== undefined && 'is' in found) blind ??= found;
+    let gap: UnknownResult | undefined;
+    const reported = pods.flatMap((pod) => {
+      const found = findInKubeletErrors(pod, view, cluster);
+      if (found !== undefined && 'is' in found) gap ??= found;
       return found === undefined || 'is' in found ? [] : [found];
     });
-    const first = told[0] ?? unlisted(view, world, pods);
-    if (first === undefined) return blind ?? { is: 'healthy' };
+    const first = reported[0] ?? findInConfigMapList(view, cluster, pods);
+    if (first === undefined) return gap ?? { is: 'healthy' };
     const { kind, name, key, container } = first;
-    const makers = kind === 'Secret' && key === undefined ? secretMakers(world, view, name) : undefined;
-    const what = key === undefined ? `${kind} ${name}` : `key ${key} in ${kind} ${name}`;
-    const same = told.filter((each) => each.kind === kind && each.name === name && each.key === key);
-    return finding(referenceMissing, world, {
+    const controllers =
+      kind === 'Secret' && key === undefined ? findFailingSecretControllers(cluster, view, name) : undefined;
+    const description = key === undefined ? `${kind} ${name}` : `key ${key} in ${kind} ${name}`;
+    const affected = reported.filter((item) => item.kind === kind && item.name === name && item.key === key);
+    return createFinding(referenceMissing, cluster, {
       view,
       ...(container === undefined ? {} : { container }),
-      confidence: told.length > 0 ? 0.95 : 0.85,
+      confidence: reported.length > 0 ? 0.95 : 0.85,
       evidence: [
-        ...first.lines,
-        ...(makers?.says ?? []),
-        ...(same.length > 1 ? [{ from: podText(first.pod), says: `${same.length} pods wait for ${what}` }] : []),
+        ...first.evidence,
+        ...(controllers?.evidence ?? []),
+        ...(affected.length > 1
+          ? [{ from: formatPodRef(first.pod), message: `${affected.length} pods are waiting for ${description}` }]
+          : []),
       ],
       facts: { kind, name, ...(key === undefined ? {} : { key }) },
-      remedies: remedies(view, world, first, what),
-      pods: same.length > 0 ? same.map((each) => each.pod) : pods,
+      recommendations: buildRecommendations(view, cluster, first, description),
+      pods: affected.length > 0 ? affected.map((item) => item.pod) : pods,
       ...(key === undefined && {
-        because: [...quotasFullOf(world, view.namespace, kind), ...(makers?.targets ?? [])],
+        causedBy: [...findExhaustedQuotas(cluster, view.namespace, kind), ...(controllers?.targets ?? [])],
       }),
     });
   }),
 };
 
-/** Pods that are placed and do not come up: they wait for a volume, or their containers cannot be made. */
-const stuck = (view: WorkloadView, world: World): Pod[] =>
+/** Lists scheduled pods that are still Pending or are in CreateContainerConfigError. */
+const listStuckPods = (view: WorkloadView, cluster: ClusterState): Pod[] =>
   view.unready.filter((pod) => {
     if (pod.spec.nodeName === undefined) return false;
-    const age = ageSeconds(pod.status?.startTime ?? pod.metadata.creationTimestamp, world.at) ?? PATIENCE_SECONDS;
+    const age = ageSeconds(pod.status?.startTime ?? pod.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS;
     return (
-      (pod.status?.phase === 'Pending' && age >= PATIENCE_SECONDS) ||
-      containersOf(pod).some(({ status }) => status.state?.waiting?.reason === 'CreateContainerConfigError')
+      (pod.status?.phase === 'Pending' && age >= GRACE_SECONDS) ||
+      listContainers(pod).some(({ status }) => status.state?.waiting?.reason === 'CreateContainerConfigError')
     );
   });
 
-function toldBy(pod: Pod, view: WorkloadView, world: World): Missing | BlindAnswer | undefined {
-  for (const { spec, status } of containersOf(pod)) {
+function findInKubeletErrors(
+  pod: Pod,
+  view: WorkloadView,
+  cluster: ClusterState,
+): MissingReference | UnknownResult | undefined {
+  for (const { spec, status } of listContainers(pod)) {
     const { reason = '', message = '' } = status.state?.waiting ?? {};
-    const missing = reason === 'CreateContainerConfigError' ? missingObjectIn(message) : undefined;
+    const missing = reason === 'CreateContainerConfigError' ? parseMissingObject(message) : undefined;
     if (missing?.name === undefined) continue;
-    const lines = [{ from: podText(pod), says: `container ${spec.name} ${reason}: ${message.slice(0, 300)}` }];
-    return { ...missing, name: missing.name, key: missing.key, container: spec.name, pod, lines };
+    const evidence = [
+      { from: formatPodRef(pod), message: `container ${spec.name} ${reason}: ${message.slice(0, 300)}` },
+    ];
+    return { ...missing, name: missing.name, key: missing.key, container: spec.name, pod, evidence };
   }
-  if (!waitsForVolumes(pod)) return undefined;
-  const found = eventsOf(world, pod);
-  if (found.is === 'blind') return found;
+  if (!isWaitingForVolumes(pod)) return undefined;
+  const found = getObjectEvents(cluster, pod);
+  if (found.is === 'unknown') return found;
   for (const event of found.events.toReversed()) {
-    if (event.reason !== 'FailedMount' || (ageSeconds(event.last, world.at) ?? 0) > FRESH_SECONDS) continue;
-    const missing = missingObjectIn(event.message);
+    if (event.reason !== 'FailedMount' || (ageSeconds(event.last, cluster.at) ?? 0) > MAX_AGE_SECONDS) continue;
+    const missing = parseMissingObject(event.message);
     const volume = /\bvolume "([^"]{1,253})"/.exec(event.message)?.[1];
-    const name = missing?.name ?? ownerOfKey(view, volume, missing);
+    const name = missing?.name ?? findKeySource(view, volume, missing);
     if (missing === undefined || name === undefined) continue;
-    const lines = [{ from: event.from, says: `${event.reason} x${event.count}: ${event.message.slice(0, 400)}` }];
-    return { ...missing, name, key: missing.key, container: undefined, pod, lines };
+    const evidence = [{ from: event.from, message: `${event.reason} x${event.count}: ${event.message.slice(0, 400)}` }];
+    return { ...missing, name, key: missing.key, container: undefined, pod, evidence };
   }
   return undefined;
 }
 
-/** Volumes come before anything else: who pulls an image or runs an init container has them. */
-const waitsForVolumes = (pod: Pod): boolean =>
-  containersOf(pod).every(({ status }) =>
+/** Volumes are mounted first, so a pod that is pulling an image or running an init container already has them. */
+const isWaitingForVolumes = (pod: Pod): boolean =>
+  listContainers(pod).every(({ status }) =>
     /^(?:ContainerCreating|PodInitializing)?$/.test(
       status.state?.waiting?.reason ?? (status.state?.running || status.state?.terminated ? 'ran' : ''),
     ),
   );
 
-const ownerOfKey = (view: WorkloadView, volume: string | undefined, missing: MissingObject | undefined) =>
-  referencesOf(view.template).find(
-    (each) => each.volume === volume && each.kind === missing?.kind && each.key === missing?.key,
+const findKeySource = (view: WorkloadView, volume: string | undefined, missing: MissingObject | undefined) =>
+  listConfigReferences(view.template).find(
+    (item) => item.volume === volume && item.kind === missing?.kind && item.key === missing?.key,
   )?.name;
 
-/** Nobody says why the pods wait, but the list of ConfigMaps lacks one they need. Secrets are never read. */
-function unlisted(view: WorkloadView, world: World, pods: readonly Pod[]): Missing | undefined {
+/** Without a kubelet error, compares the template with the existing ConfigMaps. Secrets are never read. */
+function findInConfigMapList(
+  view: WorkloadView,
+  cluster: ClusterState,
+  pods: readonly Pod[],
+): MissingReference | undefined {
   const [pod] = pods;
-  const listed = world.list('ConfigMap', view.namespace);
-  const waits = view.troubles.some(({ symptom }) => symptom === 'config' || symptom === 'pending');
-  if (pod === undefined || !waits || listed.is === 'blind') return undefined;
-  for (const { kind, name, key, container } of referencesOf(view.template)) {
+  const listed = cluster.list('ConfigMap', view.namespace);
+  const isWaiting = view.problems.some(({ symptom }) => symptom === 'config' || symptom === 'pending');
+  if (pod === undefined || !isWaiting || listed.is === 'unknown') return undefined;
+  for (const { kind, name, key, container } of listConfigReferences(view.template)) {
     if (kind !== 'ConfigMap') continue;
-    const map = listed.objects.find((each) => each.metadata.name === name);
-    if (map !== undefined && (key === undefined || keysOf(map).includes(key))) continue;
-    const says = map === undefined ? `there is no ConfigMap ${name}` : `ConfigMap ${name} has no key ${key}`;
-    const lines = [{ from: `list ConfigMap in ${view.namespace ?? ''}`, says }];
-    return { kind, name, key: map === undefined ? undefined : key, container, pod, lines };
+    const configMap = listed.objects.find((item) => item.metadata.name === name);
+    if (configMap !== undefined && (key === undefined || listKeys(configMap).includes(key))) continue;
+    const message =
+      configMap === undefined ? `ConfigMap ${name} does not exist` : `ConfigMap ${name} has no key ${key}`;
+    const evidence = [{ from: `list ConfigMap in ${view.namespace ?? ''}`, message }];
+    return { kind, name, key: configMap === undefined ? undefined : key, container, pod, evidence };
   }
   return undefined;
 }
 
-const keysOf = (map: Readonly<Record<string, unknown>>): string[] =>
-  [map.data, map.binaryData].flatMap((each) => Object.keys(each ?? {}));
+const listKeys = (configMap: Readonly<Record<string, unknown>>): string[] =>
+  [configMap.data, configMap.binaryData].flatMap((item) => Object.keys(item ?? {}));
 
-function remedies(view: WorkloadView, world: World, missing: Missing, what: string): Remedy[] {
+function buildRecommendations(
+  view: WorkloadView,
+  cluster: ClusterState,
+  missing: MissingReference,
+  description: string,
+): Recommendation[] {
   const { kind, name, key } = missing;
-  const isMeant = (each: Reference) =>
-    each.kind === kind && each.name === name && (key === undefined || each.key === key);
-  const used = referencesOf(view.template).find(isMeant);
-  const change = used?.volume === undefined ? ('workload.set-env' as const) : ('workload.set-volumes' as const);
-  const told: Remedy[] = [];
-  const listed = kind === 'ConfigMap' ? world.list('ConfigMap', view.namespace) : undefined;
+  const isMissingReference = (item: ConfigReference) =>
+    item.kind === kind && item.name === name && (key === undefined || item.key === key);
+  const used = listConfigReferences(view.template).find(isMissingReference);
+  const action = used?.volume === undefined ? ('workload.set-env' as const) : ('workload.set-volumes' as const);
+  const suggestions: Recommendation[] = [];
+  const listed = kind === 'ConfigMap' ? cluster.list('ConfigMap', view.namespace) : undefined;
   if (listed?.is === 'found') {
-    const map = listed.objects.find((each) => each.metadata.name === name);
-    const near =
-      key === undefined || map === undefined
-        ? nearestName(
+    const configMap = listed.objects.find((item) => item.metadata.name === name);
+    const similar =
+      key === undefined || configMap === undefined
+        ? findSimilarName(
             name,
-            listed.objects.map((each) => each.metadata.name),
+            listed.objects.map((item) => item.metadata.name),
           )
-        : nearestName(key, keysOf(map));
-    if (near !== undefined)
-      told.push({ id: change, says: `Refer to ${near}, which exists, in place of ${key ?? name}` });
+        : findSimilarName(key, listKeys(configMap));
+    if (similar !== undefined)
+      suggestions.push({ id: action, message: `Reference the existing ${similar} instead of ${key ?? name}` });
   }
-  const good = lastGoodOf(view.earlier);
-  if (good !== undefined && !referencesOf(good.template).some(isMeant))
-    told.push({ id: 'workload.roll-back', says: `Go back to revision ${good.number}, which ran without ${what}` });
-  const where = view.namespace === undefined ? '' : ` in namespace ${view.namespace}`;
-  return [...told, { id: 'reference.create', says: `Create ${what}${where}, with the values the program expects` }];
+  const lastGood = findLastGoodRevision(view.earlier);
+  if (lastGood !== undefined && !listConfigReferences(lastGood.template).some(isMissingReference))
+    suggestions.push({
+      id: 'workload.roll-back',
+      message: `Roll back to revision ${lastGood.number}, which ran without ${description}`,
+    });
+  const namespaceSuffix = view.namespace === undefined ? '' : ` in namespace ${view.namespace}`;
+  return [
+    ...suggestions,
+    {
+      id: 'reference.create',
+      message: `Create ${description}${namespaceSuffix} with the values that the application expects`,
+    },
+  ];
 }

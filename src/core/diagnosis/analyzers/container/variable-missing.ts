@@ -1,52 +1,59 @@
-import type { Pod } from '../../../../contracts/kube.ts';
-import { askText } from '../../../../contracts/world.ts';
-import type { Analyzer, BlindAnswer, Verdict, World } from '../../analyzer.ts';
-import { finding, type Line, podText } from '../../finding.ts';
-import { containersOf, deathOf, type Seen } from '../../pods/pod-state.ts';
-import { containerIn, sourcesOf } from '../../settings/environment.ts';
-import { had, type Missing, missingIn } from '../../settings/missing-in-template.ts';
-import { mentionsOf } from '../../settings/missing-variable.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import type { Revision } from '../../workloads/revisions.ts';
-import { viewWorkload, type WorkloadView } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
-import { toldWhileReady } from './told-while-ready.ts';
+import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { findContainer, listEnvSources } from '../../model/configuration/environment.ts';
+import {
+  findMissingVariable,
+  findVariableMentions,
+  type MissingVariable,
+  revisionHasVariable,
+} from '../../model/configuration/missing-variable.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
+import { getRecentTermination, listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState, UnknownResult, Verdict } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import type { Revision } from '../../model/workloads/revisions.ts';
+import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { findReadyPodFailure } from './ready-pod-errors.ts';
 
-/** Two pods of one template say the same; a third would cost a read and tell nothing. */
-const SPEAKERS = 2;
+/** Replicas log the same error, so reading more logs adds nothing. */
+const MAX_PODS_PER_CONTAINER = 2;
 
+/** Detects an environment variable that the logs report as missing and the pod template does not set. */
 export const variableMissing: Analyzer & { id: 'pod.variable-missing' } = {
   id: 'pod.variable-missing',
-  title: 'Environment variable the program needs is not set',
+  title: 'Required environment variable is not set',
   version: 1,
-  modes: [3, 23],
-  about: workloadKinds,
-  needs: ['Pod', 'ReplicaSet', 'Event'],
-  remedies: ['workload.roll-back', 'workload.set-env'],
-  follow(world, candidate) {
-    const viewed = viewWorkload(world, candidate);
-    if (viewed.is !== 'found') return [];
-    return crashed(viewed.view, world).flatMap((seen) =>
-      [true, false].map((previous) => ({ verb: 'logs' as const, ...logOf(seen), previous })),
+  failureModes: [3, 23],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.roll-back', 'workload.set-env'],
+  followUpQueries(cluster, candidate) {
+    const lookup = getWorkloadView(cluster, candidate);
+    if (lookup.is !== 'found') return [];
+    return listCrashedContainers(lookup.view, cluster).flatMap((podContainer) =>
+      [true, false].map((previous) => ({ verb: 'logs' as const, ...toLogQuery(podContainer), previous })),
     );
   },
-  judge: (world, candidate) =>
-    ofWorkload((world, view) => {
-      let blind: BlindAnswer | undefined;
-      for (const seen of crashed(view, world)) {
-        const log = readLog(world, seen);
-        const verdict = 'is' in log ? log : judgeLog(world, view, seen, log);
+  analyze: (cluster, candidate) =>
+    forWorkload((cluster, view) => {
+      let gap: UnknownResult | undefined;
+      for (const podContainer of listCrashedContainers(view, cluster)) {
+        const log = readLog(cluster, podContainer);
+        const verdict = 'is' in log ? log : analyzeLog(cluster, view, podContainer, log);
         if (verdict?.is === 'finding') return verdict;
-        if (verdict?.is === 'blind') blind ??= verdict;
+        if (verdict?.is === 'unknown') gap ??= verdict;
       }
-      // It began without it, and misses it at each request.
-      const { reason } = view.troubles.length === 0 ? toldWhileReady(world, candidate, view) : {};
-      if (reason?.fact.is === 'variable-missing')
-        return judgeLog(world, view, reason.seen, { from: reason.fact.from, text: reason.fact.line }) ?? healthy;
-      // The log alone named none; the revisions, had they been read, could have.
-      if (crashed(view, world).length > 0) blind ??= view.unknownRevisions;
-      return blind ?? healthy;
-    })(world, candidate),
+      // The application may start without the variable and then fail on each request.
+      const { failure } = view.problems.length === 0 ? findReadyPodFailure(cluster, candidate, view) : {};
+      if (failure?.signal.kind === 'variable-missing')
+        return (
+          analyzeLog(cluster, view, failure.podContainer, { from: failure.signal.from, text: failure.signal.line }) ??
+          healthy
+        );
+      // The log did not identify a variable, but the unreadable revision history might have.
+      if (listCrashedContainers(view, cluster).length > 0) gap ??= view.unknownRevisions;
+      return gap ?? healthy;
+    })(cluster, candidate),
 };
 const healthy: Verdict = { is: 'healthy' };
 
@@ -54,119 +61,128 @@ interface Log {
   from: string;
   text: string;
 }
-function judgeLog(world: World, view: WorkloadView, seen: Seen, log: Log): Verdict | undefined {
-  const { name } = seen.spec;
-  const missing = missingIn(log.text, name, view);
+function analyzeLog(
+  cluster: ClusterState,
+  view: WorkloadView,
+  podContainer: PodContainer,
+  log: Log,
+): Verdict | undefined {
+  const { name } = podContainer.spec;
+  const missing = findMissingVariable(log.text, name, view);
   if (missing === undefined) return undefined;
-  const lastGood = view.earlier.find((each) => each.ran !== 'unknown' && had(each, name, missing.variable));
-  const open = sourcesOf(containerIn(view.template, name)).length > 0;
-  const dying = view.pods.filter((pod) => deathIn(pod, name, world) !== undefined);
-  return finding(variableMissing, world, {
+  const lastGood = view.earlier.find(
+    (item) => item.availability !== 'unknown' && revisionHasVariable(item, name, missing.variable),
+  );
+  const hasEnvFrom = listEnvSources(findContainer(view.template, name)).length > 0;
+  const crashingPods = view.pods.filter((pod) => findApplicationExit(pod, name, cluster) !== undefined);
+  return createFinding(variableMissing, cluster, {
     view,
     container: name,
-    confidence: confidence(missing.by, open, seen),
-    evidence: evidence(view, seen, world, log.from, missing, lastGood),
+    confidence: scoreConfidence(missing.source, hasEnvFrom, podContainer),
+    evidence: buildEvidence(view, podContainer, cluster, log.from, missing, lastGood),
     facts: {
       container: name,
       variable: missing.variable,
       ...(lastGood === undefined ? {} : { lastGood: { number: lastGood.number, replicaSet: lastGood.replicaSet } }),
     },
-    remedies: [
+    recommendations: [
       ...(lastGood === undefined
         ? []
         : [
             {
               id: 'workload.roll-back' as const,
-              says: `Go back to revision ${lastGood.number}, which had ${missing.variable}`,
+              message: `Roll back to revision ${lastGood.number}, which set ${missing.variable}`,
             },
           ]),
-      { id: 'workload.set-env', says: `Set ${missing.variable} for ${name}` },
+      { id: 'workload.set-env', message: `Set ${missing.variable} for ${name}` },
     ],
-    pods: dying.length > 0 ? dying : [seen.pod],
+    pods: crashingPods.length > 0 ? crashingPods : [podContainer.pod],
   });
 }
 
-/** The program itself gave up: killed ones (137, 143) and commands that never ran (126, 127) read no variables. */
-const gaveUp = (code: number): boolean => code >= 1 && code <= 125;
-const deathIn = (pod: Pod, container: string, world: World) => {
-  const seen = containersOf(pod).find((each) => each.spec.name === container);
-  const death = seen === undefined ? undefined : deathOf(seen.status, world.at);
-  return death !== undefined && gaveUp(death.exitCode) && death.reason !== 'OOMKilled' ? death : undefined;
+/** Excludes signals (137, 143) and commands that never ran (126, 127). */
+const isApplicationExitCode = (code: number): boolean => code >= 1 && code <= 125;
+const findApplicationExit = (pod: Pod, container: string, cluster: ClusterState) => {
+  const podContainer = listContainers(pod).find((item) => item.spec.name === container);
+  const termination = podContainer === undefined ? undefined : getRecentTermination(podContainer.status, cluster.at);
+  return termination !== undefined && isApplicationExitCode(termination.exitCode) && termination.reason !== 'OOMKilled'
+    ? termination
+    : undefined;
 };
 
-function crashed(view: WorkloadView, world: World): Seen[] {
-  const perContainer = new Map<string, Seen[]>();
-  for (const seen of view.eventful) {
-    // Back and ready: whatever it missed once, it has now.
-    if (seen.status.ready && seen.status.restartCount < 2) continue;
-    if (deathIn(seen.pod, seen.spec.name, world) === undefined) continue;
-    const known = perContainer.get(seen.spec.name) ?? [];
-    if (known.length < SPEAKERS) perContainer.set(seen.spec.name, [...known, seen]);
+function listCrashedContainers(view: WorkloadView, cluster: ClusterState): PodContainer[] {
+  const perContainer = new Map<string, PodContainer[]>();
+  for (const podContainer of view.unstableContainers) {
+    // Ready after a single restart, so the failure was transient.
+    if (podContainer.status.ready && podContainer.status.restartCount < 2) continue;
+    if (findApplicationExit(podContainer.pod, podContainer.spec.name, cluster) === undefined) continue;
+    const sampled = perContainer.get(podContainer.spec.name) ?? [];
+    if (sampled.length < MAX_PODS_PER_CONTAINER) perContainer.set(podContainer.spec.name, [...sampled, podContainer]);
   }
   return [...perContainer.values()].flat();
 }
 
-const logOf = ({ pod, spec }: Seen) => ({
+const toLogQuery = ({ pod, spec }: PodContainer) => ({
   namespace: pod.metadata.namespace ?? '',
   pod: pod.metadata.name,
   container: spec.name,
 });
 
-/** The run that died, else the one that is dying: either shows the last words. */
-function readLog(world: World, seen: Seen): Log | BlindAnswer {
-  let blind: BlindAnswer | undefined;
-  const texts: Log[] = [];
+/** Reads the previous log, current log and termination message, preferring one that mentions a missing variable. */
+function readLog(cluster: ClusterState, podContainer: PodContainer): Log | UnknownResult {
+  let gap: UnknownResult | undefined;
+  const logs: Log[] = [];
   for (const previous of [true, false]) {
-    const ask = { ...logOf(seen), previous };
-    const log = world.logs(ask);
-    if (log.is === 'found') texts.push({ from: askText({ verb: 'logs', ...ask }), text: log.text });
-    else if (log.is === 'blind') blind ??= log;
+    const query = { ...toLogQuery(podContainer), previous };
+    const log = cluster.logs(query);
+    if (log.is === 'found') logs.push({ from: formatQuery({ verb: 'logs', ...query }), text: log.text });
+    else if (log.is === 'unknown') gap ??= log;
   }
-  // The kubelet keeps the last words in the status when asked to (terminationMessagePolicy).
-  const words = deathOf(seen.status, world.at)?.message ?? '';
-  if (words !== '') texts.push({ from: podText(seen.pod), text: words });
-  const telling = texts.find((each) => mentionsOf(each.text).length > 0) ?? texts[0];
-  return telling ?? blind ?? { from: podText(seen.pod), text: '' };
+  // Depending on terminationMessagePolicy, the kubelet copies the last log lines to the status.
+  const terminationMessage = getRecentTermination(podContainer.status, cluster.at)?.message ?? '';
+  if (terminationMessage !== '') logs.push({ from: formatPodRef(podContainer.pod), text: terminationMessage });
+  const relevant = logs.find((item) => findVariableMentions(item.text).length > 0) ?? logs[0];
+  return relevant ?? gap ?? { from: formatPodRef(podContainer.pod), text: '' };
 }
 
-/** Told by both the program and the revisions it is nearly certain; a ConfigMap taken in whole could still hold it. */
-function confidence(by: Missing['by'], open: boolean, seen: Seen): number {
-  const base = { 'log and revisions': 0.95, log: 0.88, revisions: 0.86 }[by];
-  // Where the revisions tell, it did not come from there before either.
-  const doubt = open ? (by === 'log' ? 0.12 : 0.04) : 0;
-  return base - doubt - (seen.status.ready ? 0.12 : 0) + Math.min(seen.status.restartCount, 3) * 0.01;
+/** Highest when the log and revision history agree. Lower with `envFrom`, which might supply the variable. */
+function scoreConfidence(source: MissingVariable['source'], hasEnvFrom: boolean, podContainer: PodContainer): number {
+  const base = { 'log and revisions': 0.95, log: 0.88, revisions: 0.86 }[source];
+  // If an earlier revision set the variable explicitly, `envFrom` is unlikely to supply it.
+  const penalty = hasEnvFrom ? (source === 'log' ? 0.12 : 0.04) : 0;
+  return base - penalty - (podContainer.status.ready ? 0.12 : 0) + Math.min(podContainer.status.restartCount, 3) * 0.01;
 }
 
-function evidence(
+function buildEvidence(
   view: WorkloadView,
-  seen: Seen,
-  world: World,
+  podContainer: PodContainer,
+  cluster: ClusterState,
   log: string,
-  missing: Missing,
-  good?: Revision,
-): Line[] {
-  const death = deathOf(seen.status, world.at);
-  const when = death?.finishedAt === undefined ? '' : ` at ${death.finishedAt}`;
-  const state = death === undefined ? 'ready' : `exit ${death.exitCode}${when}`;
-  const { name } = seen.spec;
-  const lines = [
+  missing: MissingVariable,
+  lastGood?: Revision,
+): Evidence[] {
+  const termination = getRecentTermination(podContainer.status, cluster.at);
+  const timeSuffix = termination?.finishedAt === undefined ? '' : ` at ${termination.finishedAt}`;
+  const state = termination === undefined ? 'ready' : `exit ${termination.exitCode}${timeSuffix}`;
+  const { name } = podContainer.spec;
+  const evidence = [
     {
-      from: podText(seen.pod),
-      says: `container ${name}: ${state}, ${seen.status.restartCount} restarts`,
+      from: formatPodRef(podContainer.pod),
+      message: `container ${name}: ${state}, ${podContainer.status.restartCount} restarts`,
     },
-    { from: log, says: missing.mention.line },
+    { from: log, message: missing.mention.line },
     {
       from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
-      says: `container ${name} has no variable ${missing.variable} in its template`,
+      message: `container ${name} has no variable ${missing.variable} in its template`,
     },
   ];
-  if (good === undefined) return lines;
-  const from = good.from;
+  if (lastGood === undefined) return evidence;
+  const from = lastGood.from;
   return [
-    ...lines,
+    ...evidence,
     {
       from,
-      says: `revision ${good.number} had ${missing.variable} and ran, ${good.available} of its pods are available`,
+      message: `revision ${lastGood.number} ran with ${missing.variable} set, ${lastGood.available} of its pods are available`,
     },
   ];
 }

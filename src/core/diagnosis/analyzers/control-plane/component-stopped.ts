@@ -1,65 +1,64 @@
-import { plusSeconds, readInstant } from '../../../../contracts/instant.ts';
-import type { KubeObject, Pod } from '../../../../contracts/kube.ts';
-import type { Target } from '../../../../contracts/plan.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, type Line, objectText } from '../../finding.ts';
-import { renewalOf } from '../../nodes/lease-renewal.ts';
-import { ownerOf } from '../../nodes/node-load.ts';
-import { podsOnNode } from '../../nodes/pods-on-node.ts';
-import { ageSeconds, isAlive } from '../../pods/pod-state.ts';
-import { checkLine, checksOf } from '../../probes/checks-of.ts';
-import { readPods } from '../../world/parsed.ts';
-import { type Component, components } from './components.ts';
+import { addSeconds, parseInstant } from '../../../../contracts/common/time.ts';
+import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { createFinding, type Evidence, formatObjectRef } from '../../model/finding.ts';
+import { getLeaseRenewal } from '../../model/nodes/clocks.ts';
+import { getPodOwner, listPodsOnNode } from '../../model/nodes/node-pods.ts';
+import { ageSeconds, isActivePod } from '../../model/pods/pod-state.ts';
+import { listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { type ControlPlaneComponent, controlPlaneComponents } from './components.ts';
 
-/** Leaders renew every two seconds, and another takes over within fifteen. */
+/** Leaders renew their lease every 2 seconds, and failover takes at most 15 seconds. */
 const STALE_SECONDS = 120;
-/** A cluster in which nothing happened for so long after the last renewal has had its leader election turned off. */
-const LONG_SECONDS = 86_400;
-const PATIENCE_SECONDS = 60;
-const SYSTEM = 'kube-system';
+/** A lease this old with no waiting pods means that leader election was disabled. */
+const ABANDONED_SECONDS = 86_400;
+const GRACE_SECONDS = 60;
+const SYSTEM_NAMESPACE = 'kube-system';
 
-interface Stopped {
+interface Outage {
   confidence: number;
-  seen: Line[];
-  because?: readonly Target[];
+  evidence: Evidence[];
+  causedBy?: readonly Target[];
 }
 
 /**
- * The lease its leader holds shows it also where a cloud hides the pods; a node shows it where nobody listed leases: by a check
- * of its services, or because pods wait while it runs the API server and no scheduler.
+ * Analyzers that detect a stopped scheduler or controller manager. A stale Lease shows this even in managed clusters.
+ * On a node, the evidence is a failed service check, or waiting pods while the component's pod is missing.
  */
-export const componentAnalyzers: readonly Analyzer[] = components.map((component) => {
-  const { id, title, modes, name, loses } = component;
+export const componentStoppedAnalyzers: readonly Analyzer[] = controlPlaneComponents.map((component) => {
+  const { id, title, modes, name, impact } = component;
   const analyzer: Analyzer = {
     id,
     title,
     version: 1,
-    modes,
-    about: ['Lease', 'Node'],
-    needs: ['Pod'],
-    remedies: ['escalate'],
-    judge(world, candidate) {
-      const listed = world.list('Pod', undefined);
-      const pods = listed.is === 'blind' ? [] : readPods(listed.objects).good;
-      const look = candidate.kind === 'Lease' ? byLease : byNode;
-      const stopped = look(world, candidate, component, pods);
-      if (stopped === undefined) return { is: 'healthy' };
-      const waiting = waitingFor(world, component, pods);
-      return finding(analyzer, world, {
+    failureModes: modes,
+    kinds: ['Lease', 'Node'],
+    requiredKinds: ['Pod'],
+    recommendations: ['escalate'],
+    analyze(cluster, candidate) {
+      const listResult = cluster.list('Pod', undefined);
+      const pods = listResult.is === 'unknown' ? [] : parsePods(listResult.objects).valid;
+      const detect = candidate.kind === 'Lease' ? detectFromLease : detectFromNode;
+      const outage = detect(cluster, candidate, component, pods);
+      if (outage === undefined) return { is: 'healthy' };
+      const waiting = listWaitingPods(cluster, component, pods);
+      return createFinding(analyzer, cluster, {
         view: candidate,
-        confidence: stopped.confidence,
+        confidence: outage.confidence,
         evidence: [
-          ...stopped.seen,
-          { from: objectText(candidate), says: `without ${name} ${loses}` },
-          ...(waiting.length > 0 ? [{ from: 'list Pod', says: `${waiting.length} pods wait for it` }] : []),
+          ...outage.evidence,
+          { from: formatObjectRef(candidate), message: `without ${name}, ${impact}` },
+          ...(waiting.length > 0 ? [{ from: 'list Pod', message: `${waiting.length} pods are waiting for it` }] : []),
         ],
         facts: { component: name },
-        because: stopped.because ?? [],
-        explains: waiting.map(ownerOf),
-        remedies: [
+        causedBy: outage.causedBy ?? [],
+        affects: waiting.map(getPodOwner),
+        recommendations: [
           {
             id: 'escalate',
-            says: `Look at ${name} on the control plane nodes: its manifest, its container and its log; with a managed cluster ask the provider`,
+            message: `Check the manifest, container and logs of ${name} on the control plane nodes. For a managed cluster, contact the provider`,
           },
         ],
       });
@@ -68,52 +67,60 @@ export const componentAnalyzers: readonly Analyzer[] = components.map((component
   return analyzer;
 });
 
-type Look = (world: World, candidate: KubeObject, component: Component, pods: readonly Pod[]) => Stopped | undefined;
+type OutageDetector = (
+  cluster: ClusterState,
+  candidate: KubeObject,
+  component: ControlPlaneComponent,
+  pods: readonly Pod[],
+) => Outage | undefined;
 
-const byLease: Look = (world, candidate, component, pods) => {
+const detectFromLease: OutageDetector = (cluster, candidate, component, pods) => {
   const { name, namespace } = candidate.metadata;
-  if (name !== component.name || namespace !== SYSTEM) return undefined;
-  const renewed = renewalOf(world, candidate);
-  if (renewed === undefined || renewed.behind < STALE_SECONDS) return undefined;
-  const over = plusSeconds(renewed.at, STALE_SECONDS / 2);
-  if (pods.some((pod) => (readInstant(component.workedAt(pod)) ?? '') > over)) return undefined;
-  const needed = waitingFor(world, component, pods).length > 0;
-  if (!needed && renewed.behind > LONG_SECONDS) return undefined;
+  if (name !== component.name || namespace !== SYSTEM_NAMESPACE) return undefined;
+  const renewal = getLeaseRenewal(cluster, candidate);
+  if (renewal === undefined || renewal.lagSeconds < STALE_SECONDS) return undefined;
+  const cutoff = addSeconds(renewal.at, STALE_SECONDS / 2);
+  if (pods.some((pod) => (parseInstant(component.getActivityTime(pod)) ?? '') > cutoff)) return undefined;
+  const hasWaitingPods = listWaitingPods(cluster, component, pods).length > 0;
+  if (!hasWaitingPods && renewal.lagSeconds > ABANDONED_SECONDS) return undefined;
   return {
-    confidence: needed ? 0.95 : 0.85,
-    seen: [{ from: objectText(candidate), says: `${renewed.holder} renewed it last at ${renewed.at}` }],
-    because: pods
-      .filter((pod) => isOf(pod, name))
+    confidence: hasWaitingPods ? 0.95 : 0.85,
+    evidence: [{ from: formatObjectRef(candidate), message: `last renewed by ${renewal.holder} at ${renewal.at}` }],
+    causedBy: pods
+      .filter((pod) => isComponentPod(pod, name))
       .map(({ metadata }) => ({ kind: 'Pod', namespace, name: metadata.name })),
   };
 };
 
-const byNode: Look = (world, candidate, component, pods) => {
-  const failed = checksOf(world, candidate).find(({ ok, target }) => !ok && target.service?.includes(component.name));
-  if (failed !== undefined) return { confidence: 0.88, seen: [checkLine(failed)] };
-  const bound = podsOnNode(world, candidate.metadata.name);
-  const server = bound.is === 'blind' ? undefined : bound.pods.find((pod) => isOf(pod, 'kube-apiserver'));
-  if (server === undefined || pods.some((pod) => isOf(pod, component.name))) return undefined;
-  // The lease tells it better.
+const detectFromNode: OutageDetector = (cluster, candidate, component, pods) => {
+  const failed = listObjectChecks(cluster, candidate).find(
+    ({ ok, target }) => !ok && target.service?.includes(component.name),
+  );
+  if (failed !== undefined) return { confidence: 0.88, evidence: [toCheckEvidence(failed)] };
+  const nodePods = listPodsOnNode(cluster, candidate.metadata.name);
+  const server =
+    nodePods.is === 'unknown' ? undefined : nodePods.pods.find((pod) => isComponentPod(pod, 'kube-apiserver'));
+  if (server === undefined || pods.some((pod) => isComponentPod(pod, component.name))) return undefined;
+  // Prefer the Lease if it is available.
   if (
-    waitingFor(world, component, pods).length === 0 ||
-    world.get({ kind: 'Lease', namespace: SYSTEM, name: component.name }).is === 'found'
+    listWaitingPods(cluster, component, pods).length === 0 ||
+    cluster.get({ kind: 'Lease', namespace: SYSTEM_NAMESPACE, name: component.name }).is === 'found'
   )
     return undefined;
   return {
     confidence: 0.8,
-    seen: [{ from: objectText(candidate), says: `runs ${server.metadata.name} and no ${component.name}` }],
+    evidence: [{ from: formatObjectRef(candidate), message: `runs ${server.metadata.name} but not ${component.name}` }],
   };
 };
 
-/** Pods that were made just now have not waited. */
-const waitingFor = (world: World, component: Component, pods: readonly Pod[]): Pod[] =>
+/** Excludes pods created within the grace period. */
+const listWaitingPods = (cluster: ClusterState, component: ControlPlaneComponent, pods: readonly Pod[]): Pod[] =>
   pods.filter(
     (pod) =>
-      component.waits(pod) &&
-      isAlive(pod) &&
-      (ageSeconds(pod.metadata.creationTimestamp, world.at) ?? PATIENCE_SECONDS) >= PATIENCE_SECONDS,
+      component.isWaiting(pod) &&
+      isActivePod(pod) &&
+      (ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS) >= GRACE_SECONDS,
   );
 
-const isOf = ({ metadata }: Pod, name: string): boolean =>
-  metadata.namespace === SYSTEM && metadata.name.startsWith(`${name}-`);
+const isComponentPod = ({ metadata }: Pod, name: string): boolean =>
+  metadata.namespace === SYSTEM_NAMESPACE && metadata.name.startsWith(`${name}-`);

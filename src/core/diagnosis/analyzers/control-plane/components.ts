@@ -1,42 +1,53 @@
-import type { Pod } from '../../../../contracts/kube.ts';
-import { conditionOf } from '../../pods/pod-state.ts';
+import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { findCondition } from '../../model/pods/pod-state.ts';
 
-/** A part of the control plane that works behind the API server, and how its work shows. */
-export interface Component {
+/** A leader-elected control plane component and how to observe its activity. */
+export interface ControlPlaneComponent {
   id: string;
   title: string;
   modes: readonly number[];
-  /** The name of its lease in kube-system, of its service on a host, and the beginning of its pods' names. */
+  /** The name of its Lease in kube-system and of its host service, and the prefix of its pod names. */
   name: string;
-  loses: string;
-  /** When the pod shows that the component worked: proof of life if that is later than the last renewal. */
-  workedAt(pod: Pod): unknown;
-  /** Waits for the component. */
-  waits(pod: Pod): boolean;
+  impact: string;
+  /** Returns when the component acted on a pod. Activity after the last lease renewal proves that it is running. */
+  getActivityTime(pod: Pod): unknown;
+  /** Whether the pod is waiting for the component. */
+  isWaiting(pod: Pod): boolean;
 }
 
-const isMade = ({ metadata }: Pod): boolean =>
+const isControllerOwned = ({ metadata }: Pod): boolean =>
   (metadata.ownerReferences ?? []).some(({ kind }) => ['ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job'].includes(kind));
-const placed = ({ status }: Pod) => conditionOf(status?.conditions, 'PodScheduled');
-const byDefault = ({ spec }: Pod): boolean => (spec.schedulerName ?? 'default-scheduler') === 'default-scheduler';
+const getScheduledCondition = ({ status }: Pod) => findCondition(status?.conditions, 'PodScheduled');
+const usesDefaultScheduler = ({ spec }: Pod): boolean =>
+  (spec.schedulerName ?? 'default-scheduler') === 'default-scheduler';
 
-export const components: readonly Component[] = [
+/** The components that are checked for outages and lost leases. */
+export const controlPlaneComponents: readonly ControlPlaneComponent[] = [
   {
     id: 'scheduler.stopped',
-    title: 'Scheduler of the cluster does not run',
+    title: 'kube-scheduler is not running',
     modes: [98],
     name: 'kube-scheduler',
-    loses: 'no pod gets a node',
-    workedAt: (pod) => (isMade(pod) && byDefault(pod) ? placed(pod)?.lastTransitionTime : undefined),
-    waits: (pod) => byDefault(pod) && pod.spec.nodeName === undefined && placed(pod) === undefined,
+    impact: 'pods are not scheduled',
+    getActivityTime: (pod) =>
+      isControllerOwned(pod) && usesDefaultScheduler(pod) ? getScheduledCondition(pod)?.lastTransitionTime : undefined,
+    isWaiting: (pod) =>
+      usesDefaultScheduler(pod) && pod.spec.nodeName === undefined && getScheduledCondition(pod) === undefined,
   },
   {
     id: 'controller-manager.stopped',
-    title: 'Controller manager of the cluster does not run',
+    title: 'kube-controller-manager is not running',
     modes: [52],
     name: 'kube-controller-manager',
-    loses: 'no workload gets or replaces pods, and nodes that fail are not noticed',
-    workedAt: (pod) => (isMade(pod) ? pod.metadata.creationTimestamp : undefined),
-    waits: () => false,
+    impact: 'pods are not created or replaced, and node failures are not detected',
+    getActivityTime: (pod) => (isControllerOwned(pod) ? pod.metadata.creationTimestamp : undefined),
+    isWaiting: () => false,
   },
 ];
+
+/** Whether an object is a static pod in kube-system whose name matches the pattern. */
+export const isControlPlanePod = ({ kind, metadata }: KubeObject, name: RegExp): boolean =>
+  kind === 'Pod' &&
+  metadata.namespace === 'kube-system' &&
+  (metadata.ownerReferences ?? []).some((owner) => owner.kind === 'Node') &&
+  name.test(metadata.name);

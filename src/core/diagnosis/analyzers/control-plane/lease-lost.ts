@@ -1,86 +1,92 @@
-import type { KubeObject, Pod } from '../../../../contracts/kube.ts';
-import type { Target } from '../../../../contracts/plan.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, type Line, objectText, targetOf } from '../../finding.ts';
-import { saidOfLate } from '../../logs/said-of-late.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { eventsOf } from '../../world/events.ts';
-import { readPods } from '../../world/parsed.ts';
-import { components } from './components.ts';
-import { isComponent } from './is-component.ts';
+import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
+import { findRecentLogLines } from '../../model/logs/search.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { controlPlaneComponents, isControlPlanePod } from './components.ts';
 
-/** Leaders change when nodes are upgraded, and not several times within the hour. */
-const OFTEN = 3;
+/** An occasional leader change is normal, for example during a node upgrade. */
+const MIN_OCCURRENCES = 3;
 const RECENT_SECONDS = 3600;
-const lost = /leader ?election lost|failed to renew lease|leaderelection lost/i;
+const leaseLostPattern = /leader ?election lost|failed to renew lease|leaderelection lost/i;
 
-/** A component ends itself when it could not renew its lease in time, and starts anew. */
-export function lostLease(world: World, pod: Pod): Line | undefined {
-  const restarts = Math.max(0, ...(pod.status?.containerStatuses ?? []).map((each) => each.restartCount));
-  const said = restarts < OFTEN ? undefined : saidOfLate(world, pod, ({ line }) => lost.test(line));
-  return said === undefined
+/** Returns evidence that a pod restarts repeatedly because it cannot renew its leader lease. */
+export function findLeaseLoss(cluster: ClusterState, pod: Pod): Evidence | undefined {
+  const restarts = Math.max(0, ...(pod.status?.containerStatuses ?? []).map((container) => container.restartCount));
+  const match =
+    restarts < MIN_OCCURRENCES
+      ? undefined
+      : findRecentLogLines(cluster, pod, ({ line }) => leaseLostPattern.test(line));
+  return match === undefined
     ? undefined
-    : { from: said.line.from, says: `${said.line.says} (${restarts} restarts of ${pod.metadata.name})` };
+    : { from: match.line.from, message: `${match.line.message} (${restarts} restarts of ${pod.metadata.name})` };
 }
 
-/** Nothing has stopped: the leader of a component changes again and again, because the API server answers it too late or not at all. */
+/** Detects frequent leader changes in a control plane component, usually caused by a slow API server. */
 export const leaseLost: Analyzer & { id: 'control-plane.lease-lost' } = {
   id: 'control-plane.lease-lost',
-  title: 'Component of the control plane loses its lease again and again',
+  title: 'Control plane component repeatedly loses its leader lease',
   version: 1,
-  modes: [88, 52],
-  about: ['Pod', 'Lease'],
-  needs: ['Pod', 'Lease', 'Event'],
-  remedies: ['escalate'],
-  judge(world, candidate) {
-    const seen = candidate.kind === 'Pod' ? byPod(world, candidate) : byLease(world, candidate);
-    if (seen.length === 0) return { is: 'healthy' };
-    return finding(leaseLost, world, {
+  failureModes: [88, 52],
+  kinds: ['Pod', 'Lease'],
+  requiredKinds: ['Pod', 'Lease', 'Event'],
+  recommendations: ['escalate'],
+  analyze(cluster, candidate) {
+    const evidence = candidate.kind === 'Pod' ? detectFromPod(cluster, candidate) : detectFromLease(cluster, candidate);
+    if (evidence.length === 0) return { is: 'healthy' };
+    return createFinding(leaseLost, cluster, {
       view: candidate,
       confidence: 0.78,
-      evidence: [...seen, { from: objectText(candidate), says: 'between two leaders its work stands still' }],
+      evidence: [
+        ...evidence,
+        { from: formatObjectRef(candidate), message: 'does no work until a new leader is elected' },
+      ],
       facts: {},
-      because: asked(world, candidate),
-      common: 'lease',
-      remedies: [
+      causedBy: listPossibleCauses(cluster, candidate),
+      groupKey: 'lease',
+      recommendations: [
         {
           id: 'escalate',
-          says: 'See why the API server answers it late: etcd, its disk, the load of the control plane nodes; with a managed cluster ask the provider',
+          message:
+            'Check why the API server is slow: etcd, its disk, or the load on the control plane nodes. For a managed cluster, contact the provider',
         },
       ],
     });
   },
 };
 
-function byPod(world: World, candidate: KubeObject): Line[] {
-  const [pod] = isComponent(candidate, /^kube-/) ? readPods([candidate]).good : [];
-  const line = pod === undefined ? undefined : lostLease(world, pod);
+function detectFromPod(cluster: ClusterState, candidate: KubeObject): Evidence[] {
+  const [pod] = isControlPlanePod(candidate, /^kube-/) ? parsePods([candidate]).valid : [];
+  const line = pod === undefined ? undefined : findLeaseLoss(cluster, pod);
   return line === undefined ? [] : [line];
 }
 
-/** Each new leader says so in an event of its lease: that is seen of managed clusters, too. */
-function byLease(world: World, candidate: KubeObject): Line[] {
+/** Counts LeaderElection events, which are also visible in managed clusters. */
+function detectFromLease(cluster: ClusterState, candidate: KubeObject): Evidence[] {
   const { name, namespace } = candidate.metadata;
-  if (namespace !== 'kube-system' || !components.some((each) => each.name === name)) return [];
-  const found = eventsOf(world, candidate);
-  const changes = (found.is === 'found' ? found.events : []).filter(
-    ({ reason, last }) => reason === 'LeaderElection' && (ageSeconds(last, world.at) ?? 0) < RECENT_SECONDS,
+  if (namespace !== 'kube-system' || !controlPlaneComponents.some((component) => component.name === name)) return [];
+  const result = getObjectEvents(cluster, candidate);
+  const changes = (result.is === 'found' ? result.events : []).filter(
+    ({ reason, last }) => reason === 'LeaderElection' && (ageSeconds(last, cluster.at) ?? 0) < RECENT_SECONDS,
   );
-  const times = changes.reduce((sum, { count }) => sum + count, 0);
+  const electionCount = changes.reduce((sum, { count }) => sum + count, 0);
   const last = changes.at(-1);
-  // In an upgrade of the control plane each of its machines may lead once.
-  const machines = new Set(changes.map(({ message }) => message.replace(/_[^_]{0,100}$/, '')));
-  return times < OFTEN || times <= machines.size || last === undefined
+  // During a control plane upgrade, each node may become the leader once.
+  const leaders = new Set(changes.map(({ message }) => message.replace(/_[^_]{0,100}$/, '')));
+  return electionCount < MIN_OCCURRENCES || electionCount <= leaders.size || last === undefined
     ? []
-    : [{ from: last.from, says: `${times} leaders within the hour; ${last.message}` }];
+    : [{ from: last.from, message: `${electionCount} leader elections in the past hour; ${last.message}` }];
 }
 
-/** Whom it asks: if these have a cause of their own, that is why. */
-function asked(world: World, candidate: KubeObject): Target[] {
-  const listed = world.list('Pod', 'kube-system');
-  const pods = listed.is === 'found' ? readPods(listed.objects).good : [];
-  const own = candidate.kind === 'Lease' ? new RegExp(`^${candidate.metadata.name}-`) : /^$/;
+/** Returns the etcd and API server pods and, for a Lease, the component's own pods. */
+function listPossibleCauses(cluster: ClusterState, candidate: KubeObject): Target[] {
+  const listResult = cluster.list('Pod', 'kube-system');
+  const pods = listResult.is === 'found' ? parsePods(listResult.objects).valid : [];
+  const componentPodName = candidate.kind === 'Lease' ? new RegExp(`^${candidate.metadata.name}-`) : /^$/;
   return pods
-    .filter((pod) => isComponent(pod, /^(?:etcd|kube-apiserver)/) || isComponent(pod, own))
-    .map((pod) => targetOf(pod));
+    .filter((pod) => isControlPlanePod(pod, /^(?:etcd|kube-apiserver)/) || isControlPlanePod(pod, componentPodName))
+    .map((pod) => toTarget(pod));
 }

@@ -1,74 +1,81 @@
-import type { KubeObject } from '../../../../contracts/kube.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { wasMadeFor } from '../../workloads/was-made-for.ts';
-import { servingKinds } from '../../workloads/workload-kinds.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload, isWorkloadPodName } from '../../model/workloads/workload-view.ts';
 
-const told = new Set(['ExceededGracePeriod', 'FailedKillPod']);
-/** Its containers had ended: what failed was to take down the network around them, which is no fault of the program. */
-const isOfSandbox = ({ message }: KubeObject): boolean =>
+const KILL_REASONS = new Set(['ExceededGracePeriod', 'FailedKillPod']);
+/** The containers exited and only network teardown failed, which is not an application problem. */
+const isSandboxTeardownError = ({ message }: KubeObject): boolean =>
   /KillPodSandbox/.test(String(message)) && !/KillContainer/.test(String(message));
 const RECENT_SECONDS = 3600;
-/** One that hangs may be chance; those of a rollout that all do are not. */
-const TIMES = 2;
+/** A single slow shutdown may be transient. */
+const MIN_KILLS = 2;
 
-const late = new WeakMap<readonly KubeObject[], readonly KubeObject[]>();
-/** Few events tell this: found once for all workloads. */
-function lateEnds(world: World, namespace: string | undefined): readonly KubeObject[] {
-  const listed = world.list('Event', namespace);
-  if (listed.is === 'blind') return [];
-  const known =
-    late.get(listed.objects) ?? listed.objects.filter((each) => told.has(String(each.reason)) && !isOfSandbox(each));
-  late.set(listed.objects, known);
-  return known;
+const eventCache = new WeakMap<readonly KubeObject[], readonly KubeObject[]>();
+/** Filters the namespace's events once and caches the result for all workloads. */
+function listKillEvents(cluster: ClusterState, namespace: string | undefined): readonly KubeObject[] {
+  const listed = cluster.list('Event', namespace);
+  if (listed.is === 'unknown') return [];
+  const events =
+    eventCache.get(listed.objects) ??
+    listed.objects.filter((event) => KILL_REASONS.has(String(event.reason)) && !isSandboxTeardownError(event));
+  eventCache.set(listed.objects, events);
+  return events;
 }
 
+/** Detects pods that repeatedly fail to exit within their termination grace period. */
 export const killedAtShutdown: Analyzer & { id: 'workload.killed-at-shutdown' } = {
   id: 'workload.killed-at-shutdown',
-  title: 'Pods do not end when asked and are killed',
+  title: 'Pods exceed the termination grace period and are killed',
   version: 1,
-  modes: [87],
-  about: servingKinds,
-  needs: ['Pod', 'Event'],
-  remedies: ['workload.set-strategy', 'workload.set-command'],
-  judge: ofWorkload((world, view) => {
-    const events = lateEnds(world, view.namespace).filter(
+  failureModes: [87],
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'Event'],
+  recommendations: ['workload.set-strategy', 'workload.set-command'],
+  analyze: forWorkload((cluster, view) => {
+    const events = listKillEvents(cluster, view.namespace).filter(
       (event) =>
-        (ageSeconds(event.lastTimestamp ?? event.eventTime, world.at) ?? 0) <= RECENT_SECONDS &&
-        wasMadeFor(view, podNameOf(event)),
+        (ageSeconds(event.lastTimestamp ?? event.eventTime, cluster.at) ?? 0) <= RECENT_SECONDS &&
+        isWorkloadPodName(view, getPodName(event)),
     );
-    const pods = new Set(events.map(podNameOf));
+    const pods = new Set(events.map(getPodName));
     const [first] = events;
-    // A StatefulSet's pods keep their names: there one event counts them all.
-    const times = Math.max(pods.size, ...events.map((event) => (typeof event.count === 'number' ? event.count : 1)));
-    if (first === undefined || times < TIMES) return { is: 'healthy' };
+    // StatefulSet pods reuse their names, so repeats appear in one event's count.
+    const killCount = Math.max(
+      pods.size,
+      ...events.map((event) => (typeof event.count === 'number' ? event.count : 1)),
+    );
+    if (first === undefined || killCount < MIN_KILLS) return { is: 'healthy' };
     const grace = view.template.spec.terminationGracePeriodSeconds;
     const seconds = typeof grace === 'number' ? grace : 30;
-    return finding(killedAtShutdown, world, {
+    return createFinding(killedAtShutdown, cluster, {
       view,
       confidence: 0.75,
       evidence: [
-        { from: objectText(first), says: `${String(first.reason)}: ${String(first.message ?? '').slice(0, 300)}` },
         {
-          from: objectText({ ...view.object, kind: view.kind }),
-          says: `${times} pods did so; terminationGracePeriodSeconds is ${seconds}`,
+          from: formatObjectRef(first),
+          message: `${String(first.reason)}: ${String(first.message ?? '').slice(0, 300)}`,
+        },
+        {
+          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          message: `${killCount} pods were killed; terminationGracePeriodSeconds is ${seconds}`,
         },
       ],
       facts: { terminationGracePeriodSeconds: seconds },
-      remedies: [
+      recommendations: [
         {
           id: 'workload.set-command',
-          says: 'Let the program end on SIGTERM: a shell as first process does not pass it on',
+          message: 'Make the application exit on SIGTERM; a shell running as PID 1 does not forward the signal',
         },
-        { id: 'workload.set-strategy', says: `Or give it more than ${seconds} s to finish what it does` },
+        { id: 'workload.set-strategy', message: `Or raise terminationGracePeriodSeconds above ${seconds}` },
       ],
     });
   }),
 };
 
-const podNameOf = (event: KubeObject): string => {
+const getPodName = (event: KubeObject): string => {
   const { kind, name } = (event.involvedObject ?? {}) as { kind?: unknown; name?: unknown };
   return kind === 'Pod' && typeof name === 'string' ? name : '';
 };

@@ -1,67 +1,70 @@
 import * as z from 'zod';
-import { Condition, KubeObject } from '../../../../contracts/kube.ts';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { keepersOf } from '../../placement/keepers-of.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { isDown } from '../../workloads/operators.ts';
-import { reader } from '../../world/parsed.ts';
+import { Condition, KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { createListParser } from '../../model/cluster-state/parse.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { isWorkloadDown } from '../../model/workloads/operators.ts';
 
 const Namespace = KubeObject.extend({
   status: z.looseObject({ phase: z.string().optional(), conditions: z.array(Condition).optional() }).optional(),
 });
-const readNamespaces = reader(Namespace);
+const readNamespaces = createListParser(Namespace);
 
-/** A large namespace takes its minutes. */
-const PATIENCE_SECONDS = 180;
-/** Load balancers and databases of a cloud, which finalizers wait for, take longer; only what fails need not be waited for. */
-const CLEANING_SECONDS = 600;
+/** Deleting a large namespace can take minutes. */
+const GRACE_SECONDS = 180;
+/** Finalizers for cloud load balancers and databases take longer. Applies only while no failure is reported. */
+const CLEANUP_GRACE_SECONDS = 600;
 
+/** Detects a namespace whose deletion is blocked, usually by finalizers or an unavailable APIService. */
 export const namespaceTerminating: Analyzer & { id: 'namespace.stuck-terminating' } = {
   id: 'namespace.stuck-terminating',
-  title: 'Deleted namespace does not go away',
+  title: 'Namespace is stuck in Terminating',
   version: 1,
-  modes: [86],
-  about: ['Namespace'],
-  needs: [],
-  remedies: ['escalate'],
-  judge(world, candidate) {
-    const namespace = readNamespaces([candidate]).good[0];
+  failureModes: [86],
+  kinds: ['Namespace'],
+  requiredKinds: [],
+  recommendations: ['escalate'],
+  analyze(cluster, candidate) {
+    const namespace = readNamespaces([candidate]).valid[0];
     if (namespace?.status?.phase !== 'Terminating') return { is: 'healthy' };
-    const conditions = (namespace.status.conditions ?? []).filter((each) => each.status === 'True');
-    const fails = conditions.some(({ type }) => type.endsWith('Failure'));
-    const patience = fails || conditions.length === 0 ? PATIENCE_SECONDS : CLEANING_SECONDS;
-    if ((ageSeconds(namespace.metadata.deletionTimestamp, world.at) ?? 0) < patience) return { is: 'healthy' };
-    const text = conditions.map((each) => each.message ?? '').join('\n');
+    const conditions = (namespace.status.conditions ?? []).filter((condition) => condition.status === 'True');
+    const hasFailure = conditions.some(({ type }) => type.endsWith('Failure'));
+    const graceSeconds = hasFailure || conditions.length === 0 ? GRACE_SECONDS : CLEANUP_GRACE_SECONDS;
+    if ((ageSeconds(namespace.metadata.deletionTimestamp, cluster.at) ?? 0) < graceSeconds) return { is: 'healthy' };
+    const text = conditions.map((condition) => condition.message ?? '').join('\n');
     // `metrics.k8s.io/v1beta1: the server is currently unable …` is the APIService v1beta1.metrics.k8s.io.
     const apis = [...text.slice(0, 4000).matchAll(/([a-z][a-z0-9.-]{1,100}\.[a-z0-9.-]{1,100})\/(v\d\w{0,20})/g)].map(
       ([, group, version]) => ({ kind: 'APIService', name: `${version}.${group}` }),
     );
-    // `finalizers remaining: kafka.strimzi.io/topic in 3 resource instances`: who put them there takes them off.
+    // Example: `finalizers remaining: kafka.strimzi.io/topic in 3 resource instances`.
     const finalizers = [...text.slice(0, 4000).matchAll(/([a-z0-9.-]{3,200}\/[\w.-]{1,63}) in \d{1,9} resource/g)];
-    const cleaners = finalizers.flatMap(([, finalizer = '']) => keepersOf(world, finalizer, isDown));
-    const what = conditions.map((each) => each.type).sort();
-    return finding(namespaceTerminating, world, {
+    const controllers = finalizers.flatMap(([, finalizer = '']) =>
+      findControllersForKey(cluster, finalizer, isWorkloadDown),
+    );
+    const conditionTypes = conditions.map((condition) => condition.type).sort();
+    return createFinding(namespaceTerminating, cluster, {
       view: candidate,
       confidence: conditions.length > 0 ? 0.92 : 0.75,
       evidence: [
-        { from: objectText(candidate), says: `is being deleted since ${namespace.metadata.deletionTimestamp}` },
-        ...conditions.map((each) => ({
-          from: objectText(candidate),
-          says: `${each.type}: ${(each.message ?? '').slice(0, 300)}`,
+        { from: formatObjectRef(candidate), message: `terminating since ${namespace.metadata.deletionTimestamp}` },
+        ...conditions.map((condition) => ({
+          from: formatObjectRef(candidate),
+          message: `${condition.type}: ${(condition.message ?? '').slice(0, 300)}`,
         })),
       ],
-      facts: { waits: what },
-      remedies: [
+      facts: { conditions: conditionTypes },
+      recommendations: [
         {
           id: 'escalate',
-          says:
+          message:
             apis[0] === undefined
-              ? 'Find who should finish what is left (its finalizers name it); taking finalizers off loses its clean-up'
-              : `Bring back who serves ${apis[0].name}, or remove that APIService if it was removed for good`,
+              ? 'Check the controllers that own the remaining finalizers; removing a finalizer skips its cleanup'
+              : `Restore the backend of ${apis[0].name}, or delete that APIService if it was uninstalled`,
         },
       ],
-      because: [...apis, ...cleaners],
+      causedBy: [...apis, ...controllers],
     });
   },
 };

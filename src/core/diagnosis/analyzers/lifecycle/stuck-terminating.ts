@@ -1,95 +1,98 @@
-import type { KubeObject, Pod } from '../../../../contracts/kube.ts';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, type Line, podText } from '../../finding.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { asWorkload } from '../../workloads/as-workload.ts';
-import { isOwner, selects } from '../../workloads/pods-of.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
-import { eventsOf } from '../../world/events.ts';
-import { readPods } from '../../world/parsed.ts';
+import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { isOwner, workloadSelectsPod } from '../../model/workloads/ownership.ts';
 
-/** `deletionTimestamp` is when a pod should be gone, its grace included. */
-const LATE_SECONDS = 120;
+/** Measured from `deletionTimestamp`, which already includes the grace period. */
+const OVERDUE_SECONDS = 120;
 
-const leaving = new WeakMap<readonly Pod[], readonly Pod[]>();
-const leavingOf = (pods: readonly Pod[]): readonly Pod[] => {
-  const known = leaving.get(pods) ?? pods.filter((pod) => pod.metadata.deletionTimestamp);
-  leaving.set(pods, known);
-  return known;
+const terminatingCache = new WeakMap<readonly Pod[], readonly Pod[]>();
+const listTerminatingPods = (pods: readonly Pod[]): readonly Pod[] => {
+  const terminating = terminatingCache.get(pods) ?? pods.filter((pod) => pod.metadata.deletionTimestamp);
+  terminatingCache.set(pods, terminating);
+  return terminating;
 };
 
+/** Detects pods that still exist well after their deletion deadline. */
 export const stuckTerminating: Analyzer & { id: 'pod.stuck-terminating' } = {
   id: 'pod.stuck-terminating',
-  title: 'Deleted pod does not go away',
+  title: 'Pod is stuck in Terminating',
   version: 1,
-  modes: [85],
-  about: workloadKinds,
-  needs: ['Pod', 'Event'],
-  remedies: ['escalate', 'pod.delete'],
-  judge(world, candidate) {
-    const listed = world.list('Pod', candidate.metadata.namespace);
-    if (listed.is === 'blind') return { is: 'healthy' };
-    const stuck = leavingOf(readPods(listed.objects).good).filter(
-      (pod) => (ageSeconds(pod.metadata.deletionTimestamp, world.at) ?? 0) > LATE_SECONDS && belongs(pod, candidate),
+  failureModes: [85],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'Event'],
+  recommendations: ['escalate', 'pod.delete'],
+  analyze(cluster, candidate) {
+    const listed = cluster.list('Pod', candidate.metadata.namespace);
+    if (listed.is === 'unknown') return { is: 'healthy' };
+    const stuck = listTerminatingPods(parsePods(listed.objects).valid).filter(
+      (pod) =>
+        (ageSeconds(pod.metadata.deletionTimestamp, cluster.at) ?? 0) > OVERDUE_SECONDS && belongsTo(pod, candidate),
     );
     const [first] = stuck;
     if (first === undefined) return { is: 'healthy' };
-    const finalizers = finalizersOf(first);
+    const finalizers = listFinalizers(first);
     const node = first.spec.nodeName;
-    const events = eventsOf(world, first);
-    const killing =
+    const events = getObjectEvents(cluster, first);
+    const failureEvent =
       events.is === 'found'
         ? events.events.findLast(({ reason }) =>
             /^(Failed(KillPod|PreStopHook|UnMount|Unmount)|ExceededGracePeriod)/.test(reason),
           )
         : undefined;
-    const lines: Line[] = [
+    const evidence: Evidence[] = [
       {
-        from: podText(first),
-        says: `should be gone since ${first.metadata.deletionTimestamp}${finalizers.length > 0 ? `, waits for finalizers ${finalizers.join(', ')}` : ''}`,
+        from: formatPodRef(first),
+        message: `deletion overdue since ${first.metadata.deletionTimestamp}${finalizers.length > 0 ? `, waiting for finalizers ${finalizers.join(', ')}` : ''}`,
       },
-      ...(killing === undefined
+      ...(failureEvent === undefined
         ? []
-        : [{ from: killing.from, says: `${killing.reason}: ${killing.message.slice(0, 300)}` }]),
+        : [{ from: failureEvent.from, message: `${failureEvent.reason}: ${failureEvent.message.slice(0, 300)}` }]),
     ];
-    return finding(stuckTerminating, world, {
+    return createFinding(stuckTerminating, cluster, {
       view: candidate,
       confidence: finalizers.length > 0 ? 0.9 : 0.75,
-      evidence: lines,
+      evidence,
       facts: { finalizers },
-      remedies:
+      recommendations:
         finalizers.length > 0
           ? [
               {
                 id: 'escalate',
-                says: `Find who sets ${finalizers[0]} and why it does not finish; taking the finalizer off skips its clean-up`,
+                message: `Check the controller that owns ${finalizers[0]}; removing the finalizer skips its cleanup`,
               },
             ]
           : [
               {
                 id: 'escalate',
-                says: `Look at the kubelet of node ${node ?? '(none)'}: the pod's hook, its volumes, the runtime`,
+                message: `Check the kubelet on node ${node ?? '(none)'} for preStop hook, unmount or runtime errors`,
               },
               {
                 id: 'pod.delete',
-                says: 'Force its deletion only when nothing of it can still run: two writers spoil a volume',
+                message:
+                  'Force-delete the pod only after confirming that it has stopped: two writers can corrupt a volume',
               },
             ],
       pods: stuck,
-      ...(node === undefined || finalizers.length > 0 ? {} : { because: [{ kind: 'Node', name: node }] }),
+      ...(node === undefined || finalizers.length > 0 ? {} : { causedBy: [{ kind: 'Node', name: node }] }),
     });
   },
 };
 
-function belongs(pod: Pod, candidate: KubeObject): boolean {
+function belongsTo(pod: Pod, candidate: KubeObject): boolean {
   if (candidate.kind === 'Pod') return pod.metadata.name === candidate.metadata.name;
   if (isOwner(candidate, pod.metadata.ownerReferences)) return true;
   if (candidate.kind !== 'Deployment') return false;
-  const read = asWorkload(candidate);
-  return 'value' in read && selects(read.value, pod);
+  const parsed = normalizeWorkload(candidate);
+  return 'value' in parsed && workloadSelectsPod(parsed.value, pod);
 }
 
-function finalizersOf({ metadata }: Pod): string[] {
+function listFinalizers({ metadata }: Pod): string[] {
   const { finalizers } = metadata as { finalizers?: unknown };
-  return Array.isArray(finalizers) ? finalizers.filter((each) => typeof each === 'string').sort() : [];
+  return Array.isArray(finalizers) ? finalizers.filter((finalizer) => typeof finalizer === 'string').sort() : [];
 }

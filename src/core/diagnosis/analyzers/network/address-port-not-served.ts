@@ -1,107 +1,129 @@
-import type { KubeObject, Service } from '../../../../contracts/kube.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, objectText, targetOf } from '../../finding.ts';
-import { runnersBehind } from '../../wiring/behind.ts';
-import { askCallers, complaintsOf, unanswered } from '../../wiring/complaints.ts';
-import { failsItsCallers, liveWithout } from '../../wiring/live-without.ts';
-import { type Caller, type Wire, workloadsOf } from '../../wiring/wires.ts';
-import { viewWorkload } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
-import { addressBefore, byAddress, callsThrough, correction, isSick } from './of-address.ts';
+import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
+import {
+  areCallersUnaffected,
+  buildCallerLogQueries,
+  findCallerErrors,
+  hasUnattributedErrors,
+  unreachableKinds,
+} from '../../model/dependencies/caller-errors.ts';
+import { type Caller, type DependencyEdge, toCallerTargets } from '../../model/dependencies/edges.ts';
+import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
+import { listSelectedWorkloads } from '../../model/network/services.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import {
+  findPreviousAddress,
+  groupByAddress,
+  isCallerUnhealthy,
+  listCallersDefinedIn,
+  recommendAddressChange,
+} from './address-helpers.ts';
 
-interface Doubt {
-  wire: Wire;
+interface SuspectAddress {
+  edge: DependencyEdge;
   service: Service;
   calls: readonly Caller[];
 }
 
-const doubtsOf = (world: World, holder: KubeObject): Doubt[] =>
-  byAddress(callsThrough(world, holder)).flatMap(([wire, calls]) => {
-    const { lead } = wire;
-    if (lead.to !== 'service' || lead.port !== 'not served') return [];
-    // By its own name a program tells others where it is.
-    const others = calls.filter(({ workload }) => !behind(world, lead.service).includes(workload));
-    return others.length === 0 ? [] : [{ wire, service: lead.service, calls: others }];
+const findSuspectAddresses = (cluster: ClusterState, definedIn: KubeObject): SuspectAddress[] =>
+  groupByAddress(listCallersDefinedIn(cluster, definedIn)).flatMap(([edge, calls]) => {
+    const { destination } = edge;
+    if (destination.to !== 'service' || destination.port !== 'not served') return [];
+    // A workload's reference to its own Service is an advertised address, not a dependency.
+    const others = calls.filter(({ workload }) => !listBackends(cluster, destination.service).includes(workload));
+    return others.length === 0 ? [] : [{ edge, service: destination.service, calls: others }];
   });
 
-/** Figures of one that runs may be bad because of this very address. */
-const isDown = (world: World, object: KubeObject): boolean => {
-  const viewed = viewWorkload(world, object);
-  return viewed.is === 'found' && (viewed.view.troubles.length > 0 || viewed.view.shortfall !== undefined);
+/** Ignores metrics, because the wrong address could itself be the cause of degraded metrics. */
+const isDown = (cluster: ClusterState, object: KubeObject): boolean => {
+  const viewResult = getWorkloadView(cluster, object);
+  return viewResult.is === 'found' && (viewResult.view.problems.length > 0 || viewResult.view.shortfall !== undefined);
 };
 
-const behind = (world: World, service: Service): KubeObject[] =>
-  runnersBehind(world, service).map((each) => each.object);
+const listBackends = (cluster: ClusterState, service: Service): KubeObject[] =>
+  listSelectedWorkloads(cluster, service).map((workload) => workload.object);
 
+/** Detects a configured address with a port that its Service does not expose. */
 export const addressPortNotServed: Analyzer = {
   id: 'address.port-not-served',
-  title: 'Configured address names a port its Service does not have',
+  title: 'Configured address uses a port that the Service does not expose',
   version: 1,
-  modes: [105, 92],
-  about: [...workloadKinds, 'ConfigMap'],
-  needs: ['Service', 'Pod', 'ConfigMap'],
-  remedies: ['workload.set-env', 'configuration.set-value', 'workload.set-command'],
-  follow: (world, candidate) =>
-    askCallers(
-      world,
-      doubtsOf(world, candidate).flatMap((each) => each.calls),
+  failureModes: [105, 92],
+  kinds: [...workloadKinds, 'ConfigMap'],
+  requiredKinds: ['Service', 'Pod', 'ConfigMap'],
+  recommendations: ['workload.set-env', 'configuration.set-value', 'workload.set-command'],
+  followUpQueries: (cluster, candidate) =>
+    buildCallerLogQueries(
+      cluster,
+      findSuspectAddresses(cluster, candidate).flatMap((suspect) => suspect.calls),
     ),
-  judge(world, candidate) {
-    const judged = doubtsOf(world, candidate)
-      .flatMap((doubt) => {
-        const complaints = complaintsOf(world, doubt.calls, unanswered);
-        const before = doubt.calls.flatMap((each) => addressBefore(world, each) ?? [])[0];
-        const confidence = sureness(world, doubt, complaints.length > 0, before !== undefined);
-        return confidence === undefined ? [] : [{ ...doubt, complaints, before, confidence }];
+  analyze(cluster, candidate) {
+    const assessments = findSuspectAddresses(cluster, candidate)
+      .flatMap((suspect) => {
+        const errors = findCallerErrors(cluster, suspect.calls, unreachableKinds);
+        const previous = suspect.calls.flatMap((caller) => findPreviousAddress(cluster, caller) ?? [])[0];
+        const confidence = computeConfidence(cluster, suspect, errors.length > 0, previous !== undefined);
+        return confidence === undefined ? [] : [{ ...suspect, errors, previous, confidence }];
       })
       .sort((a, b) => b.confidence - a.confidence);
-    const [worst] = judged;
-    if (worst === undefined) return { is: 'healthy' };
-    const { wire, service, complaints, before } = worst;
-    const ports = (service.spec.ports ?? []).map((each) => each.port);
-    const right = ports.length === 1 ? ports[0] : undefined;
-    return finding(addressPortNotServed, world, {
+    const [strongest] = assessments;
+    if (strongest === undefined) return { is: 'healthy' };
+    const { edge, service, errors, previous } = strongest;
+    const ports = (service.spec.ports ?? []).map((port) => port.port);
+    const suggested = ports.length === 1 ? ports[0] : undefined;
+    return createFinding(addressPortNotServed, cluster, {
       view: candidate,
-      ...(wire.container === undefined || candidate.kind === 'ConfigMap' ? {} : { container: wire.container }),
-      confidence: worst.confidence,
+      ...(edge.container === undefined || candidate.kind === 'ConfigMap' ? {} : { container: edge.container }),
+      confidence: strongest.confidence,
       evidence: [
-        { from: objectText(candidate), says: `${wire.place} = ${wire.address.text}: port ${wire.address.port}` },
-        { from: objectText(service), says: `has port ${ports.join(', ')}` },
-        ...(before === undefined ? [] : [{ from: before.revision, says: `it was ${before.text} when it last ran` }]),
-        ...complaints,
+        {
+          from: formatObjectRef(candidate),
+          message: `${edge.location} = ${edge.address.text}: port ${edge.address.port}`,
+        },
+        { from: formatObjectRef(service), message: `exposes port ${ports.join(', ')}` },
+        ...(previous === undefined
+          ? []
+          : [{ from: previous.revision, message: `the last working revision used ${previous.text}` }]),
+        ...errors,
       ],
       facts: {
-        place: wire.place,
-        host: wire.address.host,
-        port: wire.address.port ?? 0,
-        ...(right === undefined ? {} : { right }),
+        location: edge.location,
+        host: edge.address.host,
+        port: edge.address.port ?? 0,
+        ...(suggested === undefined ? {} : { suggested }),
       },
-      // Who calls somebody that is down complains in the same words.
-      because: behind(world, service)
-        .filter((each) => isDown(world, each))
-        .map(targetOf),
-      explains: workloadsOf(worst.calls.filter((each) => each.workload !== candidate)),
-      remedies: [
-        correction(
-          { ...wire, name: wire.address.portFrom ?? wire.name },
-          `port ${right ?? ports.join(' or ')} of ${service.metadata.name} instead of ${wire.address.port}`,
+      // A backend that is down causes the same errors.
+      causedBy: listBackends(cluster, service)
+        .filter((workload) => isDown(cluster, workload))
+        .map(toTarget),
+      affects: toCallerTargets(strongest.calls.filter((caller) => caller.workload !== candidate)),
+      recommendations: [
+        recommendAddressChange(
+          { ...edge, name: edge.address.portSetting ?? edge.name },
+          `use port ${suggested ?? ports.join(' or ')} of ${service.metadata.name} instead of ${edge.address.port}`,
         ),
       ],
     });
   },
 };
 
-/** A port that is written out in a variable or an argument is meant; one in a file may be an example or a leftover. */
-function sureness(world: World, { wire, calls }: Doubt, complained: boolean, changed: boolean): number | undefined {
-  if (complained) return 0.95;
-  if (changed) return 0.9;
-  const sick = calls.some((each) => isSick(world, each));
-  const isFile = wire.container === undefined;
-  if (wire.address.implied) return sick && !isFile ? 0.65 : undefined;
-  if (sick) return isFile ? 0.75 : 0.87;
-  const fails = calls.some(({ workload }) => {
-    const viewed = viewWorkload(world, workload);
-    return viewed.is === 'found' && failsItsCallers(world, viewed.view);
+/** An explicit port in a variable or argument is strong evidence. One in a file may be an example or unused. */
+function computeConfidence(
+  cluster: ClusterState,
+  { edge, calls }: SuspectAddress,
+  hasErrors: boolean,
+  hasChanged: boolean,
+): number | undefined {
+  if (hasErrors) return 0.95;
+  if (hasChanged) return 0.9;
+  const unhealthy = calls.some((caller) => isCallerUnhealthy(cluster, caller));
+  const isFile = edge.container === undefined;
+  if (edge.address.isDefaultPort) return unhealthy && !isFile ? 0.65 : undefined;
+  if (unhealthy) return isFile ? 0.75 : 0.87;
+  const hasFailures = calls.some(({ workload }) => {
+    const viewResult = getWorkloadView(cluster, workload);
+    return viewResult.is === 'found' && hasUnattributedErrors(cluster, viewResult.view);
   });
-  return fails ? 0.74 : isFile || liveWithout(world, calls) ? undefined : 0.72;
+  return hasFailures ? 0.74 : isFile || areCallersUnaffected(cluster, calls) ? undefined : 0.72;
 }

@@ -1,103 +1,105 @@
-import type { KubeObject, Service } from '../../../../contracts/kube.ts';
-import type { Target } from '../../../../contracts/plan.ts';
-import type { Check } from '../../../../contracts/signals.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, type Line, objectText, podText, targetOf } from '../../finding.ts';
-import { placeOf } from '../../graph/place.ts';
-import { isOver } from '../../logs/agreed.ts';
-import { type Heard, heard } from '../../logs/heard.ts';
-import { isReady } from '../../pods/pod-state.ts';
-import { closedBy } from '../../policies/closed-by.ts';
-import { checkLine } from '../../probes/checks-of.ts';
-import { podsBehind, runnersIn } from '../../wiring/behind.ts';
-import { leadOf } from '../../wiring/lead.ts';
-import { lookupSettingsOf } from '../../wiring/lookup-settings.ts';
-import { servedNames } from '../../wiring/name-servers.ts';
-import { asWorkload } from '../../workloads/as-workload.ts';
-import { scaledDown } from '../../workloads/scaled-down.ts';
-import { viewWorkload } from '../../workloads/workload.ts';
+import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
+import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { createFinding, type Evidence, formatObjectRef, formatPodRef, toTarget } from '../../model/finding.ts';
+import { toTargetKey } from '../../model/format.ts';
+import { getLogSignals, isStaleSignal, type PodLogSignal } from '../../model/logs/workload-signals.ts';
+import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../model/network/dns.ts';
+import { resolveAddress } from '../../model/network/resolve.ts';
+import { listServicePods, listWorkloadSummaries } from '../../model/network/services.ts';
+import { listEgressPolicyTargets } from '../../model/network-policies/egress.ts';
+import { isReady } from '../../model/pods/pod-state.ts';
+import { toCheckEvidence } from '../../model/probes/checks.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { findScaleToZeroEvent } from '../../model/workloads/scaling.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 
-/** One workload that cannot look up a name has a fault of its own; several unlike ones share theirs. */
-const ENOUGH = 2;
+/** Lookup failures in a single workload are more likely a problem with that workload. */
+const MIN_FAILING_WORKLOADS = 2;
 
+/** Detects a cluster DNS Deployment with zero replicas. */
 export const dnsScaledToZero: Analyzer = {
   id: 'cluster-dns.scaled-to-zero',
-  title: 'Name service of the cluster is scaled to zero',
+  title: 'CoreDNS is scaled to zero',
   version: 1,
-  modes: [46, 95],
-  about: ['Deployment'],
-  needs: ['Service', 'Pod', 'Event'],
-  remedies: ['workload.scale'],
-  judge(world, candidate) {
-    const shaped = asWorkload(candidate);
-    if ('why' in shaped || shaped.value.spec.replicas !== 0) return { is: 'healthy' };
-    const service = servedNames(world, candidate);
-    const behind = service === undefined ? undefined : podsBehind(world, service);
-    if (service === undefined || behind?.is !== 'found' || behind.pods.length > 0) return { is: 'healthy' };
-    // Clouds and nodes can resolve names themselves, and then it sleeps for good: somebody must miss it.
-    const missed = cannotLookUp(world);
-    const event = scaledDown(world, candidate);
-    if (missed.length === 0 && event === undefined) return { is: 'healthy' };
-    return finding(dnsScaledToZero, world, {
+  failureModes: [46, 95],
+  kinds: ['Deployment'],
+  requiredKinds: ['Service', 'Pod', 'Event'],
+  recommendations: ['workload.scale'],
+  analyze(cluster, candidate) {
+    const parsed = normalizeWorkload(candidate);
+    if ('reason' in parsed || parsed.value.spec.replicas !== 0) return { is: 'healthy' };
+    const service = findDnsServiceForWorkload(cluster, candidate);
+    const selectedPods = service === undefined ? undefined : listServicePods(cluster, service);
+    if (service === undefined || selectedPods?.is !== 'found' || selectedPods.pods.length > 0) return { is: 'healthy' };
+    // Clusters with managed or node-level DNS disable it on purpose, so require failures or a recent scale-down.
+    const failures = findLookupFailures(cluster);
+    const event = findScaleToZeroEvent(cluster, candidate);
+    if (failures.length === 0 && event === undefined) return { is: 'healthy' };
+    return createFinding(dnsScaledToZero, cluster, {
       view: candidate,
-      confidence: missed.length === 0 ? 0.9 : 0.97,
+      confidence: failures.length === 0 ? 0.9 : 0.97,
       evidence: [
-        { from: objectText(candidate), says: 'spec.replicas 0' },
-        ...(event === undefined ? [] : [{ from: event.from, says: event.message.slice(0, 300) }]),
-        ...missed.slice(0, 2).map(({ says }) => says),
-        { from: objectText(service), says: 'every pod asks it for names, and nobody answers' },
+        { from: formatObjectRef(candidate), message: 'spec.replicas 0' },
+        ...(event === undefined ? [] : [{ from: event.from, message: event.message.slice(0, 300) }]),
+        ...failures.slice(0, 2).map(({ evidence }) => evidence),
+        { from: formatObjectRef(service), message: 'is the cluster DNS Service and has no endpoints' },
       ],
       facts: { service: service.metadata.name },
-      remedies: [{ id: 'workload.scale', says: `Scale ${candidate.metadata.name} to 2`, params: { replicas: 2 } }],
-      explains: missed.map((each) => targetOf(each.workload)),
+      recommendations: [
+        { id: 'workload.scale', message: `Scale ${candidate.metadata.name} to 2`, params: { replicas: 2 } },
+      ],
+      affects: failures.map((failure) => toTarget(failure.workload)),
     });
   },
 };
 
-export const dnsNotAnswering: Analyzer = {
-  id: 'cluster-dns.not-answering',
-  title: 'Name service of the cluster does not answer, or not rightly',
+/** Detects cluster DNS failures from a forwarding loop, client logs or failed DNS checks. */
+export const dnsLookupsFailing: Analyzer = {
+  id: 'cluster-dns.lookups-failing',
+  title: 'Cluster DNS lookups are failing',
   version: 1,
-  modes: [46],
-  about: ['Deployment', 'DaemonSet'],
-  needs: ['Service', 'Pod'],
-  remedies: ['workload.restart', 'configuration.set-value'],
-  judge(world, candidate) {
-    const service = servedNames(world, candidate);
-    const viewed = service === undefined ? undefined : viewWorkload(world, candidate);
-    if (service === undefined || viewed?.is !== 'found') return { is: 'healthy' };
-    const { view } = viewed;
-    // It ends itself each time: one that serves has got out of it.
-    const loop = view.troubles.length > 0 ? loopOf(world, service) : undefined;
-    const failing = cannotLookUp(world);
-    const checks = lookupsInVain(world);
-    const down = view.pods.length > 0 && !view.pods.some(isReady);
-    // With nobody there to answer, one that cannot look up a name has no fault of its own.
-    const enough = down ? 1 : ENOUGH;
-    if (loop === undefined && failing.length < enough && checks.length < enough) return { is: 'healthy' };
-    return finding(dnsNotAnswering, world, {
+  failureModes: [46],
+  kinds: ['Deployment', 'DaemonSet'],
+  requiredKinds: ['Service', 'Pod'],
+  recommendations: ['workload.restart', 'configuration.set-value'],
+  analyze(cluster, candidate) {
+    const service = findDnsServiceForWorkload(cluster, candidate);
+    const viewResult = service === undefined ? undefined : getWorkloadView(cluster, candidate);
+    if (service === undefined || viewResult?.is !== 'found') return { is: 'healthy' };
+    const { view } = viewResult;
+    // CoreDNS exits when it detects a loop, so healthy pods do not have one.
+    const loop = view.problems.length > 0 ? findForwardingLoop(cluster, service) : undefined;
+    const failures = findLookupFailures(cluster);
+    const checks = listFailedDnsChecks(cluster);
+    const isDown = view.pods.length > 0 && !view.pods.some(isReady);
+    // If no DNS pod is ready, one failing client is enough.
+    const threshold = isDown ? 1 : MIN_FAILING_WORKLOADS;
+    if (loop === undefined && failures.length < threshold && checks.length < threshold) return { is: 'healthy' };
+    return createFinding(dnsLookupsFailing, cluster, {
       view,
-      confidence: loop !== undefined ? 0.95 : down ? 0.93 : 0.85,
+      confidence: loop !== undefined ? 0.95 : isDown ? 0.93 : 0.85,
       evidence: [
         ...(loop === undefined ? [] : [loop]),
-        ...(down ? [{ from: objectText(candidate), says: 'none of its pods is ready' }] : []),
-        ...failing.slice(0, 3).map((each) => each.says),
-        ...checks.slice(0, 2).map(checkLine),
+        ...(isDown ? [{ from: formatObjectRef(candidate), message: 'has no ready pods' }] : []),
+        ...failures.slice(0, 3).map((failure) => failure.evidence),
+        ...checks.slice(0, 2).map(toCheckEvidence),
       ],
       facts: { loop: loop !== undefined },
-      remedies: [
+      recommendations: [
         loop === undefined
           ? {
               id: 'workload.restart',
-              says: `Restart ${candidate.metadata.name}; if lookups still fail, compare its configuration with the last one that worked`,
+              message: `Restart ${candidate.metadata.name}. If lookups still fail, compare its configuration with the last working version`,
             }
           : {
               id: 'configuration.set-value',
-              says: `Forward to real servers in the configuration of ${candidate.metadata.name}: now it forwards to itself`,
+              message: `Configure ${candidate.metadata.name} to forward to an upstream DNS server. It currently forwards to itself`,
             },
       ],
-      explains: [
-        ...failing.map((each) => targetOf(each.workload)),
+      affects: [
+        ...failures.map((failure) => toTarget(failure.workload)),
         ...checks.map(({ target: { kind, namespace, name = '' } }) => ({
           kind,
           name,
@@ -105,44 +107,46 @@ export const dnsNotAnswering: Analyzer = {
         })),
       ],
       pods: view.pods,
-      because: keptIn(
-        world,
-        failing.map((each) => each.workload),
+      causedBy: findSharedEgressPolicies(
+        cluster,
+        failures.map((failure) => failure.workload),
       ),
     });
   },
 };
 
-/** Policies that hold for all who cannot look up a name: one that forgot the name service explains it better. */
-function keptIn(world: World, workloads: readonly KubeObject[]): Target[] {
-  const [first = [], ...others] = workloads.map((each) => {
-    const viewed = viewWorkload(world, each);
-    return viewed.is === 'found' ? closedBy(world, viewed.view) : [];
+/** An egress policy that applies to all failing workloads may be blocking DNS, and would be the root cause. */
+function findSharedEgressPolicies(cluster: ClusterState, workloads: readonly KubeObject[]): Target[] {
+  const [first = [], ...others] = workloads.map((workload) => {
+    const viewResult = getWorkloadView(cluster, workload);
+    return viewResult.is === 'found' ? listEgressPolicyTargets(cluster, viewResult.view) : [];
   });
-  return first.filter((policy) => others.every((each) => each.some((one) => placeOf(one) === placeOf(policy))));
+  return first.filter((policy) =>
+    others.every((pod) => pod.some((other) => toTargetKey(other) === toTargetKey(policy))),
+  );
 }
 
-/** One check for each Service whose name was looked up, where no lookup at all succeeded. */
-function lookupsInVain(world: World): Check[] {
-  const known = world.signals('checks', undefined);
-  const lookups = known.is === 'found' ? known.items.filter(({ type }) => type === 'dns') : [];
+/** Returns one failed DNS check per Service, or none if any DNS check succeeded. */
+function listFailedDnsChecks(cluster: ClusterState): ExternalCheck[] {
+  const checks = cluster.signals('checks', undefined);
+  const lookups = checks.is === 'found' ? checks.items.filter(({ type }) => type === 'dns') : [];
   if (lookups.some(({ ok }) => ok)) return [];
-  const byName = new Map<string, Check>();
+  const byName = new Map<string, ExternalCheck>();
   for (const check of lookups) {
     const { name = '', namespace } = check.target;
-    if (leadOf(world, { text: name, host: name }, namespace).to === 'service')
+    if (resolveAddress(cluster, { text: name, host: name }, namespace).to === 'service')
       byName.set(`${namespace ?? ''}/${name}`, check);
   }
   return [...byName.values()];
 }
 
-/** CoreDNS ends itself when its own question comes back. Source: plugin "loop" of CoreDNS. */
-function loopOf(world: World, service: Service): Line | undefined {
-  const behind = podsBehind(world, service);
-  for (const pod of behind.is === 'found' ? behind.pods : []) {
+/** Finds the message that the CoreDNS `loop` plugin logs before it exits. */
+function findForwardingLoop(cluster: ClusterState, service: Service): Evidence | undefined {
+  const selectedPods = listServicePods(cluster, service);
+  for (const pod of selectedPods.is === 'found' ? selectedPods.pods : []) {
     for (const { name } of pod.spec.containers) {
       for (const previous of [true, false]) {
-        const log = world.logs({
+        const log = cluster.logs({
           namespace: pod.metadata.namespace ?? '',
           pod: pod.metadata.name,
           container: name,
@@ -150,39 +154,41 @@ function loopOf(world: World, service: Service): Line | undefined {
         });
         const line =
           log.is === 'found' ? /^.{0,300}\bloop\b.{0,200}\bdetected\b.{0,300}$/im.exec(log.text)?.[0] : undefined;
-        if (line !== undefined) return { from: podText(pod), says: line };
+        if (line !== undefined) return { from: formatPodRef(pod), message: line };
       }
     }
   }
   return undefined;
 }
 
-/** Of one that does well, a complaint in a log without times may be of any day, unless it ends on it. */
-const isDated = ({ last, pressing, closing }: Heard): boolean =>
-  last !== undefined || pressing === true || closing !== undefined;
+/** In a healthy pod, an error without a timestamp counts only if it is persistent or ends the log. */
+const isCurrent = ({ lastSeen, persistent, finalLevel }: PodLogSignal): boolean =>
+  lastSeen !== undefined || persistent === true || finalLevel !== undefined;
 
-const known = new WeakMap<World, readonly { workload: KubeObject; says: Line }[]>();
-/** Workloads whose lookups failed, or who were told that a Service that exists does not. */
-function cannotLookUp(world: World): readonly { workload: KubeObject; says: Line }[] {
-  let found = known.get(world);
-  if (found === undefined) {
-    found = runnersIn(world, undefined).flatMap(({ object }) => {
-      const viewed = viewWorkload(world, object);
-      // Whoever asks other servers tells nothing of this one.
-      if (viewed.is !== 'found' || lookupSettingsOf(world, viewed.view)?.shortOnly === false) return [];
-      const how = { is: ['lookup-failed', 'name-not-found'] as const };
-      const told = [
-        ...heard(world, viewed.view, how).facts,
-        ...heard(world, viewed.view, { ...how, well: true }).facts.filter(isDated),
-      ].filter((fact) => !isOver(world, fact));
-      const fact = told.find(
-        ({ is, host }) =>
-          is === 'lookup-failed' ||
-          (host !== undefined && leadOf(world, { text: host, host }, object.metadata.namespace).to === 'service'),
+const cache = new WeakMap<ClusterState, readonly { workload: KubeObject; evidence: Evidence }[]>();
+/** Finds workloads that log DNS failures, or NXDOMAIN for an existing Service. */
+function findLookupFailures(cluster: ClusterState): readonly { workload: KubeObject; evidence: Evidence }[] {
+  let failures = cache.get(cluster);
+  if (failures === undefined) {
+    failures = listWorkloadSummaries(cluster, undefined).flatMap(({ object }) => {
+      const viewResult = getWorkloadView(cluster, object);
+      // Skip workloads that do not use the cluster DNS.
+      if (viewResult.is !== 'found' || findDnsSettingsProblem(cluster, viewResult.view)?.shortNamesOnly === false)
+        return [];
+      const kinds = ['lookup-failed', 'name-not-found'] as const;
+      const signals = [
+        ...getLogSignals(cluster, viewResult.view, { kinds }).signals,
+        ...getLogSignals(cluster, viewResult.view, { kinds, healthy: true }).signals.filter(isCurrent),
+      ].filter((signal) => !isStaleSignal(cluster, signal));
+      const signal = signals.find(
+        ({ kind, host }) =>
+          kind === 'lookup-failed' ||
+          (host !== undefined &&
+            resolveAddress(cluster, { text: host, host }, object.metadata.namespace).to === 'service'),
       );
-      return fact === undefined ? [] : [{ workload: object, says: { from: fact.from, says: fact.line } }];
+      return signal === undefined ? [] : [{ workload: object, evidence: { from: signal.from, message: signal.line } }];
     });
-    known.set(world, found);
+    cache.set(cluster, failures);
   }
-  return found;
+  return failures;
 }

@@ -1,46 +1,48 @@
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { nearestName } from '../../settings/nearest-name.ts';
-import { inNamespace, leadOf } from '../../wiring/lead.ts';
-import { knownCallers } from '../../wiring/traced-callers.ts';
-import { ofService } from './of-service.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { getServicesByName, resolveAddress } from '../../model/network/resolve.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { forService } from './service-helpers.ts';
 
-/** Names of the internet are left to those who call them: only a name of this cluster can be proven wrong. */
+/** Detects an ExternalName Service that points to a nonexistent Service. Names outside the cluster are not checked. */
 export const externalNameUnknown: Analyzer = {
   id: 'service.external-name-unknown',
-  title: 'Service stands for another one that does not exist',
+  title: 'ExternalName points to a Service that does not exist',
   version: 1,
-  modes: [110],
-  about: ['Service'],
-  needs: ['Service'],
-  remedies: ['configuration.set-value', 'reference.create'],
-  judge: ofService((world, service) => {
+  failureModes: [110],
+  kinds: ['Service'],
+  requiredKinds: ['Service'],
+  recommendations: ['configuration.set-value', 'reference.create'],
+  analyze: forService((cluster, service) => {
     const { externalName } = service.spec as { externalName?: unknown };
     if (service.spec.type !== 'ExternalName' || typeof externalName !== 'string') return { is: 'healthy' };
     const host = externalName.toLowerCase().replace(/\.$/, '');
-    // An alias is no search: without the rest of its name nothing is found in the cluster.
+    // Search domains do not apply to a CNAME target, so only fully qualified names refer to a Service.
     if (!host.includes('.svc.')) return { is: 'healthy' };
-    const lead = leadOf(world, { text: host, host }, service.metadata.namespace);
-    if (lead.to !== 'nowhere') return { is: 'healthy' };
-    const near = nearestName(lead.name, [...(inNamespace(world, lead.namespace)?.keys() ?? [])]);
-    const isCalled = knownCallers(world, service).length > 0;
-    return finding(externalNameUnknown, world, {
+    const destination = resolveAddress(cluster, { text: host, host }, service.metadata.namespace);
+    if (destination.to !== 'missing') return { is: 'healthy' };
+    const similar = findSimilarName(destination.name, [
+      ...(getServicesByName(cluster, destination.namespace)?.keys() ?? []),
+    ]);
+    const isCalled = findServiceCallers(cluster, service).length > 0;
+    return createFinding(externalNameUnknown, cluster, {
       view: service,
       confidence: isCalled ? 0.92 : 0.8,
       evidence: [
         {
-          from: objectText(service),
-          says: `externalName ${host}: there is no ${lead.missing === 'namespace' ? `namespace ${lead.namespace}` : `Service ${lead.name} in namespace ${lead.namespace}`}`,
+          from: formatObjectRef(service),
+          message: `externalName ${host}: ${destination.missing === 'namespace' ? `namespace ${destination.namespace}` : `Service ${destination.name} in namespace ${destination.namespace}`} does not exist`,
         },
       ],
       facts: { externalName: host },
-      remedies: [
+      recommendations: [
         {
           id: 'configuration.set-value',
-          says:
-            near === undefined
-              ? `Name a Service that exists as externalName of ${service.metadata.name}`
-              : `Set externalName of ${service.metadata.name} to ${host.replace(lead.name, near)}`,
+          message:
+            similar === undefined
+              ? `Set externalName of ${service.metadata.name} to an existing Service`
+              : `Set externalName of ${service.metadata.name} to ${host.replace(destination.name, similar)}`,
         },
       ],
     });

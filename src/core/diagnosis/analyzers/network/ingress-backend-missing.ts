@@ -1,122 +1,133 @@
-import type { KubeObject, Service } from '../../../../contracts/kube.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { nearestName } from '../../settings/nearest-name.ts';
-import { runnersIn } from '../../wiring/behind.ts';
-import { inNamespace, isNamespace } from '../../wiring/lead.ts';
-import { type Backend, backendsOf } from '../../wiring/routes.ts';
+import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { getServicesByName, isKnownNamespace } from '../../model/network/resolve.ts';
+import { getRouteBackends, type RouteBackend } from '../../model/network/routes.ts';
+import { listWorkloadSummaries } from '../../model/network/services.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
 
-/** Service and route often come in one manifest, the route first. */
-const NEW_SECONDS = 60;
+/** A route is often applied just before its Service. */
+const GRACE_SECONDS = 60;
 
-interface Wrong extends Backend {
-  found: Service | undefined;
+interface InvalidBackend extends RouteBackend {
+  resolved: Service | undefined;
   services: ReadonlyMap<string, Service>;
 }
 
-/** The first backend that leads nowhere, and whether its Service or only its port is missing. */
-function wrongBackend(world: World, route: KubeObject, lacks: 'service' | 'port'): Wrong | undefined {
-  const age = ageSeconds(route.metadata.creationTimestamp, world.at);
-  if (route.metadata.deletionTimestamp || (age !== undefined && age < NEW_SECONDS)) return undefined;
-  for (const backend of backendsOf(route)) {
-    const services = inNamespace(world, backend.namespace);
-    // A cloud's controller reads such a name as one of its own actions, written in an annotation.
+/** Returns the first backend whose Service or port, as selected by `missing`, does not exist. */
+function findInvalidBackend(
+  cluster: ClusterState,
+  route: KubeObject,
+  missing: 'service' | 'port',
+): InvalidBackend | undefined {
+  const age = ageSeconds(route.metadata.creationTimestamp, cluster.at);
+  if (route.metadata.deletionTimestamp || (age !== undefined && age < GRACE_SECONDS)) return undefined;
+  for (const backend of getRouteBackends(route)) {
+    const services = getServicesByName(cluster, backend.namespace);
+    // The AWS Load Balancer Controller treats this backend as an action defined in an annotation.
     if (services === undefined || backend.port === 'use-annotation') continue;
-    // Whoever listed some namespaces knows nothing of the others.
-    if (backend.namespace !== route.metadata.namespace && !isNamespace(world, backend.namespace)) continue;
-    const found = services.get(backend.service);
-    const isWrong = lacks === 'service' ? found === undefined : found !== undefined && !hasPort(found, backend.port);
-    if (isWrong) return { ...backend, found, services };
+    // Skip namespaces that were not collected.
+    if (backend.namespace !== route.metadata.namespace && !isKnownNamespace(cluster, backend.namespace)) continue;
+    const resolved = services.get(backend.service);
+    const isInvalid =
+      missing === 'service' ? resolved === undefined : resolved !== undefined && !hasPort(resolved, backend.port);
+    if (isInvalid) return { ...backend, resolved, services };
   }
   return undefined;
 }
 
-const hasPort = ({ spec }: Service, port: Backend['port']): boolean =>
-  port === undefined || spec.ports === undefined || spec.ports.some((each) => each.port === port || each.name === port);
+const hasPort = ({ spec }: Service, port: RouteBackend['port']): boolean =>
+  port === undefined ||
+  spec.ports === undefined ||
+  spec.ports.some((candidate) => candidate.port === port || candidate.name === port);
 
+/** Detects an Ingress or HTTPRoute whose backend Service does not exist. */
 export const ingressBackendMissing: Analyzer = {
   id: 'ingress.backend-missing',
-  title: 'Route leads to a Service that does not exist',
+  title: 'Route backend Service does not exist',
   version: 1,
-  modes: [41, 48],
-  about: ['Ingress', 'HTTPRoute'],
-  needs: ['Service'],
-  remedies: ['ingress.set-backend', 'reference.create'],
-  judge(world, candidate) {
-    const wrong = wrongBackend(world, candidate, 'service');
-    if (wrong === undefined) return { is: 'healthy' };
-    const { service, namespace, path, services } = wrong;
-    const near = nearestName(service, [...services.keys()]);
-    const namesake = runnersIn(world, namespace).some((each) => each.object.metadata.name === service);
-    return finding(ingressBackendMissing, world, {
+  failureModes: [41, 48],
+  kinds: ['Ingress', 'HTTPRoute'],
+  requiredKinds: ['Service'],
+  recommendations: ['ingress.set-backend', 'reference.create'],
+  analyze(cluster, candidate) {
+    const invalid = findInvalidBackend(cluster, candidate, 'service');
+    if (invalid === undefined) return { is: 'healthy' };
+    const { service, namespace, path, services } = invalid;
+    const similar = findSimilarName(service, [...services.keys()]);
+    const hasWorkload = listWorkloadSummaries(cluster, namespace).some(
+      (workload) => workload.object.metadata.name === service,
+    );
+    return createFinding(ingressBackendMissing, cluster, {
       view: candidate,
       confidence: 0.93,
       evidence: [
-        { from: objectText(candidate), says: `${path} leads to Service ${service}` },
-        { from: `service/${namespace}/${service}`, says: 'does not exist' },
+        { from: formatObjectRef(candidate), message: `${path} routes to Service ${service}` },
+        { from: `service/${namespace}/${service}`, message: 'does not exist' },
       ],
-      facts: { service, namespace, ...(near === undefined ? {} : { right: near }) },
-      // Where workloads miss that Service as well, its absence is the fault.
-      because: [{ kind: 'Service', namespace, name: service }],
-      remedies: [
-        ...(near === undefined
+      facts: { service, namespace, ...(similar === undefined ? {} : { suggested: similar }) },
+      // If the missing Service has its own finding, that is the root cause.
+      causedBy: [{ kind: 'Service', namespace, name: service }],
+      recommendations: [
+        ...(similar === undefined
           ? []
           : [
               {
                 id: 'ingress.set-backend' as const,
-                says: `Lead ${path} to ${near} instead of ${service}`,
-                params: { service: near },
+                message: `Route ${path} to ${similar} instead of ${service}`,
+                params: { service: similar },
               },
             ]),
         {
           id: 'reference.create',
-          says: namesake
-            ? `Create Service ${service} again: its workload is still there`
-            : `Create Service ${service}, or take ${path} out of ${candidate.metadata.name}`,
+          message: hasWorkload
+            ? `Recreate Service ${service}. Its workload still exists`
+            : `Create Service ${service}, or remove ${path} from ${candidate.metadata.name}`,
         },
       ],
     });
   },
 };
 
+/** Detects an Ingress or HTTPRoute whose backend port is not defined on the Service. */
 export const ingressPortMissing: Analyzer = {
   id: 'ingress.backend-port-missing',
-  title: 'Route leads to a port its Service does not have',
+  title: 'Route uses a port that the Service does not expose',
   version: 1,
-  modes: [42, 48],
-  about: ['Ingress', 'HTTPRoute'],
-  needs: ['Service'],
-  remedies: ['ingress.set-backend'],
-  judge(world, candidate) {
-    const wrong = wrongBackend(world, candidate, 'port');
-    if (wrong?.found === undefined || wrong.port === undefined) return { is: 'healthy' };
-    const { service, port, path, found } = wrong;
-    const ports = found.spec.ports ?? [];
-    const named =
+  failureModes: [42, 48],
+  kinds: ['Ingress', 'HTTPRoute'],
+  requiredKinds: ['Service'],
+  recommendations: ['ingress.set-backend'],
+  analyze(cluster, candidate) {
+    const invalid = findInvalidBackend(cluster, candidate, 'port');
+    if (invalid?.resolved === undefined || invalid.port === undefined) return { is: 'healthy' };
+    const { service, port, path, resolved } = invalid;
+    const ports = resolved.spec.ports ?? [];
+    const similarName =
       typeof port === 'string'
-        ? nearestName(
+        ? findSimilarName(
             port,
-            ports.flatMap((each) => each.name ?? []),
+            ports.flatMap((item) => item.name ?? []),
           )
         : undefined;
-    const right = named ?? (ports.length === 1 ? ports[0]?.port : undefined);
+    const suggested = similarName ?? (ports.length === 1 ? ports[0]?.port : undefined);
     const declared = ports
-      .map((each) => (each.name === undefined ? `${each.port}` : `${each.name} ${each.port}`))
+      .map((item) => (item.name === undefined ? `${item.port}` : `${item.name} ${item.port}`))
       .join(', ');
-    return finding(ingressPortMissing, world, {
+    return createFinding(ingressPortMissing, cluster, {
       view: candidate,
       confidence: 0.94,
       evidence: [
-        { from: objectText(candidate), says: `${path} leads to port ${port} of Service ${service}` },
-        { from: objectText(found), says: `has port ${declared}` },
+        { from: formatObjectRef(candidate), message: `${path} routes to port ${port} of Service ${service}` },
+        { from: formatObjectRef(resolved), message: `exposes port ${declared}` },
       ],
-      facts: { service, port, ...(right === undefined ? {} : { right }) },
-      remedies: [
+      facts: { service, port, ...(suggested === undefined ? {} : { suggested }) },
+      recommendations: [
         {
           id: 'ingress.set-backend',
-          says: `Lead ${path} to port ${right ?? declared} of ${service}`,
-          ...(right === undefined ? {} : { params: { port: right } }),
+          message: `Route ${path} to port ${suggested ?? declared} of ${service}`,
+          ...(suggested === undefined ? {} : { params: { port: suggested } }),
         },
       ],
     });

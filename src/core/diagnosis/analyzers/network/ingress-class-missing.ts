@@ -1,63 +1,65 @@
-import type { KubeObject } from '../../../../contracts/kube.ts';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { nearestName } from '../../settings/nearest-name.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
 
-const PATIENCE_SECONDS = 300;
+const GRACE_SECONDS = 300;
 
-const classOf = ({ spec, metadata }: KubeObject): string | undefined => {
+const getIngressClass = ({ spec, metadata }: KubeObject): string | undefined => {
   const name = (spec as { ingressClassName?: unknown } | undefined)?.ingressClassName;
   return typeof name === 'string' && name !== '' ? name : metadata.annotations?.['kubernetes.io/ingress.class'];
 };
 
-/** An address, or a controller's word in the status, proves that somebody serves it whatever the class says. */
-const isServed = ({ status }: KubeObject): boolean => {
+/** A load balancer status proves that a controller serves the Ingress, regardless of its class. */
+const hasAddress = ({ status }: KubeObject): boolean => {
   const ingress = (status as { loadBalancer?: { ingress?: unknown } } | undefined)?.loadBalancer?.ingress;
   return Array.isArray(ingress) && ingress.length > 0;
 };
 
-/** An Ingress without a class is left alone: which controllers take such is nowhere written. */
+/**
+ * Detects an Ingress with a nonexistent class. Ingresses without a class are skipped: any controller may serve them.
+ */
 export const ingressClassMissing: Analyzer = {
   id: 'ingress.class-missing',
-  title: 'Ingress names a class that does not exist, so no controller serves it',
+  title: 'IngressClass does not exist',
   version: 1,
-  modes: [43],
-  about: ['Ingress'],
-  needs: [],
-  remedies: ['ingress.set-backend'],
-  follow: (_world, candidate) =>
-    classOf(candidate) === undefined || isServed(candidate) ? [] : [{ verb: 'list', kind: 'IngressClass' }],
-  judge(world, candidate) {
-    const asked = classOf(candidate);
-    const age = ageSeconds(candidate.metadata.creationTimestamp, world.at) ?? PATIENCE_SECONDS;
-    if (asked === undefined || isServed(candidate) || age < PATIENCE_SECONDS) return { is: 'healthy' };
-    const listed = world.list('IngressClass', undefined);
-    if (listed.is === 'blind') return listed;
-    const names = listed.objects.map((each) => each.metadata.name);
-    if (names.includes(asked)) return { is: 'healthy' };
-    const near = nearestName(asked, names);
-    const isOld = (candidate.spec as { ingressClassName?: unknown }).ingressClassName === undefined;
-    // Older controllers take the annotation without any IngressClass: there only a misspelt name tells.
-    if (isOld && near === undefined) return { is: 'healthy' };
-    const right = near ?? (names.length === 1 ? names[0] : undefined);
+  failureModes: [43],
+  kinds: ['Ingress'],
+  requiredKinds: [],
+  recommendations: ['ingress.set-backend'],
+  followUpQueries: (_cluster, candidate) =>
+    getIngressClass(candidate) === undefined || hasAddress(candidate) ? [] : [{ verb: 'list', kind: 'IngressClass' }],
+  analyze(cluster, candidate) {
+    const requested = getIngressClass(candidate);
+    const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS;
+    if (requested === undefined || hasAddress(candidate) || age < GRACE_SECONDS) return { is: 'healthy' };
+    const listResult = cluster.list('IngressClass', undefined);
+    if (listResult.is === 'unknown') return listResult;
+    const names = listResult.objects.map((object) => object.metadata.name);
+    if (names.includes(requested)) return { is: 'healthy' };
+    const similar = findSimilarName(requested, names);
+    const usesAnnotation = (candidate.spec as { ingressClassName?: unknown }).ingressClassName === undefined;
+    // Older controllers accept the annotation without an IngressClass, so report only apparent misspellings.
+    if (usesAnnotation && similar === undefined) return { is: 'healthy' };
+    const suggested = similar ?? (names.length === 1 ? names[0] : undefined);
     const { name } = candidate.metadata;
-    return finding(ingressClassMissing, world, {
+    return createFinding(ingressClassMissing, cluster, {
       view: candidate,
       confidence: names.length === 0 ? 0.75 : 0.93,
       evidence: [
-        { from: objectText(candidate), says: `class ${asked}, and no controller has given it an address` },
-        { from: 'list IngressClass', says: `there is ${names.join(', ') || 'none'}` },
+        { from: formatObjectRef(candidate), message: `uses class ${requested} and has no address` },
+        { from: 'list IngressClass', message: `available classes: ${names.join(', ') || 'none'}` },
       ],
-      facts: { class: asked, ...(right === undefined ? {} : { right }) },
-      remedies: [
+      facts: { class: requested, ...(suggested === undefined ? {} : { suggested }) },
+      recommendations: [
         {
           id: 'ingress.set-backend',
-          says:
-            right === undefined
-              ? `Install the controller of class ${asked}, or name one that is there`
-              : `Set ingressClassName of ${name} to ${right}`,
-          ...(right === undefined ? {} : { params: { class: right } }),
+          message:
+            suggested === undefined
+              ? `Install the controller for class ${requested}, or use an existing class`
+              : `Set ingressClassName of ${name} to ${suggested}`,
+          ...(suggested === undefined ? {} : { params: { class: suggested } }),
         },
       ],
     });

@@ -1,43 +1,43 @@
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { doorsOf } from '../../wiring/routes.ts';
-import { eventsOf } from '../../world/events.ts';
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { getLoadBalancerAddresses } from '../../model/network/routes.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
 
-const FRESH_SECONDS = 3600;
-/** The backend may come a moment later than the Ingress. */
-const OFTEN = 3;
+const RECENT_SECONDS = 3600;
+/** A few warnings are normal if the backend is created after the Ingress. */
+const MIN_OCCURRENCES = 3;
 
-/** Its controller tries, and says in events what it lacks: subnets, rights, a quota, a certificate. */
+/** Detects an Ingress with no address and repeated warning events, such as for subnets, permissions or quotas. */
 export const ingressNotServed: Analyzer & { id: 'ingress.not-served' } = {
   id: 'ingress.not-served',
-  title: 'Controller of the Ingress cannot serve it',
+  title: 'Ingress controller cannot provision the Ingress',
   version: 1,
-  says: 'symptom',
-  modes: [47, 43],
-  about: ['Ingress'],
-  needs: ['Event'],
-  remedies: ['escalate', 'ingress.set-backend'],
-  judge(world, candidate) {
-    if (doorsOf(candidate).length > 0) return { is: 'healthy' };
-    const found = eventsOf(world, candidate);
-    const refused = (found.is === 'found' ? found.events : []).findLast(
+  category: 'symptom',
+  failureModes: [47, 43],
+  kinds: ['Ingress'],
+  requiredKinds: ['Event'],
+  recommendations: ['escalate', 'ingress.set-backend'],
+  analyze(cluster, candidate) {
+    if (getLoadBalancerAddresses(candidate).length > 0) return { is: 'healthy' };
+    const result = getObjectEvents(cluster, candidate);
+    const warning = (result.is === 'found' ? result.events : []).findLast(
       ({ type, count, last }) =>
-        type === 'Warning' && count >= OFTEN && (ageSeconds(last, world.at) ?? 0) <= FRESH_SECONDS,
+        type === 'Warning' && count >= MIN_OCCURRENCES && (ageSeconds(last, cluster.at) ?? 0) <= RECENT_SECONDS,
     );
-    if (refused === undefined) return { is: 'healthy' };
-    return finding(ingressNotServed, world, {
+    if (warning === undefined) return { is: 'healthy' };
+    return createFinding(ingressNotServed, cluster, {
       view: candidate,
       confidence: 0.86,
       evidence: [
-        { from: objectText(candidate), says: 'has no address' },
-        { from: refused.from, says: `${refused.reason} x${refused.count}: ${refused.message.slice(0, 300)}` },
+        { from: formatObjectRef(candidate), message: 'has no address' },
+        { from: warning.from, message: `${warning.reason} x${warning.count}: ${warning.message.slice(0, 300)}` },
       ],
-      facts: { reason: refused.reason },
-      remedies: [
+      facts: { reason: warning.reason },
+      recommendations: [
         {
           id: 'escalate',
-          says: 'Mend what its controller says above: mostly the annotations, or rights and subnets of the cloud',
+          message: 'Fix the error in the controller event. Check the annotations, cloud permissions and subnets',
         },
       ],
     });

@@ -1,70 +1,76 @@
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { eventsOf } from '../../world/events.ts';
-import { readServices } from '../../world/parsed.ts';
-import { ofService } from './of-service.ts';
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { parseServices } from '../../model/cluster-state/parse.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { forService } from './service-helpers.ts';
 
-/** Clouds take a few minutes to make one. */
-const PATIENCE_SECONDS = 600;
-const FRESH_SECONDS = 3600;
-/** Clouds refuse a change now and then, and take it the next time. */
-const OFTEN = 3;
+/** Cloud providers take a few minutes to provision a load balancer. */
+const GRACE_SECONDS = 600;
+const RECENT_SECONDS = 3600;
+/** Occasional update failures succeed on retry. */
+const MIN_OCCURRENCES = 3;
 
-const addressesOf = (status: unknown): number => {
+const countAddresses = (status: unknown): number => {
   const ingress = (status as { loadBalancer?: { ingress?: unknown } } | null | undefined)?.loadBalancer?.ingress;
   return Array.isArray(ingress) ? ingress.length : 0;
 };
 
-/** Clusters at home have nobody who makes load balancers: pending for ever is how they are, unless somebody tried or others have theirs. */
+/**
+ * Detects a load balancer that cannot be provisioned or updated. Pending is normal in clusters without a load balancer
+ * controller, so this requires a warning event or another Service that has an address.
+ */
 export const loadBalancerPending: Analyzer = {
   id: 'service.load-balancer-pending',
-  title: 'Service gets no load balancer, or one that is out of date',
+  title: 'Load balancer is pending or out of date',
   version: 1,
-  modes: [47],
-  about: ['Service'],
-  needs: ['Service', 'Event'],
-  remedies: ['escalate'],
-  judge: ofService((world, service) => {
+  failureModes: [47],
+  kinds: ['Service'],
+  requiredKinds: ['Service', 'Event'],
+  recommendations: ['escalate'],
+  analyze: forService((cluster, service) => {
     if (service.spec.type !== 'LoadBalancer') return { is: 'healthy' };
-    const has = addressesOf(service.status) > 0;
-    const found = eventsOf(world, service);
-    if (found.is === 'blind') return found;
-    const refused = found.events
-      .filter((each) => each.type === 'Warning' && (ageSeconds(each.last, world.at) ?? 0) <= FRESH_SECONDS)
+    const hasAddress = countAddresses(service.status) > 0;
+    const result = getObjectEvents(cluster, service);
+    if (result.is === 'unknown') return result;
+    const warning = result.events
+      .filter((event) => event.type === 'Warning' && (ageSeconds(event.last, cluster.at) ?? 0) <= RECENT_SECONDS)
       .at(-1);
-    // What it has is kept up to date in vain: pods and nodes that came since get no traffic.
-    if (has && (refused === undefined || refused.count < OFTEN)) return { is: 'healthy' };
-    const age = ageSeconds(service.metadata.creationTimestamp, world.at) ?? 0;
-    if (refused === undefined && (age < PATIENCE_SECONDS || !othersHaveTheirs(world))) return { is: 'healthy' };
+    // If updates to an existing load balancer keep failing, new pods and nodes receive no traffic.
+    if (hasAddress && (warning === undefined || warning.count < MIN_OCCURRENCES)) return { is: 'healthy' };
+    const age = ageSeconds(service.metadata.creationTimestamp, cluster.at) ?? 0;
+    if (warning === undefined && (age < GRACE_SECONDS || !hasProvisionedLoadBalancer(cluster)))
+      return { is: 'healthy' };
     const { name } = service.metadata;
-    return finding(loadBalancerPending, world, {
+    return createFinding(loadBalancerPending, cluster, {
       view: service,
-      confidence: refused === undefined ? 0.65 : 0.92,
+      confidence: warning === undefined ? 0.65 : 0.92,
       evidence: [
         {
-          from: objectText(service),
-          says: has ? 'its load balancer is not kept up to date' : 'type LoadBalancer, and no address was given to it',
+          from: formatObjectRef(service),
+          message: hasAddress ? 'load balancer updates are failing' : 'has type LoadBalancer but no external address',
         },
-        ...(refused === undefined
+        ...(warning === undefined
           ? []
-          : [{ from: refused.from, says: `${refused.reason} x${refused.count}: ${refused.message.slice(0, 300)}` }]),
+          : [{ from: warning.from, message: `${warning.reason} x${warning.count}: ${warning.message.slice(0, 300)}` }]),
       ],
-      facts: { refused: refused !== undefined },
-      remedies: [
+      facts: { refused: warning !== undefined },
+      recommendations: [
         {
           id: 'escalate',
-          says: `Let who runs the cloud account mend what refuses a load balancer for ${name}: quota, rights, subnets or the annotations of the Service`,
+          message: `Ask the cloud account owner to check the load balancer for ${name}: quota, permissions, subnets and Service annotations`,
         },
       ],
     });
   }),
 };
 
-function othersHaveTheirs(world: World): boolean {
-  const listed = world.list('Service', undefined);
+function hasProvisionedLoadBalancer(cluster: ClusterState): boolean {
+  const listResult = cluster.list('Service', undefined);
   return (
-    listed.is === 'found' &&
-    readServices(listed.objects).good.some((each) => each.spec.type === 'LoadBalancer' && addressesOf(each.status) > 0)
+    listResult.is === 'found' &&
+    parseServices(listResult.objects).valid.some(
+      (service) => service.spec.type === 'LoadBalancer' && countAddresses(service.status) > 0,
+    )
   );
 }

@@ -1,75 +1,87 @@
-import type { Pod, Service } from '../../../../contracts/kube.ts';
-import type { World } from '../../analyzer.ts';
-import type { Line } from '../../finding.ts';
-import type { Heard } from '../../logs/heard.ts';
-import { complaintsAbout } from '../../peers/complaints.ts';
-import { type Peer, peerOf } from '../../peers/peer.ts';
-import { ageSeconds, conditionOf, isReady } from '../../pods/pod-state.ts';
-import { podsBehind, workloadsBehind } from '../../wiring/behind.ts';
-import { toldBy } from '../../wiring/told-by.ts';
-import { knownCallers } from '../../wiring/traced-callers.ts';
-import { viewWorkload } from '../../workloads/workload.ts';
-import { declaredPorts, isMain, mentions } from './served-ports.ts';
-import { type ShownPort, shownPorts } from './shown-ports.ts';
+import type { Pod, Service } from '../../../../contracts/kubernetes/core.ts';
+import { getRecentLogSignals } from '../../model/dependencies/caller-errors.ts';
+import { listClientErrors } from '../../model/dependencies/client-errors.ts';
+import { type Dependency, identifyDependency } from '../../model/dependencies/dependency.ts';
+import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
+import type { Evidence } from '../../model/finding.ts';
+import type { PodLogSignal } from '../../model/logs/workload-signals.ts';
+import { listBackendWorkloads, listServicePods } from '../../model/network/services.ts';
+import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { type InferredPort, inferListenPorts } from './inferred-ports.ts';
+import { isApplicationPort, listDeclaredPorts, mentionsPort } from './service-helpers.ts';
 
 type Port = NonNullable<Service['spec']['ports']>[number];
+/** A Service port whose target port refuses connections. */
 export interface RefusedPort {
   port: Port;
   target: number;
   pod: Pod;
-  /** Where its pods listen, as far as anything shows it. */
-  right: ShownPort | undefined;
-  refusals: Line[];
+  /** The port that the pods appear to listen on, if known. */
+  suggested: InferredPort | undefined;
+  refusals: Evidence[];
 }
 
-/** Whoever complains may have met a pod while it started. */
-const READY_SECONDS = 360;
+/** With newer pods, the errors may date from their startup. */
+const MIN_READY_SECONDS = 360;
 
 /**
- * Of pods that declare no port for callers nothing says which one is right, until callers are refused at pods that have been ready for long:
- * then nobody listens where the Service leads.
+ * Finds a wrong `targetPort` for pods that declare no application port. The evidence is that clients get "connection
+ * refused" although the pods have been ready for several minutes.
  */
-export function refusedPort(world: World, service: Service): RefusedPort | undefined {
-  const behind = podsBehind(world, service);
-  const pods = behind.is === 'found' ? behind.pods : [];
+export function findRefusedPort(cluster: ClusterState, service: Service): RefusedPort | undefined {
+  const selectedPods = listServicePods(cluster, service);
+  const pods = selectedPods.is === 'found' ? selectedPods.pods : [];
   const [pod] = pods;
-  if (pod === undefined || pods.some((each) => declaredPorts(each).some(isMain) || !isSettled(world, each)))
+  if (
+    pod === undefined ||
+    pods.some((item) => listDeclaredPorts(item).some(isApplicationPort) || !isStablyReady(cluster, item))
+  )
     return undefined;
-  const shown = shownPorts(world, pod);
-  const told = workloadsBehind(world, service)
-    .flatMap((workload) => complaintsAbout(world, workload))
-    .filter(({ fact, peer }) => fact.is === 'connection-refused' && isNamed(peer.service, service));
-  // Where another port is shown, one plain sentence is enough.
-  const refused = told.length > 0 || shown.length === 0 ? told : refusalsOf(world, service);
+  const inferred = inferListenPorts(cluster, pod);
+  const clientErrors = listBackendWorkloads(cluster, service)
+    .flatMap((workload) => listClientErrors(cluster, workload))
+    .filter(
+      ({ signal, dependency }) => signal.kind === 'connection-refused' && isSameService(dependency.service, service),
+    );
+  // If the pod appears to listen on another port, a single error is enough.
+  const refused =
+    clientErrors.length > 0 || inferred.length === 0 ? clientErrors : findRefusedConnections(cluster, service);
   const ports = service.spec.ports ?? [];
-  const called = refused[0]?.fact.port ?? refused[0]?.peer.wire?.address.port;
-  const port = ports.find((each) => each.port === called) ?? (ports.length === 1 ? ports[0] : undefined);
+  const calledPort = refused[0]?.signal.port ?? refused[0]?.dependency.edge?.address.port;
+  const port = ports.find((candidate) => candidate.port === calledPort) ?? (ports.length === 1 ? ports[0] : undefined);
   const target = Number(port?.targetPort ?? port?.port);
-  if (refused.length === 0 || port === undefined || !Number.isInteger(target) || mentions(pod, target))
+  if (refused.length === 0 || port === undefined || !Number.isInteger(target) || mentionsPort(pod, target))
     return undefined;
-  if (shown.some(({ number }) => number === target)) return undefined;
-  const taken = new Set(ports.filter((each) => each !== port).map((each) => Number(each.targetPort ?? each.port)));
+  if (inferred.some(({ number }) => number === target)) return undefined;
+  const usedPorts = new Set(
+    ports.filter((candidate) => candidate !== port).map((candidate) => Number(candidate.targetPort ?? candidate.port)),
+  );
   return {
     port,
     target,
     pod,
-    right: shown.find(({ number }) => !taken.has(number)),
-    refusals: refused.slice(0, 3).map(({ fact }) => ({ from: fact.from, says: fact.line })),
+    suggested: inferred.find(({ number }) => !usedPorts.has(number)),
+    refusals: refused.slice(0, 3).map(({ signal }) => ({ from: signal.from, message: signal.line })),
   };
 }
 
-const isNamed = (a: Service | undefined, b: Service): boolean =>
+const isSameService = (a: Service | undefined, b: Service): boolean =>
   a?.metadata.name === b.metadata.name && a.metadata.namespace === b.metadata.namespace;
 
-const refusalsOf = (world: World, service: Service): { fact: Heard; peer: Peer }[] =>
-  knownCallers(world, service).flatMap(({ workload }) => {
-    const viewed = viewWorkload(world, workload);
-    if (viewed.is !== 'found') return [];
-    return toldBy(world, viewed.view, ['connection-refused'])
-      .map((fact) => ({ fact, peer: peerOf(world, workload, fact) }))
-      .filter(({ peer }) => isNamed(peer.service, service));
+const findRefusedConnections = (
+  cluster: ClusterState,
+  service: Service,
+): { signal: PodLogSignal; dependency: Dependency }[] =>
+  findServiceCallers(cluster, service).flatMap(({ workload }) => {
+    const viewResult = getWorkloadView(cluster, workload);
+    if (viewResult.is !== 'found') return [];
+    return getRecentLogSignals(cluster, viewResult.view, ['connection-refused'])
+      .map((signal) => ({ signal, dependency: identifyDependency(cluster, workload, signal) }))
+      .filter(({ dependency }) => isSameService(dependency.service, service));
   });
 
-const isSettled = (world: World, pod: Pod): boolean =>
+const isStablyReady = (cluster: ClusterState, pod: Pod): boolean =>
   isReady(pod) &&
-  (ageSeconds(conditionOf(pod.status?.conditions, 'Ready')?.lastTransitionTime, world.at) ?? 0) > READY_SECONDS;
+  (ageSeconds(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime, cluster.at) ?? 0) > MIN_READY_SECONDS;

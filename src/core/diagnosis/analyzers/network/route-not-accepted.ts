@@ -1,119 +1,132 @@
-import type { Instant } from '../../../../contracts/instant.ts';
-import type { KubeObject } from '../../../../contracts/kube.ts';
-import type { Target } from '../../../../contracts/plan.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, objectText, targetOf } from '../../finding.ts';
-import { ageSeconds } from '../../pods/pod-state.ts';
-import { nearestName } from '../../settings/nearest-name.ts';
-import { isDown, namedWorkloads } from '../../workloads/operators.ts';
-import { type Loose, loose } from '../../world/loose.ts';
+import type { Instant } from '../../../../contracts/common/time.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { asRecord, type UnknownRecord } from '../../model/cluster-state/parse.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { findWorkloadsMatching, isWorkloadDown } from '../../model/workloads/operators.ts';
 
-/** A controller needs a moment after each change, and refers to objects that may come later. */
-const PATIENCE_SECONDS = 60;
+/** Allows time for the controller to reconcile and for referenced objects to be created. */
+const GRACE_SECONDS = 60;
 
-interface Refusal {
+interface Rejection {
   type: string;
   reason: string;
   message: string;
-  /** Which parent or listener says so. */
-  where: string;
+  /** The parent or listener that reports the condition. */
+  source: string;
 }
-const list = (value: unknown): Loose[] => (Array.isArray(value) ? value.map(loose) : []);
+const toObjects = (value: unknown): UnknownRecord[] => (Array.isArray(value) ? value.map(asRecord) : []);
 
-/** Conditions that are true when all is well. Source: Gateway API v1, conditions of routes, gateways and listeners. */
-const good = new Set(['Accepted', 'ResolvedRefs', 'Programmed']);
+/** Conditions that are True on a healthy route, Gateway or listener. Source: Gateway API v1. */
+const requiredConditions = new Set(['Accepted', 'ResolvedRefs', 'Programmed']);
 
-function refusalsOf({ kind, metadata, status }: KubeObject, at: Instant): Refusal[] {
-  const isYoung = (ageSeconds(metadata.creationTimestamp, at) ?? PATIENCE_SECONDS) < PATIENCE_SECONDS;
-  const holders =
+function listRejections({ kind, metadata, status }: KubeObject, now: Instant): Rejection[] {
+  const isNew = (ageSeconds(metadata.creationTimestamp, now) ?? GRACE_SECONDS) < GRACE_SECONDS;
+  const statuses =
     kind === 'HTTPRoute'
-      ? list(loose(status).parents).map((each) => ({
-          each,
-          where: `gateway ${String(loose(each.parentRef).name ?? '')}`,
+      ? toObjects(asRecord(status).parents).map((entry) => ({
+          entry,
+          source: `gateway ${String(asRecord(entry.parentRef).name ?? '')}`,
         }))
       : [
-          { each: loose(status), where: 'the gateway' },
-          ...list(loose(status).listeners).map((each) => ({ each, where: `listener ${String(each.name ?? '')}` })),
+          { entry: asRecord(status), source: 'the gateway' },
+          ...toObjects(asRecord(status).listeners).map((entry) => ({
+            entry,
+            source: `listener ${String(entry.name ?? '')}`,
+          })),
         ];
-  return holders.flatMap(({ each, where }) =>
-    list(each.conditions).flatMap((condition) => {
-      const { type, status: is, reason, message, observedGeneration, lastTransitionTime } = condition;
-      const isOld = typeof observedGeneration === 'number' && observedGeneration < (metadata.generation ?? 0);
-      const isNew = (ageSeconds(lastTransitionTime, at) ?? PATIENCE_SECONDS) < PATIENCE_SECONDS;
-      // So the API server makes each gateway: a controller that knows its class says something else at once.
-      const isUntaken = is === 'Unknown' && reason === 'Pending' && kind === 'Gateway' && !isYoung;
-      if (typeof type !== 'string' || !good.has(type) || !(is === 'False' || isUntaken) || isOld || isNew) return [];
-      return [{ type, reason: String(reason ?? ''), message: String(message ?? '').slice(0, 300), where }];
+  return statuses.flatMap(({ entry, source }) =>
+    toObjects(entry.conditions).flatMap((condition) => {
+      const { type, status: conditionStatus, reason, message, observedGeneration, lastTransitionTime } = condition;
+      const isOutdated = typeof observedGeneration === 'number' && observedGeneration < (metadata.generation ?? 0);
+      const hasJustChanged = (ageSeconds(lastTransitionTime, now) ?? GRACE_SECONDS) < GRACE_SECONDS;
+      // This is the default status of a new Gateway, which its controller replaces immediately.
+      const hasNoController = conditionStatus === 'Unknown' && reason === 'Pending' && kind === 'Gateway' && !isNew;
+      if (
+        typeof type !== 'string' ||
+        !requiredConditions.has(type) ||
+        !(conditionStatus === 'False' || hasNoController) ||
+        isOutdated ||
+        hasJustChanged
+      )
+        return [];
+      return [{ type, reason: String(reason ?? ''), message: String(message ?? '').slice(0, 300), source }];
     }),
   );
 }
 
-const className = ({ spec }: KubeObject): string => String(loose(spec).gatewayClassName ?? '');
+const getGatewayClass = ({ spec }: KubeObject): string => String(asRecord(spec).gatewayClassName ?? '');
 
-/** Controllers of gateways, while none of their pods is well: the class may be right. */
-const controllersDown = (world: World): Target[] =>
-  namedWorkloads(
-    world,
+/** A Gateway with a valid class also stays Pending while its controller is down. */
+const listUnavailableControllers = (cluster: ClusterState): Target[] =>
+  findWorkloadsMatching(
+    cluster,
     /envoy-gateway|nginx-gateway|gateway-(?:controller|operator)|istiod|contour|traefik|kong|cilium-operator|haproxy/,
   )
-    .filter((each) => isDown(world, each))
-    .map(targetOf);
+    .filter((entry) => isWorkloadDown(cluster, entry))
+    .map(toTarget);
 
-/** Nobody writes into the status of a route whose gateway is not there. */
-function parentsMissing(world: World, { kind, metadata, spec }: KubeObject): Refusal[] {
-  const isYoung = (ageSeconds(metadata.creationTimestamp, world.at) ?? PATIENCE_SECONDS) < PATIENCE_SECONDS;
-  if (kind !== 'HTTPRoute' || isYoung) return [];
-  return list(loose(spec).parentRefs).flatMap((parent) => {
+/** A route whose Gateway does not exist has no status, so check `parentRefs` directly. */
+function listMissingParents(cluster: ClusterState, { kind, metadata, spec }: KubeObject): Rejection[] {
+  const isNew = (ageSeconds(metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS) < GRACE_SECONDS;
+  if (kind !== 'HTTPRoute' || isNew) return [];
+  return toObjects(asRecord(spec).parentRefs).flatMap((parent) => {
     const { name, namespace = metadata.namespace } = parent;
-    const isGateway = (parent.kind ?? 'Gateway') === 'Gateway' && (parent.group ?? GROUP) === GROUP;
+    const isGateway =
+      (parent.kind ?? 'Gateway') === 'Gateway' && (parent.group ?? GATEWAY_API_GROUP) === GATEWAY_API_GROUP;
     if (!isGateway || typeof name !== 'string' || typeof namespace !== 'string') return [];
-    const listed = world.list('Gateway', namespace);
-    if (listed.is === 'blind' || listed.objects.some((each) => each.metadata.name === name)) return [];
-    const near = nearestName(
+    const listResult = cluster.list('Gateway', namespace);
+    if (listResult.is === 'unknown' || listResult.objects.some((entry) => entry.metadata.name === name)) return [];
+    const similar = findSimilarName(
       name,
-      listed.objects.map((each) => each.metadata.name),
+      listResult.objects.map((entry) => entry.metadata.name),
     );
-    const message = `there is no Gateway ${name} in namespace ${namespace}${near === undefined ? '' : `, but ${near}`}`;
-    return [{ type: 'Accepted', reason: 'NoSuchGateway', message, where: `gateway ${name}` }];
+    const message = `Gateway ${name} does not exist in namespace ${namespace}${similar === undefined ? '' : ` (did you mean ${similar}?)`}`;
+    return [{ type: 'Accepted', reason: 'NoSuchGateway', message, source: `gateway ${name}` }];
   });
 }
-const GROUP = 'gateway.networking.k8s.io';
+const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
 
-/** What the Gateway API's own controllers say of a route or gateway they cannot serve: a wrong parent, backend, certificate or class. */
+/** Detects a Gateway or HTTPRoute that is rejected because of its parent, backend, certificate or class. */
 export const routeNotAccepted: Analyzer = {
   id: 'route.not-accepted',
-  title: 'Gateway or route is not served as it is written',
+  title: 'Gateway or HTTPRoute is not accepted',
   version: 1,
-  // A backend that is missing is told by name, and then this says no more.
-  says: 'symptom',
-  modes: [48, 44],
-  about: ['HTTPRoute', 'Gateway'],
-  needs: ['Gateway'],
-  remedies: ['ingress.set-backend', 'secret.rotate'],
-  judge(world, candidate) {
-    const refusals = [...parentsMissing(world, candidate), ...refusalsOf(candidate, world.at)];
-    // References tell more than the refusal that follows from them.
-    const refusal =
-      refusals.find((each) => each.type === 'ResolvedRefs') ??
-      refusals.find((each) => each.type === 'Accepted') ??
-      refusals[0];
-    if (refusal === undefined) return { is: 'healthy' };
-    const { type, reason, message, where } = refusal;
+  // A more specific finding, such as a missing backend, takes precedence.
+  category: 'symptom',
+  failureModes: [48, 44],
+  kinds: ['HTTPRoute', 'Gateway'],
+  requiredKinds: ['Gateway'],
+  recommendations: ['ingress.set-backend', 'secret.rotate'],
+  analyze(cluster, candidate) {
+    const rejections = [...listMissingParents(cluster, candidate), ...listRejections(candidate, cluster.at)];
+    // An unresolved reference is more specific than the rejection it causes.
+    const rejection =
+      rejections.find((entry) => entry.type === 'ResolvedRefs') ??
+      rejections.find((entry) => entry.type === 'Accepted') ??
+      rejections[0];
+    if (rejection === undefined) return { is: 'healthy' };
+    const { type, reason, message, source } = rejection;
     const isCertificate = /certificate/i.test(reason);
-    return finding(routeNotAccepted, world, {
+    return createFinding(routeNotAccepted, cluster, {
       view: candidate,
       confidence: 0.92,
-      evidence: [{ from: objectText(candidate), says: `${where}: ${type} is not true, ${reason}: ${message}` }],
+      evidence: [
+        { from: formatObjectRef(candidate), message: `${source}: ${type} is not true, ${reason}: ${message}` },
+      ],
       facts: { condition: type, reason },
-      ...(reason === 'Pending' && { because: controllersDown(world) }),
-      remedies: [
+      ...(reason === 'Pending' && { causedBy: listUnavailableControllers(cluster) }),
+      recommendations: [
         {
           id: isCertificate ? 'secret.rotate' : 'ingress.set-backend',
-          says: isCertificate
-            ? `Let the issuer make the certificate that ${where} of ${candidate.metadata.name} refers to`
+          message: isCertificate
+            ? `Issue the certificate that ${source} of ${candidate.metadata.name} refers to`
             : reason === 'Pending'
-              ? `Name a class in ${candidate.metadata.name} whose controller runs: nobody has taken ${className(candidate)}`
-              : `Correct what ${where} refuses in ${candidate.metadata.name}: ${reason}`,
+              ? `Set gatewayClassName of ${candidate.metadata.name} to a class with a running controller. No controller handles ${getGatewayClass(candidate)}`
+              : `Fix the error that ${source} reports for ${candidate.metadata.name}: ${reason}`,
         },
       ],
     });

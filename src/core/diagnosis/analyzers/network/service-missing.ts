@@ -1,97 +1,117 @@
-import type { KubeObject } from '../../../../contracts/kube.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { isSelected, type Runner, runnersIn } from '../../wiring/behind.ts';
-import { askCallers, complaintsOf } from '../../wiring/complaints.ts';
-import { heardInVain } from '../../wiring/heard-wires.ts';
-import { inNamespace } from '../../wiring/lead.ts';
-import { liveWithout } from '../../wiring/live-without.ts';
-import { TRACED, tracedCallers } from '../../wiring/traced-callers.ts';
-import { type Caller, callersInVain, GOVERNING, workloadsOf } from '../../wiring/wires.ts';
-import { viewWorkload } from '../../workloads/workload.ts';
-import { declaredPorts } from './served-ports.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import {
+  areCallersUnaffected,
+  buildCallerLogQueries,
+  findCallerErrors,
+} from '../../model/dependencies/caller-errors.ts';
+import {
+  type Caller,
+  GOVERNING_SERVICE_LOCATION,
+  listCallersOfMissingService,
+  toCallerTargets,
+} from '../../model/dependencies/edges.ts';
+import {
+  findTracedCallers,
+  listLoggedCallersOfMissingServices,
+  TRACE_LOCATION,
+} from '../../model/dependencies/inferred-edges.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { getServicesByName } from '../../model/network/resolve.ts';
+import { listWorkloadSummaries, matchesServiceSelector, type WorkloadSummary } from '../../model/network/services.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { listDeclaredPorts } from './service-helpers.ts';
 
-function callersOfMissing(world: World, { metadata: { namespace, name } }: KubeObject): readonly Caller[] {
-  if (inNamespace(world, namespace)?.has(name) !== false) return [];
-  const told = callersInVain(world, namespace, name);
-  if (told.length > 0) return told;
-  const traced = tracedCallers(world, namespace, name);
+function findCallers(cluster: ClusterState, { metadata: { namespace, name } }: KubeObject): readonly Caller[] {
+  if (getServicesByName(cluster, namespace)?.has(name) !== false) return [];
+  const configured = listCallersOfMissingService(cluster, namespace, name);
+  if (configured.length > 0) return configured;
+  const traced = findTracedCallers(cluster, namespace, name);
   if (traced.length > 0) return traced;
-  return heardInVain(world, namespace).filter(
-    ({ wire: { lead } }) => lead.to === 'nowhere' && lead.name === name && lead.namespace === namespace,
+  return listLoggedCallersOfMissingServices(cluster, namespace).filter(
+    ({ edge: { destination } }) =>
+      destination.to === 'missing' && destination.name === name && destination.namespace === namespace,
   );
 }
 
-/** The workload that stood behind it: of its name and without any Service, or a StatefulSet that names it as its own. */
-function leftAlone(world: World, { metadata }: KubeObject): Runner | undefined {
-  const services = [...(inNamespace(world, metadata.namespace)?.values() ?? [])];
-  return runnersIn(world, metadata.namespace).find(
-    (each) =>
-      each.wanted &&
-      ((each.object.spec as { serviceName?: unknown } | undefined)?.serviceName === metadata.name ||
-        (each.object.metadata.name === metadata.name && !services.some((service) => isSelected(service, each)))),
+/** Finds the likely backend: a workload with the same name and no Service, or a StatefulSet with this `serviceName`. */
+function findOrphanedWorkload(cluster: ClusterState, { metadata }: KubeObject): WorkloadSummary | undefined {
+  const services = [...(getServicesByName(cluster, metadata.namespace)?.values() ?? [])];
+  return listWorkloadSummaries(cluster, metadata.namespace).find(
+    (workload) =>
+      workload.hasReplicas &&
+      ((workload.object.spec as { serviceName?: unknown } | undefined)?.serviceName === metadata.name ||
+        (workload.object.metadata.name === metadata.name &&
+          !services.some((service) => matchesServiceSelector(service, workload)))),
   );
 }
 
 /**
- * A Service that does not exist and ought to. One caller with an address that leads nowhere has a wrong address; here the workload is
- * still there, or several look for it.
+ * Detects a Service that should exist, because its workload is still running or several callers use its name. A single
+ * caller without such evidence is reported as having a wrong address instead.
  */
 export const serviceMissing: Analyzer = {
   id: 'service.missing',
-  title: 'Service that others call does not exist',
+  title: 'Service has clients but does not exist',
   version: 1,
-  modes: [110, 41, 4, 54, 107],
-  about: ['Service'],
-  needs: ['Service', 'Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
-  remedies: ['reference.create'],
-  follow(world, candidate) {
-    const callers = callersOfMissing(world, candidate);
+  failureModes: [110, 41, 4, 54, 107],
+  kinds: ['Service'],
+  requiredKinds: ['Service', 'Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
+  recommendations: ['reference.create'],
+  followUpQueries(cluster, candidate) {
+    const callers = findCallers(cluster, candidate);
     if (callers.length === 0) return [];
-    return askCallers(world, callers, leftAlone(world, candidate) === undefined ? 'faint' : 'likely');
+    return buildCallerLogQueries(
+      cluster,
+      callers,
+      findOrphanedWorkload(cluster, candidate) === undefined ? 'unlikely' : 'likely',
+    );
   },
-  judge(world, candidate) {
-    const callers = callersOfMissing(world, candidate);
+  analyze(cluster, candidate) {
+    const callers = findCallers(cluster, candidate);
     if (callers.length === 0) return { is: 'healthy' };
-    const complaints = complaintsOf(world, callers);
-    const alone = leftAlone(world, candidate);
-    // Many a program is told its own name, and asks nobody for it.
-    const others = callers.filter(({ workload, wire }) => workload !== alone?.object && wire.place !== GOVERNING);
-    if (complaints.length === 0 && (others.length === 0 || liveWithout(world, others))) return { is: 'healthy' };
-    const viewed = alone === undefined ? undefined : viewWorkload(world, alone.object);
-    // A workload that is sick is missed for that, until somebody says that its name is unknown.
-    const isWell = viewed?.is === 'found' && viewed.view.troubles.length === 0;
-    const places = new Set(callers.map((each) => each.wire.holder));
-    // Traces name whom a program found before, and not what somebody wrote into its settings.
-    const isKnown = alone !== undefined || places.size > 1 || callers.every(({ wire }) => wire.place === TRACED);
-    if (complaints.length === 0 ? !isWell : !isKnown) return { is: 'healthy' };
+    const errors = findCallerErrors(cluster, callers);
+    const orphan = findOrphanedWorkload(cluster, candidate);
+    // A workload's reference to its own name does not show that the Service is used.
+    const others = callers.filter(
+      ({ workload, edge }) => workload !== orphan?.object && edge.location !== GOVERNING_SERVICE_LOCATION,
+    );
+    if (errors.length === 0 && (others.length === 0 || areCallersUnaffected(cluster, others))) return { is: 'healthy' };
+    const viewResult = orphan === undefined ? undefined : getWorkloadView(cluster, orphan.object);
+    // If the workload is unhealthy, report the Service only when callers log errors.
+    const isHealthy = viewResult?.is === 'found' && viewResult.view.problems.length === 0;
+    const sources = new Set(callers.map((caller) => caller.edge.definedIn));
+    // A name from traces worked in the past, so it is not a configuration typo.
+    const isNameConfirmed =
+      orphan !== undefined || sources.size > 1 || callers.every(({ edge }) => edge.location === TRACE_LOCATION);
+    if (errors.length === 0 ? !isHealthy : !isNameConfirmed) return { is: 'healthy' };
     const { name, namespace = '' } = candidate.metadata;
-    const asked = [...new Set(callers.flatMap(({ wire }) => wire.address.port ?? []))].sort((a, b) => a - b);
-    const [pod] = viewed?.is === 'found' ? viewed.view.pods : [];
-    const served = pod === undefined ? [] : declaredPorts(pod).map((each) => each.number);
-    const target = served.length === 0 ? '' : `, targetPort ${served.join(' or ')}`;
-    return finding(serviceMissing, world, {
+    const calledPorts = [...new Set(callers.flatMap(({ edge }) => edge.address.port ?? []))].sort((a, b) => a - b);
+    const [pod] = viewResult?.is === 'found' ? viewResult.view.pods : [];
+    const containerPorts = pod === undefined ? [] : listDeclaredPorts(pod).map((port) => port.number);
+    const target = containerPorts.length === 0 ? '' : `, targetPort ${containerPorts.join(' or ')}`;
+    return createFinding(serviceMissing, cluster, {
       view: candidate,
-      confidence: (alone === undefined ? 0.82 : 0.87) + (complaints.length > 0 ? 0.07 : 0),
+      confidence: (orphan === undefined ? 0.82 : 0.87) + (errors.length > 0 ? 0.07 : 0),
       evidence: [
-        { from: objectText(candidate), says: 'does not exist' },
-        ...(alone === undefined
+        { from: formatObjectRef(candidate), message: 'does not exist' },
+        ...(orphan === undefined
           ? []
-          : [{ from: objectText(alone.object), says: 'runs, and no Service of this name leads to it' }]),
-        ...callers.slice(0, 3).map(({ workload, wire }) => ({
-          from: objectText(workload),
-          says: `calls it: ${wire.place} = ${wire.address.text}`,
+          : [{ from: formatObjectRef(orphan.object), message: 'is running but has no Service with this name' }]),
+        ...callers.slice(0, 3).map(({ workload, edge }) => ({
+          from: formatObjectRef(workload),
+          message: `calls the Service: ${edge.location} = ${edge.address.text}`,
         })),
-        ...complaints,
+        ...errors,
       ],
-      facts: { workload: alone?.object.metadata.name ?? null },
-      remedies: [
+      facts: { workload: orphan?.object.metadata.name ?? null },
+      recommendations: [
         {
           id: 'reference.create',
-          says: `Create Service ${name} in namespace ${namespace}: port ${asked.join(', ') || 'as its callers expect'}${target}`,
+          message: `Create Service ${name} in namespace ${namespace}: port ${calledPorts.join(', ') || 'as its callers expect'}${target}`,
         },
       ],
-      explains: workloadsOf(callers),
+      affects: toCallerTargets(callers),
     });
   },
 };

@@ -1,193 +1,227 @@
-import type { Pod, Service } from '../../../../contracts/kube.ts';
-import type { Analyzer, Verdict, World } from '../../analyzer.ts';
-import { finding, type Line, objectText, podText } from '../../finding.ts';
-import { isReady } from '../../pods/pod-state.ts';
-import { aimOf, probeNames, resolvePort } from '../../probes/probes.ts';
-import { nearestName } from '../../settings/nearest-name.ts';
-import { isSelected, podsBehind, selectorOf } from '../../wiring/behind.ts';
-import { askCallers, complaintsOf, unanswered } from '../../wiring/complaints.ts';
-import { inNamespace } from '../../wiring/lead.ts';
-import { routesTo } from '../../wiring/routes.ts';
-import { knownCallers } from '../../wiring/traced-callers.ts';
-import { type Caller, workloadsOf } from '../../wiring/wires.ts';
-import { changedLately } from '../../world/changed-lately.ts';
-import { ofService, serviceOf } from './of-service.ts';
-import { refusedPort } from './refused-port.ts';
-import { declaredPorts, isMain, mentions, portText, type ServedPort } from './served-ports.ts';
+import type { Pod, Service } from '../../../../contracts/kubernetes/core.ts';
+import { findRecentFieldChange } from '../../model/cluster-state/recent-changes.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { buildCallerLogQueries, findCallerErrors, unreachableKinds } from '../../model/dependencies/caller-errors.ts';
+import { type Caller, toCallerTargets } from '../../model/dependencies/edges.ts';
+import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
+import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { getServicesByName } from '../../model/network/resolve.ts';
+import { listRoutesToService } from '../../model/network/routes.ts';
+import { getServiceSelector, listServicePods, matchesServiceSelector } from '../../model/network/services.ts';
+import { isReady } from '../../model/pods/pod-state.ts';
+import { getProbeTarget, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
+import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import { findRefusedPort } from './refused-port.ts';
+import {
+  type DeclaredPort,
+  formatDeclaredPort,
+  forService,
+  isApplicationPort,
+  listDeclaredPorts,
+  mentionsPort,
+  parseService,
+} from './service-helpers.ts';
 
 type Port = NonNullable<Service['spec']['ports']>[number];
 interface Mismatch {
   port: Port;
   target: number | string;
-  right: ServedPort | undefined;
-  /** The number is served, but for the other protocol. */
+  suggested: DeclaredPort | undefined;
+  /** The port number matches but the protocol differs. */
   protocol: boolean;
-  /** Without a port of that name there is no endpoint; a number may be served all the same. */
-  sure: boolean;
+  /** True for a named port, which must be declared. A numeric port can be open without being declared. */
+  isCertain: boolean;
 }
 
+/** Detects a Service whose `targetPort` or protocol does not match what its pods listen on. */
 export const targetPortNotServed: Analyzer = {
   id: 'service.target-port-not-served',
-  title: 'Service sends traffic to a port its pods do not serve',
+  title: 'Service targetPort does not match a container port',
   version: 1,
-  modes: [39, 101],
-  about: ['Service'],
-  needs: ['Pod', 'Service'],
-  remedies: ['service.set-port'],
-  follow(world, candidate) {
-    const service = serviceOf(candidate);
-    const wrong = service === undefined ? undefined : mismatchOf(world, service);
-    return service === undefined || wrong === undefined ? [] : askCallers(world, knownCallers(world, service));
+  failureModes: [39, 101],
+  kinds: ['Service'],
+  requiredKinds: ['Pod', 'Service'],
+  recommendations: ['service.set-port'],
+  followUpQueries(cluster, candidate) {
+    const service = parseService(candidate);
+    const mismatch = service === undefined ? undefined : findMismatch(cluster, service);
+    return service === undefined || mismatch === undefined
+      ? []
+      : buildCallerLogQueries(cluster, findServiceCallers(cluster, service));
   },
-  judge: ofService((world, service) => {
-    const callers = knownCallers(world, service);
-    const wrong = mismatchOf(world, service);
-    if (wrong === undefined) return judgeRefused(world, service, callers);
-    const { port, target, right, protocol, sure, pod } = wrong;
-    const complaints = complaintsOf(world, callersAt(callers, port.port), unanswered);
-    const change = changedLately(world, service, 'spec.ports');
-    // Declarations prove little. Without a complaint or a change the right port must be known otherwise, and no other Service may lead to
-    // it: else this one means a port that nobody declared.
-    const isTold = complaints.length > 0 || (change !== undefined && right !== undefined);
-    const isCalled = callers.length + routesTo(world, service).length > 0;
-    // One of several ports that goes to the same number was written down with care.
-    const isMeant = Number(target) === port.port && (service.spec.ports ?? []).length > 1;
-    const isOther = isCalled && !isMeant && right !== undefined && isMain(right) && answers(pod, right);
-    const isRight = right !== undefined && (protocol || right.number === port.port || isOther);
-    if (!sure && !isTold && !(isRight && !isTaken(world, service, pod, right))) return { is: 'healthy' };
-    const asked = `${target}${(port.protocol ?? 'TCP') === 'TCP' ? '' : `/${port.protocol}`}`;
-    const declared = declaredPorts(pod).map(portText).join(', ') || 'none';
-    const evidence: Line[] = [
+  analyze: forService((cluster, service) => {
+    const callers = findServiceCallers(cluster, service);
+    const mismatch = findMismatch(cluster, service);
+    if (mismatch === undefined) return analyzeRefusedConnections(cluster, service, callers);
+    const { port, target, suggested, protocol, isCertain, pod } = mismatch;
+    const errors = findCallerErrors(cluster, filterCallersByPort(callers, port.port), unreachableKinds);
+    const change = findRecentFieldChange(cluster, service, 'spec.ports');
+    // Port declarations are optional. Without errors or a recent change, require a reliable suggestion that no other
+    // Service targets. Otherwise, assume that the Service uses an undeclared port.
+    const hasEvidence = errors.length > 0 || (change !== undefined && suggested !== undefined);
+    const isCalled = callers.length + listRoutesToService(cluster, service).length > 0;
+    // On a multi-port Service, a target equal to the port is probably deliberate.
+    const isDeliberate = Number(target) === port.port && (service.spec.ports ?? []).length > 1;
+    const isProbedAlternative =
+      isCalled &&
+      !isDeliberate &&
+      suggested !== undefined &&
+      isApplicationPort(suggested) &&
+      isProbedPort(pod, suggested);
+    const isSuggestionReliable =
+      suggested !== undefined && (protocol || suggested.number === port.port || isProbedAlternative);
+    if (
+      !isCertain &&
+      !hasEvidence &&
+      !(isSuggestionReliable && !isTargetOfOtherService(cluster, service, pod, suggested))
+    )
+      return { is: 'healthy' };
+    const requested = `${target}${(port.protocol ?? 'TCP') === 'TCP' ? '' : `/${port.protocol}`}`;
+    const declared = listDeclaredPorts(pod).map(formatDeclaredPort).join(', ') || 'none';
+    const evidence: Evidence[] = [
       {
-        from: objectText(service),
-        says: `port ${port.port} goes to ${protocol ? `${port.protocol ?? 'TCP'} ` : ''}port ${asked} of the pods`,
+        from: formatObjectRef(service),
+        message: `port ${port.port} targets ${protocol ? `${port.protocol ?? 'TCP'} ` : ''}port ${requested} of the pods`,
       },
-      { from: podText(pod), says: `declared ports: ${declared}` },
+      { from: formatPodRef(pod), message: `declared ports: ${declared}` },
       ...(change === undefined ? [] : [change]),
-      ...complaints,
+      ...errors,
     ];
-    const rightPort =
-      right === undefined ? undefined : typeof target === 'string' ? (right.name ?? right.number) : right.number;
-    const says = protocol
-      ? `Set the protocol of port ${port.port} of ${service.metadata.name} to ${right?.protocol}, which its pods speak on ${right?.number}`
-      : `Point targetPort of port ${port.port} of ${service.metadata.name} at ${rightPort ?? 'the port its pods serve'}${rightPort === undefined ? '' : ', which its pods serve'}`;
-    return finding(targetPortNotServed, world, {
+    const suggestedPort =
+      suggested === undefined
+        ? undefined
+        : typeof target === 'string'
+          ? (suggested.name ?? suggested.number)
+          : suggested.number;
+    const message = protocol
+      ? `Set the protocol of port ${port.port} of ${service.metadata.name} to ${suggested?.protocol}, which its pods use on port ${suggested?.number}`
+      : `Set targetPort of port ${port.port} of ${service.metadata.name} to ${suggestedPort ?? 'the port its pods listen on'}${suggestedPort === undefined ? '' : ', which its pods expose'}`;
+    return createFinding(targetPortNotServed, cluster, {
       view: service,
-      confidence: (sure ? 0.94 : 0.84) + (complaints.length > 0 ? 0.06 : 0),
+      confidence: (isCertain ? 0.94 : 0.84) + (errors.length > 0 ? 0.06 : 0),
       evidence,
       facts: {
         port: port.port,
         targetPort: target,
-        ...(rightPort === undefined ? {} : { rightPort }),
-        ...(protocol && right !== undefined ? { rightProtocol: right.protocol } : {}),
+        ...(suggestedPort === undefined ? {} : { suggestedPort }),
+        ...(protocol && suggested !== undefined ? { suggestedProtocol: suggested.protocol } : {}),
       },
-      explains: workloadsOf(callers),
-      remedies: [
+      affects: toCallerTargets(callers),
+      recommendations: [
         {
           id: 'service.set-port',
-          says,
-          params: { port: port.port, ...(rightPort === undefined ? {} : { targetPort: rightPort }) },
+          message,
+          params: { port: port.port, ...(suggestedPort === undefined ? {} : { targetPort: suggestedPort }) },
         },
       ],
     });
   }),
 };
 
-/** Who calls another port of the Service says nothing of this one. */
-const callersAt = (callers: readonly Caller[], port: number): Caller[] =>
-  callers.filter(({ wire }) => (wire.address.port ?? port) === port);
+/** Errors from callers of other ports are not evidence about this port. */
+const filterCallersByPort = (callers: readonly Caller[], port: number): Caller[] =>
+  callers.filter(({ edge }) => (edge.address.port ?? port) === port);
 
-function judgeRefused(world: World, service: Service, callers: readonly Caller[]): Verdict {
-  const refused = refusedPort(world, service);
+function analyzeRefusedConnections(cluster: ClusterState, service: Service, callers: readonly Caller[]): Verdict {
+  const refused = findRefusedPort(cluster, service);
   if (refused === undefined) return { is: 'healthy' };
-  const { port, target, pod, right, refusals } = refused;
-  const known = right === undefined ? {} : { rightPort: right.number };
-  return finding(targetPortNotServed, world, {
+  const { port, target, pod, suggested, refusals } = refused;
+  const portFacts = suggested === undefined ? {} : { suggestedPort: suggested.number };
+  return createFinding(targetPortNotServed, cluster, {
     view: service,
-    confidence: right === undefined ? 0.62 : 0.9,
+    confidence: suggested === undefined ? 0.62 : 0.9,
     evidence: [
-      { from: objectText(service), says: `port ${port.port} goes to port ${target} of the pods` },
-      right?.line ?? { from: podText(pod), says: `declares no ports, and nothing shows that it listens on ${target}` },
+      { from: formatObjectRef(service), message: `port ${port.port} targets port ${target} of the pods` },
+      suggested?.line ?? {
+        from: formatPodRef(pod),
+        message: `declares no ports and does not appear to listen on ${target}`,
+      },
       ...refusals,
     ],
-    facts: { port: port.port, targetPort: target, ...known },
-    explains: workloadsOf(callers),
-    remedies: [
+    facts: { port: port.port, targetPort: target, ...portFacts },
+    affects: toCallerTargets(callers),
+    recommendations: [
       {
         id: 'service.set-port',
-        says: `Point targetPort of port ${port.port} of ${service.metadata.name} at ${right === undefined ? 'the port its pods listen on' : `${right.number}, where its pods listen`}`,
-        params: { port: port.port, ...(right === undefined ? {} : { targetPort: right.number }) },
+        message: `Set targetPort of port ${port.port} of ${service.metadata.name} to ${suggested === undefined ? 'the port its pods listen on' : `${suggested.number}, where its pods listen`}`,
+        params: { port: port.port, ...(suggested === undefined ? {} : { targetPort: suggested.number }) },
       },
     ],
   });
 }
 
-function mismatchOf(world: World, service: Service): (Mismatch & { pod: Pod }) | undefined {
-  if (selectorOf(service).length === 0) return undefined;
-  const behind = podsBehind(world, service);
-  const [pod, ...others] = behind.is === 'blind' ? [] : behind.pods;
+function findMismatch(cluster: ClusterState, service: Service): (Mismatch & { pod: Pod }) | undefined {
+  if (getServiceSelector(service).length === 0) return undefined;
+  const selectedPods = listServicePods(cluster, service);
+  const [pod, ...others] = selectedPods.is === 'unknown' ? [] : selectedPods.pods;
   if (pod === undefined) return undefined;
   for (const port of service.spec.ports ?? []) {
-    const wrong = judgePort(service, port, pod);
-    // While a new revision brings the port, the older pods lack it.
-    if (wrong !== undefined && others.every((each) => judgePort(service, port, each) !== undefined))
-      return { ...wrong, pod };
+    const mismatch = checkPort(service, port, pod);
+    // All pods must mismatch, because a rollout may be adding the port.
+    if (mismatch !== undefined && others.every((item) => checkPort(service, port, item) !== undefined))
+      return { ...mismatch, pod };
   }
   return undefined;
 }
 
-function judgePort(service: Service, port: Port, pod: Pod): Mismatch | undefined {
+function checkPort(service: Service, port: Port, pod: Pod): Mismatch | undefined {
   const target = port.targetPort ?? port.port;
   const protocol = port.protocol ?? 'TCP';
-  const declared = declaredPorts(pod);
-  const named = typeof target === 'string' && !/^\d{1,5}$/.test(target);
-  const same = declared.filter((each) => (named ? each.name === target : each.number === Number(target)));
-  if (same.some((each) => each.protocol === protocol)) return undefined;
-  const [other] = same;
-  // Name servers answer both protocols on one port, and often only one of them is written down.
-  const isBoth = (service.spec.ports ?? []).some((each) => each !== port && (each.targetPort ?? each.port) === target);
-  if (other !== undefined && !named && isBoth) return undefined;
-  if (other !== undefined) return { port, target, right: other, protocol: true, sure: named };
-  if (!named && (!declared.some(isMain) || mentions(pod, Number(target)))) return undefined;
-  return { port, target, right: fitting(service, port, declared), protocol: false, sure: named };
+  const declared = listDeclaredPorts(pod);
+  const isNamed = typeof target === 'string' && !/^\d{1,5}$/.test(target);
+  const matching = declared.filter((candidate) =>
+    isNamed ? candidate.name === target : candidate.number === Number(target),
+  );
+  if (matching.some((candidate) => candidate.protocol === protocol)) return undefined;
+  const [other] = matching;
+  // DNS servers use TCP and UDP on one port but often declare only one of them.
+  const hasBothProtocols = (service.spec.ports ?? []).some(
+    (candidate) => candidate !== port && (candidate.targetPort ?? candidate.port) === target,
+  );
+  if (other !== undefined && !isNamed && hasBothProtocols) return undefined;
+  if (other !== undefined) return { port, target, suggested: other, protocol: true, isCertain: isNamed };
+  if (!isNamed && (!declared.some(isApplicationPort) || mentionsPort(pod, Number(target)))) return undefined;
+  return { port, target, suggested: suggestPort(service, port, declared), protocol: false, isCertain: isNamed };
 }
 
-/** The declared port that this one must mean: of its name, of a name like it, or the only one no other port goes to. */
-function fitting(service: Service, port: Port, declared: readonly ServedPort[]): ServedPort | undefined {
-  const taken = (service.spec.ports ?? [])
-    .filter((each) => each !== port)
-    .map((each) => String(each.targetPort ?? each.port));
-  const free = declared.filter(
-    (each) =>
-      each.protocol === (port.protocol ?? 'TCP') &&
-      !taken.includes(String(each.number)) &&
-      !taken.includes(each.name ?? ''),
+/** Picks the intended port among those not already targeted: by name, by number, or the only one left. */
+function suggestPort(service: Service, port: Port, declared: readonly DeclaredPort[]): DeclaredPort | undefined {
+  const usedTargets = (service.spec.ports ?? [])
+    .filter((candidate) => candidate !== port)
+    .map((candidate) => String(candidate.targetPort ?? candidate.port));
+  const unused = declared.filter(
+    (candidate) =>
+      candidate.protocol === (port.protocol ?? 'TCP') &&
+      !usedTargets.includes(String(candidate.number)) &&
+      !usedTargets.includes(candidate.name ?? ''),
   );
-  const names = free.flatMap((each) => each.name ?? []);
-  const near = typeof port.targetPort === 'string' ? nearestName(port.targetPort, names) : undefined;
+  const names = unused.flatMap((candidate) => candidate.name ?? []);
+  const similar = typeof port.targetPort === 'string' ? findSimilarName(port.targetPort, names) : undefined;
   return (
-    free.find((each) => each.name !== undefined && (each.name === port.name || each.name === near)) ??
-    free.find((each) => each.number === port.port) ??
-    (free.length === 1 ? free[0] : undefined)
+    unused.find(
+      (candidate) => candidate.name !== undefined && (candidate.name === port.name || candidate.name === similar),
+    ) ??
+    unused.find((candidate) => candidate.number === port.port) ??
+    (unused.length === 1 ? unused[0] : undefined)
   );
 }
 
-const answers = (pod: Pod, right: ServedPort): boolean =>
+const isProbedPort = (pod: Pod, suggested: DeclaredPort): boolean =>
   isReady(pod) &&
   pod.spec.containers.some((container) =>
     probeNames.some((probe) => {
-      const aim = aimOf(container, probe);
-      return aim !== undefined && resolvePort(container, aim.port) === right.number;
+      const target = getProbeTarget(container, probe);
+      return target !== undefined && resolvePort(container, target.port) === suggested.number;
     }),
   );
 
-const isTaken = (world: World, service: Service, pod: Pod, right: ServedPort): boolean =>
-  [...(inNamespace(world, service.metadata.namespace)?.values() ?? [])].some(
+const isTargetOfOtherService = (cluster: ClusterState, service: Service, pod: Pod, suggested: DeclaredPort): boolean =>
+  [...(getServicesByName(cluster, service.metadata.namespace)?.values() ?? [])].some(
     (other) =>
       other.metadata.name !== service.metadata.name &&
-      isSelected(other, { labels: pod.metadata.labels ?? {} }) &&
-      (other.spec.ports ?? []).some((each) => {
-        const target = each.targetPort ?? each.port;
-        return target === right.number || target === right.name;
+      matchesServiceSelector(other, { labels: pod.metadata.labels ?? {} }) &&
+      (other.spec.ports ?? []).some((port) => {
+        const target = port.targetPort ?? port.port;
+        return target === suggested.number || target === suggested.name;
       }),
   );

@@ -1,148 +1,162 @@
-import type { Pod } from '../../../../contracts/kube.ts';
-import type { RemedyId } from '../../../../contracts/remedies.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { conditionText } from '../../condition-text.ts';
-import { finding, type Line, objectText, podText } from '../../finding.ts';
-import { cannotFork } from '../../nodes/cannot-fork.ts';
-import { nodeLoad } from '../../nodes/node-load.ts';
-import { type NodeView, nodeCondition, ofNode } from '../../nodes/of-node.ts';
-import { podsOnNode } from '../../nodes/pods-on-node.ts';
-import { ageSeconds, conditionOf } from '../../pods/pod-state.ts';
-import { hasFailed } from '../../workloads/pods-of.ts';
-import { eventsOf } from '../../world/events.ts';
+import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
+import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { formatCondition } from '../../model/format.ts';
+import { findForkFailures } from '../../model/nodes/fork-failures.ts';
+import { describeNodePods, listPodsOnNode } from '../../model/nodes/node-pods.ts';
+import { forNode, getNodeCondition, type NodeView } from '../../model/nodes/node-view.ts';
+import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { hasFailed } from '../../model/workloads/ownership.ts';
 
-interface Pressure {
+interface PressureRule {
   id: string;
   title: string;
   modes: readonly number[];
   condition: 'MemoryPressure' | 'DiskPressure' | 'PIDPressure';
-  /** What an evicted pod says the node was low on. */
+  /** Matches the status message of a pod that was evicted for this resource. */
   resource: RegExp;
-  /** Events of the node by which the kubelet says that it has to act, as `reason: message`. */
+  /** Matches the kubelet's node events, formatted as `reason: message`. */
   events: RegExp;
-  /** What programs there say of it. */
-  told?(world: World, node: string): Line[];
-  remedies: readonly { id: RemedyId; says: (node: string) => string }[];
+  /** Finds supporting evidence in application logs. */
+  findLogEvidence?(cluster: ClusterState, node: string): Evidence[];
+  recommendations: readonly { id: RecommendedActionId; message: (node: string) => string }[];
 }
 
-const pressures: readonly Pressure[] = [
+const rules: readonly PressureRule[] = [
   {
     id: 'node.memory-pressure',
-    title: 'Node is out of memory',
+    title: 'MemoryPressure: node is low on memory',
     modes: [57],
     condition: 'MemoryPressure',
     resource: /low on resource: memory|MemoryPressure/,
     events: /^EvictionThresholdMet: .{0,60}memory/i,
-    remedies: [
-      { id: 'node.cordon', says: (node) => `Keep new pods away from ${node} while it is short of memory` },
+    recommendations: [
+      { id: 'node.cordon', message: (node) => `Cordon ${node} while it is low on memory` },
       {
         id: 'pod.evict',
-        says: (node) => `Move pods off ${node} that use more memory than they request, and correct their requests`,
+        message: (node) =>
+          `Evict the pods on ${node} that use more memory than they request, and correct their requests`,
       },
     ],
   },
   {
     id: 'node.disk-pressure',
-    title: 'Disk of the node is full',
+    title: 'DiskPressure: node is low on disk space',
     modes: [58],
     condition: 'DiskPressure',
     resource: /low on resource: (?:ephemeral-storage|inodes|nodefs|imagefs)|DiskPressure/,
-    // Images that could not even be listed, as when a kubelet starts, say nothing of the disk.
+    // ImageGCFailed also occurs during kubelet startup, so it counts only if space had to be freed.
     events:
       /^(?:EvictionThresholdMet: .{0,60}(?:storage|inodes|nodefs|imagefs)|FreeDiskSpaceFailed|ImageGCFailed: .{0,200}wanted to free)/i,
-    remedies: [
+    recommendations: [
       {
         id: 'escalate',
-        says: (node) => `Free disk space on ${node}: unused images, logs and what pods wrote; or enlarge the disk`,
+        message: (node) => `Free disk space on ${node} (unused images, logs, ephemeral storage), or enlarge the disk`,
       },
-      { id: 'node.cordon', says: (node) => `Keep new pods away from ${node} until there is space` },
+      { id: 'node.cordon', message: (node) => `Cordon ${node} until disk space is available` },
     ],
   },
   {
-    id: 'node.process-ids-exhausted',
-    title: 'Node has no process ids left',
+    id: 'node.pid-pressure',
+    title: 'PIDPressure: node is low on process IDs',
     modes: [59],
     condition: 'PIDPressure',
     resource: /low on resource: pids|PIDPressure/,
     events: /^EvictionThresholdMet: .{0,60}pids/i,
-    told: cannotFork,
-    remedies: [
+    findLogEvidence: findForkFailures,
+    recommendations: [
       {
         id: 'workload.restart',
-        says: (node) => `Find the pod on ${node} that starts processes without end, restart it and mend it`,
+        message: (node) => `Find the pod on ${node} that leaks processes, restart it and fix the leak`,
       },
     ],
   },
 ];
 
-/** This long such an event speaks of today: the kubelet takes the condition back when it has evicted enough, and begins anew. */
+/** Recent events count too, because the condition can alternate between True and False as pods are evicted. */
 const RECENT_SECONDS = 900;
 
-/** One pod may have been unlucky. */
-const EVICTED_AT_LEAST = 2;
+/** A single eviction is not enough evidence. */
+const MIN_EVICTIONS = 2;
 
-/** One cause per resource that a kubelet evicts for. */
-export const pressureAnalyzers: readonly Analyzer[] = pressures.map((pressure) => {
+/** Detects node-pressure conditions, with one analyzer each for memory, disk and process IDs. */
+export const pressureAnalyzers: readonly Analyzer[] = rules.map((pressure) => {
   const { id, title, modes } = pressure;
   const analyzer: Analyzer = {
     id,
     title,
     version: 1,
-    modes,
-    about: ['Node'],
-    needs: ['Node', 'Pod', 'Event'],
-    remedies: pressure.remedies.map((each) => each.id),
-    judge: ofNode((world, view) => {
-      const condition = nodeCondition(view, pressure.condition);
-      const complaints = [...complaintsOf(world, view, pressure), ...(pressure.told?.(world, view.name) ?? [])];
-      const now = condition?.status === 'True';
-      const evicted = evictedFrom(world, view, pressure);
-      const lately = evicted.filter((pod) => (sinceEnd(pod, world) ?? RECENT_SECONDS) < RECENT_SECONDS);
-      // The condition is taken back as soon as enough was evicted.
-      if (!now && complaints.length === 0 && lately.length < EVICTED_AT_LEAST) return { is: 'healthy' };
-      const own: Line[] = now ? [{ from: objectText(view.candidate), says: conditionText(condition) }] : [];
-      return finding(analyzer, world, {
+    failureModes: modes,
+    kinds: ['Node'],
+    requiredKinds: ['Node', 'Pod', 'Event'],
+    recommendations: pressure.recommendations.map((remediation) => remediation.id),
+    analyze: forNode((cluster, view) => {
+      const condition = getNodeCondition(view, pressure.condition);
+      const warnings = [
+        ...findPressureEvents(cluster, view, pressure),
+        ...(pressure.findLogEvidence?.(cluster, view.name) ?? []),
+      ];
+      const isActive = condition?.status === 'True';
+      const evicted = listEvictedPods(cluster, view, pressure);
+      const recentlyEvicted = evicted.filter(
+        (pod) => (getEvictionAge(pod, cluster) ?? RECENT_SECONDS) < RECENT_SECONDS,
+      );
+      if (!isActive && warnings.length === 0 && recentlyEvicted.length < MIN_EVICTIONS) return { is: 'healthy' };
+      const conditionEvidence: Evidence[] = isActive
+        ? [{ from: formatObjectRef(view.candidate), message: formatCondition(condition) }]
+        : [];
+      return createFinding(analyzer, cluster, {
         view: view.candidate,
-        confidence: now ? 0.95 : 0.7,
-        evidence: [...own, ...complaints, ...evictionLines(now ? evicted : lately), ...nodeLoad(world, view.name)],
+        confidence: isActive ? 0.95 : 0.7,
+        evidence: [
+          ...conditionEvidence,
+          ...warnings,
+          ...toEvictionEvidence(isActive ? evicted : recentlyEvicted),
+          ...describeNodePods(cluster, view.name),
+        ],
         facts: {},
-        remedies: pressure.remedies.map((each) => ({ id: each.id, says: each.says(view.name) })),
+        recommendations: pressure.recommendations.map((remediation) => ({
+          id: remediation.id,
+          message: remediation.message(view.name),
+        })),
       });
     }),
   };
   return analyzer;
 });
 
-function complaintsOf(world: World, view: NodeView, { events }: Pressure): Line[] {
-  const found = eventsOf(world, view.candidate);
-  if (found.is === 'blind') return [];
+function findPressureEvents(cluster: ClusterState, view: NodeView, { events }: PressureRule): Evidence[] {
+  const found = getObjectEvents(cluster, view.candidate);
+  if (found.is === 'unknown') return [];
   return found.events
     .filter(
       ({ reason, message, last }) =>
-        events.test(`${reason}: ${message}`) && (ageSeconds(last, world.at) ?? RECENT_SECONDS) < RECENT_SECONDS,
+        events.test(`${reason}: ${message}`) && (ageSeconds(last, cluster.at) ?? RECENT_SECONDS) < RECENT_SECONDS,
     )
     .slice(-2)
-    .map(({ from, reason, message }) => ({ from, says: `${reason}: ${message.slice(0, 300)}` }));
+    .map(({ from, reason, message }) => ({ from, message: `${reason}: ${message.slice(0, 300)}` }));
 }
 
-function evictedFrom(world: World, { name }: NodeView, { resource }: Pressure): Pod[] {
-  const bound = podsOnNode(world, name);
-  if (bound.is === 'blind') return [];
-  return bound.unready.filter(
+function listEvictedPods(cluster: ClusterState, { name }: NodeView, { resource }: PressureRule): Pod[] {
+  const nodePods = listPodsOnNode(cluster, name);
+  if (nodePods.is === 'unknown') return [];
+  return nodePods.unready.filter(
     (pod) => hasFailed(pod) && pod.status?.reason === 'Evicted' && resource.test(pod.status.message ?? ''),
   );
 }
 
-/** Older kubelets do not write when: it was after the pod was made. */
-const sinceEnd = ({ metadata, status }: Pod, world: World): number | undefined =>
+/** Falls back to the pod's age, because older kubelets do not record the eviction time. */
+const getEvictionAge = ({ metadata, status }: Pod, cluster: ClusterState): number | undefined =>
   ageSeconds(
-    conditionOf(status?.conditions, 'DisruptionTarget')?.lastTransitionTime ?? metadata.creationTimestamp,
-    world.at,
+    findCondition(status?.conditions, 'DisruptionTarget')?.lastTransitionTime ?? metadata.creationTimestamp,
+    cluster.at,
   );
 
-function evictionLines(evicted: readonly Pod[]): Line[] {
+function toEvictionEvidence(evicted: readonly Pod[]): Evidence[] {
   const first = evicted[0];
   if (first === undefined) return [];
   const more = evicted.length > 1 ? ` (and ${evicted.length - 1} more pods)` : '';
-  return [{ from: podText(first), says: `evicted: ${(first.status?.message ?? '').slice(0, 200)}${more}` }];
+  return [{ from: formatPodRef(first), message: `evicted: ${(first.status?.message ?? '').slice(0, 200)}${more}` }];
 }

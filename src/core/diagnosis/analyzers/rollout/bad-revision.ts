@@ -1,119 +1,120 @@
-import { type Instant, readInstant, secondsBetween } from '../../../../contracts/instant.ts';
-import type { Pod } from '../../../../contracts/kube.ts';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, type Line } from '../../finding.ts';
-import { conditionOf, containersOf } from '../../pods/pod-state.ts';
-import { type Symptom, type Trouble, troubleOf } from '../../pods/trouble.ts';
-import { lastGoodOf, type Revision } from '../../workloads/revisions.ts';
-import { viewWorkload, type WorkloadView } from '../../workloads/workload.ts';
-import { servingKinds } from '../../workloads/workload-kinds.ts';
+import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { createFinding, type Evidence } from '../../model/finding.ts';
+import { findPodProblem, type PodProblem, type Symptom } from '../../model/pods/health.ts';
+import { findCondition, listContainers } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision, type Revision } from '../../model/workloads/revisions.ts';
+import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
 
-/** A revision that served for longer than this before it failed was not bad from birth. */
-const BIRTH_SECONDS = 600;
+/** A failure that begins later than this is not attributed to the rollout. */
+const EARLY_FAILURE_SECONDS = 600;
 
-/** A pod no node takes is left out: that is as often the cluster's trouble as the template's. */
-const order: readonly Symptom[] = ['image', 'config', 'crash', 'not-ready'];
+/** Excludes pending pods, which are as often caused by the cluster as by the template. */
+const SYMPTOM_PRIORITY: readonly Symptom[] = ['image', 'config', 'crash', 'not-ready'];
 
+/** Detects a failing revision whose predecessor was healthy. */
 export const badRevision: Analyzer & { id: 'workload.bad-revision' } = {
   id: 'workload.bad-revision',
-  title: 'The new revision fails where the one before it ran',
+  title: 'New revision is failing',
   version: 1,
-  says: 'symptom',
-  modes: [49, 114],
-  about: servingKinds,
-  needs: ['Deployment', 'Pod', 'ReplicaSet'],
-  remedies: ['workload.roll-back'],
-  follow: (world, candidate) => {
-    const viewed = candidate.kind === 'Deployment' ? undefined : viewWorkload(world, candidate);
-    if (viewed?.is !== 'found' || viewed.view.troubles.length === 0) return [];
+  category: 'symptom',
+  failureModes: [49, 114],
+  kinds: longRunningKinds,
+  requiredKinds: ['Deployment', 'Pod', 'ReplicaSet'],
+  recommendations: ['workload.roll-back'],
+  followUpQueries: (cluster, candidate) => {
+    const lookup = candidate.kind === 'Deployment' ? undefined : getWorkloadView(cluster, candidate);
+    if (lookup?.is !== 'found' || lookup.view.problems.length === 0) return [];
     const { namespace } = candidate.metadata;
     return [{ verb: 'list', kind: 'ControllerRevision', ...(namespace === undefined ? {} : { namespace }) }];
   },
-  judge(world, candidate) {
-    const viewed = viewWorkload(world, candidate);
-    if (viewed.is === 'blind') return viewed;
-    if (viewed.is === 'idle') return { is: 'healthy' };
-    const { view } = viewed;
+  analyze(cluster, candidate) {
+    const lookup = getWorkloadView(cluster, candidate);
+    if (lookup.is === 'unknown') return lookup;
+    if (lookup.is === 'idle') return { is: 'healthy' };
+    const { view } = lookup;
     const { current } = view;
-    const troubles = view.troubles.filter((each) => order.includes(each.symptom));
-    if (view.unknownRevisions !== undefined && troubles.length > 0) return view.unknownRevisions;
-    const good = lastGoodOf(view.earlier);
-    const worst = worstOf(troubles);
-    if (current === undefined || good === undefined || worst === undefined) return { is: 'healthy' };
-    // The old pods are sick in the same way: what changed is around them, not in the template.
-    const older = view.olderPods.flatMap((pod) => troubleOf(pod, world.at) ?? []);
-    if (older.some((trouble) => trouble.symptom === worst.symptom)) return { is: 'healthy' };
-    if (isComplete(view) && good.ran !== 'now' && !failedAtBirth(view, current)) return { is: 'healthy' };
-    return finding(badRevision, world, {
+    const problems = view.problems.filter((item) => SYMPTOM_PRIORITY.includes(item.symptom));
+    if (view.unknownRevisions !== undefined && problems.length > 0) return view.unknownRevisions;
+    const lastGood = findLastGoodRevision(view.earlier);
+    const worst = findWorstProblem(problems);
+    if (current === undefined || lastGood === undefined || worst === undefined) return { is: 'healthy' };
+    // The old pods have the same symptom, so the template change is not the cause.
+    const older = view.olderPods.flatMap((pod) => findPodProblem(pod, cluster.at) ?? []);
+    if (older.some((problem) => problem.symptom === worst.symptom)) return { is: 'healthy' };
+    if (isComplete(view) && lastGood.availability !== 'now' && !failedSoonAfterRollout(view, current))
+      return { is: 'healthy' };
+    return createFinding(badRevision, cluster, {
       view,
-      confidence: confidence(view, good, troubles),
-      evidence: evidence(view, current, good, troubles, worst),
+      confidence: scoreConfidence(view, lastGood, problems),
+      evidence: buildEvidence(view, current, lastGood, problems, worst),
       facts: {
         revision: current.number,
         symptom: worst.symptom,
-        lastGood: { number: good.number, replicaSet: good.replicaSet },
+        lastGood: { number: lastGood.number, replicaSet: lastGood.replicaSet },
       },
-      pods: troubles.map((trouble) => trouble.pod),
+      pods: problems.map((problem) => problem.pod),
     });
   },
 };
 
-const worstOf = (troubles: readonly Trouble[]): Trouble | undefined =>
-  [...troubles].sort((a, b) => order.indexOf(a.symptom) - order.indexOf(b.symptom))[0];
+const findWorstProblem = (problems: readonly PodProblem[]): PodProblem | undefined =>
+  [...problems].sort((a, b) => SYMPTOM_PRIORITY.indexOf(a.symptom) - SYMPTOM_PRIORITY.indexOf(b.symptom))[0];
 
-const progress = (view: WorkloadView) => conditionOf(view.object.status?.conditions, 'Progressing');
-/** All pods of this revision were available once. A crash loop without a readiness probe passes for that, too. */
+const getProgressCondition = (view: WorkloadView) => findCondition(view.object.status?.conditions, 'Progressing');
+/** Whether all pods of this revision were once available. A crash loop without a readiness probe also qualifies. */
 const isComplete = (view: WorkloadView): boolean =>
-  // Sets have no such condition: of them only the time of the first sign tells.
-  view.kind !== 'Deployment' || progress(view)?.reason === 'NewReplicaSetAvailable';
+  // StatefulSets and DaemonSets have no Progressing condition, so only the time of the first failure is used.
+  view.kind !== 'Deployment' || getProgressCondition(view)?.reason === 'NewReplicaSetAvailable';
 
-function failedAtBirth(view: WorkloadView, current: Revision): boolean {
-  const first = view.troubles.flatMap(({ pod }) => firstSign(pod) ?? []).sort()[0];
+function failedSoonAfterRollout(view: WorkloadView, current: Revision): boolean {
+  const first = view.problems.flatMap(({ pod }) => getFirstFailureTime(pod) ?? []).sort()[0];
   if (first === undefined || current.createdAt === undefined) return false;
-  return secondsBetween(current.createdAt, first) <= BIRTH_SECONDS;
+  return secondsBetween(current.createdAt, first) <= EARLY_FAILURE_SECONDS;
 }
 
-/** The earliest time that shows the pod unwell. */
-function firstSign(pod: Pod): Instant | undefined {
-  const ready = conditionOf(pod.status?.conditions, 'Ready');
-  const times = containersOf(pod).flatMap(({ status }) => [
-    readInstant(status.lastState?.terminated?.finishedAt),
-    readInstant(status.state?.terminated?.finishedAt),
+function getFirstFailureTime(pod: Pod): Instant | undefined {
+  const ready = findCondition(pod.status?.conditions, 'Ready');
+  const times = listContainers(pod).flatMap(({ status }) => [
+    parseInstant(status.lastState?.terminated?.finishedAt),
+    parseInstant(status.state?.terminated?.finishedAt),
   ]);
-  if (ready?.status === 'False') times.push(readInstant(ready.lastTransitionTime));
-  return times.filter((each) => each !== undefined).sort()[0];
+  if (ready?.status === 'False') times.push(parseInstant(ready.lastTransitionTime));
+  return times.filter((item) => item !== undefined).sort()[0];
 }
 
-/** Always below a specific cause: this one says when it began, not why. */
-function confidence(view: WorkloadView, good: Revision, troubles: readonly Trouble[]): number {
-  const stuck = progress(view)?.reason === 'ProgressDeadlineExceeded' ? 0.04 : 0;
-  const all = troubles.length === view.pods.length ? 0.04 : 0;
-  return (good.ran === 'now' ? 0.7 : 0.58) + stuck + all;
+/** Always lower than for a specific cause, because this finding shows only when the failure began. */
+function scoreConfidence(view: WorkloadView, lastGood: Revision, problems: readonly PodProblem[]): number {
+  const deadlineBonus = getProgressCondition(view)?.reason === 'ProgressDeadlineExceeded' ? 0.04 : 0;
+  const allPodsBonus = problems.length === view.pods.length ? 0.04 : 0;
+  return (lastGood.availability === 'now' ? 0.7 : 0.58) + deadlineBonus + allPodsBonus;
 }
 
-function evidence(
+function buildEvidence(
   view: WorkloadView,
   current: Revision,
-  good: Revision,
-  troubles: readonly Trouble[],
-  worst: Trouble,
-): Line[] {
-  const made = current.createdAt === undefined ? '' : ` made at ${current.createdAt}`;
-  const lines = [
+  lastGood: Revision,
+  problems: readonly PodProblem[],
+  worst: PodProblem,
+): Evidence[] {
+  const createdSuffix = current.createdAt === undefined ? '' : ` created at ${current.createdAt}`;
+  const evidence = [
     {
       from: current.from,
-      says: `began with revision ${current.number}${made}: ${troubles.length} of ${view.pods.length} pods fail, ${worst.says}`,
+      message: `began with revision ${current.number}${createdSuffix}: ${problems.length} of ${view.pods.length} pods fail, ${worst.message}`,
     },
     {
-      from: good.from,
-      says:
-        good.ran === 'now'
-          ? `revision ${good.number} still has ${good.available} available pods`
-          : `revision ${good.number} was available until revision ${current.number} came`,
+      from: lastGood.from,
+      message:
+        lastGood.availability === 'now'
+          ? `revision ${lastGood.number} still has ${lastGood.available} available pods`
+          : `revision ${lastGood.number} was available until revision ${current.number} replaced it`,
     },
   ];
-  const condition = progress(view);
-  if (condition?.reason !== 'ProgressDeadlineExceeded') return lines;
+  const condition = getProgressCondition(view);
+  if (condition?.reason !== 'ProgressDeadlineExceeded') return evidence;
   const from = `deployment/${view.namespace ?? ''}/${view.name}`;
-  return [...lines, { from, says: `Progressing=${condition.status} ${condition.reason}` }];
+  return [...evidence, { from, message: `Progressing=${condition.status} ${condition.reason}` }];
 }

@@ -1,45 +1,45 @@
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, objectText, podText } from '../../finding.ts';
-import { troubleOf } from '../../pods/trouble.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
+import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { findPodProblem } from '../../model/pods/health.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
 
 /**
- * A StatefulSet replaces one pod after the other and waits for each to be ready, the broken one of the old template included: it
- * waits for ever for what only the new template mends.
+ * Detects a StatefulSet rollout that is blocked by an unhealthy pod of the old revision. The controller waits for that
+ * pod to become ready, even if only the new revision would fix it.
  */
 export const blockedByOldPod: Analyzer & { id: 'statefulset.blocked-by-old-pod' } = {
   id: 'statefulset.blocked-by-old-pod',
-  title: 'A broken pod of the old template keeps the new one from being rolled out',
+  title: 'Unhealthy pod of an old revision blocks the StatefulSet rollout',
   version: 1,
-  modes: [53],
-  about: ['StatefulSet'],
-  needs: ['Pod'],
-  remedies: ['pod.delete'],
-  judge: ofWorkload((world, view) => {
-    const troubles = view.olderPods.flatMap((pod) => troubleOf(pod, world.at) ?? []);
-    const [first] = troubles;
+  failureModes: [53],
+  kinds: ['StatefulSet'],
+  requiredKinds: ['Pod'],
+  recommendations: ['pod.delete'],
+  analyze: forWorkload((cluster, view) => {
+    const problems = view.olderPods.flatMap((pod) => findPodProblem(pod, cluster.at) ?? []);
+    const [first] = problems;
     if (first === undefined) return { is: 'healthy' };
     const { updateRevision } = (view.object.status ?? {}) as { updateRevision?: string };
     const parallel = view.object.spec.podManagementPolicy === 'Parallel';
-    return finding(blockedByOldPod, world, {
+    return createFinding(blockedByOldPod, cluster, {
       view,
       confidence: parallel ? 0.7 : 0.9,
       evidence: [
-        { from: podText(first.pod), says: `is of an older template and ${first.says}` },
+        { from: formatPodRef(first.pod), message: `runs an old revision: ${first.message}` },
         {
-          from: objectText({ ...view.object, kind: view.kind }),
-          says: `wants revision ${updateRevision}, ${view.pods.length} of ${view.object.spec.replicas ?? 1} pods run it`,
+          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          message: `update revision is ${updateRevision}, ${view.pods.length} of ${view.object.spec.replicas ?? 1} pods are updated`,
         },
       ],
       facts: { updateRevision: updateRevision ?? '' },
-      remedies: [
+      recommendations: [
         {
           id: 'pod.delete',
-          says: `Delete pod ${first.pod.metadata.name}: it comes back with the present template, its volume stays`,
+          message: `Delete pod ${first.pod.metadata.name} to recreate it from the current template; its volumes are retained`,
           params: { pod: first.pod.metadata.name },
         },
       ],
-      pods: troubles.map(({ pod }) => pod),
+      pods: problems.map(({ pod }) => pod),
     });
   }),
 };

@@ -1,25 +1,25 @@
-import type { PodTemplate } from '../../../../contracts/kube.ts';
-import { Node } from '../../../../contracts/objects/node.ts';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { reader } from '../../world/parsed.ts';
+import { Node } from '../../../../contracts/kubernetes/cluster.ts';
+import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import { createListParser } from '../../model/cluster-state/parse.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
 
-const readNodes = reader(Node);
+const readNodes = createListParser(Node);
 
 /**
- * Many DaemonSets wait for nodes that a cluster does not have: drivers of cards, other systems. One whose template before this one
- * had nodes lost them by the change.
+ * Detects a DaemonSet whose previous revision matched nodes but whose current one does not. Matching no node is
+ * otherwise normal, for example for GPU drivers or Windows agents.
  */
 export const matchesNoNode: Analyzer & { id: 'daemonset.matches-no-node' } = {
   id: 'daemonset.matches-no-node',
-  title: 'DaemonSet was changed and has no node to run on any more',
+  title: 'DaemonSet nodeSelector no longer matches any node',
   version: 1,
-  modes: [32, 56],
-  about: ['DaemonSet'],
-  needs: ['Node'],
-  remedies: ['workload.set-scheduling', 'workload.roll-back'],
-  follow: (_, candidate) =>
+  failureModes: [32, 56],
+  kinds: ['DaemonSet'],
+  requiredKinds: ['Node'],
+  recommendations: ['workload.set-scheduling', 'workload.roll-back'],
+  followUpQueries: (_, candidate) =>
     hasNoNode(candidate.status) && (candidate.metadata.generation ?? 1) > 1
       ? [
           {
@@ -29,51 +29,52 @@ export const matchesNoNode: Analyzer & { id: 'daemonset.matches-no-node' } = {
           },
         ]
       : [],
-  judge: ofWorkload((world, view) => {
-    const wanted = selectorOf(view.template);
-    const before = view.earlier[0];
-    if (!hasNoNode(view.object.status) || before === undefined || wanted.length === 0) return { is: 'healthy' };
-    if (wanted.some((pair) => switchedOff.test(pair.join('=')))) return { is: 'healthy' };
-    const listed = world.list('Node', undefined);
-    const nodes = listed.is === 'found' ? readNodes(listed.objects).good : [];
-    const fits = (selector: readonly [string, unknown][]) =>
+  analyze: forWorkload((cluster, view) => {
+    const currentSelector = getNodeSelector(view.template);
+    const previous = view.earlier[0];
+    if (!hasNoNode(view.object.status) || previous === undefined || currentSelector.length === 0)
+      return { is: 'healthy' };
+    if (currentSelector.some((pair) => DISABLING_SELECTOR.test(pair.join('=')))) return { is: 'healthy' };
+    const listed = cluster.list('Node', undefined);
+    const nodes = listed.is === 'found' ? readNodes(listed.objects).valid : [];
+    const countMatchingNodes = (selector: readonly [string, unknown][]) =>
       nodes.filter(({ metadata }) => selector.every(([key, value]) => metadata.labels?.[key] === value)).length;
-    const lost = fits(selectorOf(before.template));
-    if (fits(wanted) > 0 || lost === 0) return { is: 'healthy' };
-    const text = wanted
+    const previousCount = countMatchingNodes(getNodeSelector(previous.template));
+    if (countMatchingNodes(currentSelector) > 0 || previousCount === 0) return { is: 'healthy' };
+    const text = currentSelector
       .map(([key, value]) => `${key}=${value}`)
       .sort()
       .join(',');
-    return finding(matchesNoNode, world, {
+    return createFinding(matchesNoNode, cluster, {
       view,
       confidence: 0.9,
       evidence: [
         {
-          from: objectText({ ...view.object, kind: view.kind }),
-          says: `wants nodes with ${text}: none of ${nodes.length} has that`,
+          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          message: `nodeSelector ${text} matches none of ${nodes.length} nodes`,
         },
         {
-          from: before.from,
-          says: `revision ${before.number} fitted ${lost} nodes`,
+          from: previous.from,
+          message: `revision ${previous.number} matched ${previousCount} nodes`,
         },
       ],
       facts: { nodeSelector: text },
-      remedies: [
-        { id: 'workload.set-scheduling', says: 'Put back the nodeSelector it had, or label the nodes it is meant for' },
+      recommendations: [
+        { id: 'workload.set-scheduling', message: 'Restore the previous nodeSelector, or label the intended nodes' },
         {
           id: 'workload.roll-back',
-          says: `Or go back to revision ${before.number}`,
-          params: { revision: before.number },
+          message: `Or roll back to revision ${previous.number}`,
+          params: { revision: previous.number },
         },
       ],
     });
   }),
 };
 
-/** A DaemonSet cannot be scaled to zero: people give it a selector that says it is meant to match nothing. */
-const switchedOff =
+/** A DaemonSet cannot be scaled to zero, so operators disable it with a selector that intentionally matches nothing. */
+const DISABLING_SELECTOR =
   /non-?exist|no-?such|does-?not|disabled?\b|=(?:none|nowhere|never|off)$|^(?:none|nowhere|never|off)=|scale.{0,12}zero|paused/i;
 const hasNoNode = (status: unknown): boolean =>
   (status as { desiredNumberScheduled?: unknown } | null | undefined)?.desiredNumberScheduled === 0;
-const selectorOf = ({ spec }: PodTemplate): [string, unknown][] =>
+const getNodeSelector = ({ spec }: PodTemplate): [string, unknown][] =>
   Object.entries((spec as { nodeSelector?: Record<string, unknown> | null }).nodeSelector ?? {});

@@ -1,90 +1,92 @@
-import { Node } from '../../../../contracts/objects/node.ts';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, objectText, podText } from '../../finding.ts';
-import { demandsOf } from '../../placement/demands.ts';
-import { choosesNode } from '../../placement/node-choice.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { reader } from '../../world/parsed.ts';
+import { Node } from '../../../../contracts/kubernetes/cluster.ts';
+import { createListParser } from '../../model/cluster-state/parse.ts';
+import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { getPodConstraints, matchesNodeConstraints } from '../../model/scheduling/constraints.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
 
-const readNodes = reader(Node);
-/** The cluster itself sets these for a while: drains, scale-downs, nodes that come or go, and the control plane. */
-const passing =
+const readNodes = createListParser(Node);
+/** Taints that the cluster sets for drains, scale-downs, node startup and control plane nodes. */
+const SYSTEM_TAINT =
   /^(?:node(?:-role)?\.kubernetes\.io|node\.cloudprovider\.kubernetes\.io)\/|AutoscalerTaint|ClusterAutoscaler|karpenter/i;
 
-/** Its pods run where a new one would not be made: nobody notices until one of them ends. */
+/** Detects DaemonSet pods on nodes where they would not be recreated. */
 export const misscheduled: Analyzer & { id: 'daemonset.misscheduled' } = {
   id: 'daemonset.misscheduled',
-  title: 'Pods of a DaemonSet run on nodes that would not take them again',
+  title: 'DaemonSet pods are misscheduled',
   version: 1,
-  says: 'symptom',
-  modes: [56],
-  about: ['DaemonSet'],
-  needs: ['Node', 'Pod'],
-  remedies: ['workload.set-scheduling', 'pod.delete'],
-  judge: ofWorkload((world, view) => {
+  category: 'symptom',
+  failureModes: [56],
+  kinds: ['DaemonSet'],
+  requiredKinds: ['Node', 'Pod'],
+  recommendations: ['workload.set-scheduling', 'pod.delete'],
+  analyze: forWorkload((cluster, view) => {
     const { numberMisscheduled } = (view.object.status ?? {}) as { numberMisscheduled?: unknown };
     if (typeof numberMisscheduled !== 'number' || numberMisscheduled === 0) return { is: 'healthy' };
-    const listed = world.list('Node', undefined);
-    if (listed.is === 'blind') return { is: 'healthy' };
-    const nodes = readNodes(listed.objects).good;
-    const left = view.pods.filter((pod) => {
-      const demands = demandsOf(pod);
+    const listed = cluster.list('Node', undefined);
+    if (listed.is === 'unknown') return { is: 'healthy' };
+    const nodes = readNodes(listed.objects).valid;
+    const misplaced = view.pods.filter((pod) => {
+      const constraints = getPodConstraints(pod);
       const node = nodes.find(({ metadata }) => metadata.name === pod.spec.nodeName);
-      return demands !== undefined && node !== undefined && !choosesNode(demands, node);
+      return constraints !== undefined && node !== undefined && !matchesNodeConstraints(constraints, node);
     });
-    const [first] = left;
+    const [first] = misplaced;
     if (first !== undefined)
-      return finding(misscheduled, world, {
+      return createFinding(misscheduled, cluster, {
         view,
         confidence: 0.7,
         evidence: [
           {
-            from: podText(first),
-            says: `runs on ${first.spec.nodeName}, which its node selector or affinity does not take`,
+            from: formatPodRef(first),
+            message: `runs on ${first.spec.nodeName}, which does not match its node selector or affinity`,
           },
         ],
         facts: { taints: [] },
-        remedies: [
-          { id: 'workload.set-scheduling', says: 'Choose the nodes it belongs on, or give these their label back' },
-          { id: 'pod.delete', says: 'Else delete its pods there: they are not made again' },
+        recommendations: [
+          {
+            id: 'workload.set-scheduling',
+            message: 'Update the node selector or affinity, or restore the node labels',
+          },
+          { id: 'pod.delete', message: 'Otherwise delete the pods on those nodes; they will not be recreated' },
         ],
       });
     const { tolerations } = view.template.spec as { tolerations?: { key?: unknown; operator?: unknown }[] | null };
-    const tolerated = new Set((tolerations ?? []).map((each) => each.key));
-    // Without a key a toleration takes everything.
+    const tolerated = new Set((tolerations ?? []).map((toleration) => toleration.key));
+    // A toleration without a key matches every taint.
     if (tolerated.has(undefined) || tolerated.has('')) return { is: 'healthy' };
     const hosts = new Set(view.pods.map((pod) => pod.spec.nodeName));
     const keys = nodes
       .filter((node) => hosts.has(node.metadata.name))
       .flatMap((node) => node.spec?.taints ?? [])
-      .filter(({ key, effect }) => effect === 'NoSchedule' && !tolerated.has(key) && !passing.test(key))
+      .filter(({ key, effect }) => effect === 'NoSchedule' && !tolerated.has(key) && !SYSTEM_TAINT.test(key))
       .map(({ key }) => key);
     const taints = [...new Set(keys)].sort();
-    // A node that is being emptied, has just come or turns others away says more of itself than of the daemon.
-    const isPassing = nodes.some(
+    // A cordoned or tainted node explains the count without any problem in the DaemonSet.
+    const hasRestrictedNode = nodes.some(
       ({ metadata, spec }) =>
         hosts.has(metadata.name) && (spec?.unschedulable === true || (spec?.taints ?? []).length > 0),
     );
-    if (taints.length === 0 && isPassing) return { is: 'healthy' };
-    return finding(misscheduled, world, {
+    if (taints.length === 0 && hasRestrictedNode) return { is: 'healthy' };
+    return createFinding(misscheduled, cluster, {
       view,
       confidence: 0.6,
       evidence: [
         {
-          from: objectText({ ...view.object, kind: view.kind }),
-          says:
+          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          message:
             taints.length === 0
-              ? `its status counts ${numberMisscheduled} pods that are on nodes they should not be on`
+              ? `status.numberMisscheduled is ${numberMisscheduled}`
               : `${numberMisscheduled} pods run on nodes with taint ${taints.join(', ')}, which it does not tolerate`,
         },
       ],
       facts: { taints },
-      remedies: [
+      recommendations: [
         {
           id: 'workload.set-scheduling',
-          says: `Tolerate ${taints.join(', ') || 'what these nodes ask for'}, if it belongs there`,
+          message: `Tolerate ${taints.join(', ') || 'the node taints'} if the DaemonSet should run on those nodes`,
         },
-        { id: 'pod.delete', says: 'Else delete its pods there: they are not made again' },
+        { id: 'pod.delete', message: 'Otherwise delete the pods on those nodes; they will not be recreated' },
       ],
     });
   }),

@@ -1,48 +1,49 @@
-import type { KubeObject } from '../../../../contracts/kube.ts';
-import type { Analyzer } from '../../analyzer.ts';
-import { finding, objectText } from '../../finding.ts';
-import { ageSeconds, conditionOf } from '../../pods/pod-state.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
 
-/** Kruise and its like hold a Deployment paused the whole time, and move its pods by themselves. */
-const isSteered = ({ metadata }: KubeObject): boolean =>
+/** Controllers such as Kruise Rollouts keep a Deployment paused and manage its pods directly. */
+const isManagedByRolloutController = ({ metadata }: KubeObject): boolean =>
   Object.keys(metadata.annotations ?? {}).some((key) => /^(?:.{0,100}\.)?rollouts?\./.test(key));
 
-/** People pause to look at the first new pods; who looks longer than this has gone to lunch. */
-const FORGOTTEN_SECONDS = 300;
+/** A short pause to inspect the first new pods is normal. */
+const PAUSE_GRACE_SECONDS = 300;
 
+/** Detects a Deployment that was left paused before all pods were updated. */
 export const rolloutPaused: Analyzer & { id: 'rollout.paused' } = {
   id: 'rollout.paused',
-  title: 'Rollout is paused while a change waits',
+  title: 'DeploymentPaused: rollout is paused with pending changes',
   version: 1,
-  modes: [51],
-  about: ['Deployment'],
-  needs: ['Deployment'],
-  remedies: ['rollout.resume', 'workload.roll-back'],
-  judge: ofWorkload((world, view) => {
+  failureModes: [51],
+  kinds: ['Deployment'],
+  requiredKinds: ['Deployment'],
+  recommendations: ['rollout.resume', 'workload.roll-back'],
+  analyze: forWorkload((cluster, view) => {
     const { spec, status } = view.object;
-    if (spec.paused !== true || isSteered(view.object)) return { is: 'healthy' };
-    // A template nobody rolled out has no pods yet: the count of updated ones tells it without comparing templates.
+    if (spec.paused !== true || isManagedByRolloutController(view.object)) return { is: 'healthy' };
+    // `updatedReplicas` reveals a pending change without comparing templates.
     const updated = status?.updatedReplicas ?? 0;
-    const wanted = spec.replicas ?? 1;
-    if (updated >= wanted) return { is: 'healthy' };
-    const progress = conditionOf(status?.conditions, 'Progressing');
-    const age = ageSeconds(progress?.lastUpdateTime ?? progress?.lastTransitionTime, world.at);
-    if (age !== undefined && age < FORGOTTEN_SECONDS) return { is: 'healthy' };
-    const hurts = view.troubles.length > 0 || view.shortfall !== undefined;
-    return finding(rolloutPaused, world, {
+    const desired = spec.replicas ?? 1;
+    if (updated >= desired) return { is: 'healthy' };
+    const progress = findCondition(status?.conditions, 'Progressing');
+    const age = ageSeconds(progress?.lastUpdateTime ?? progress?.lastTransitionTime, cluster.at);
+    if (age !== undefined && age < PAUSE_GRACE_SECONDS) return { is: 'healthy' };
+    const isDegraded = view.problems.length > 0 || view.shortfall !== undefined;
+    return createFinding(rolloutPaused, cluster, {
       view,
-      confidence: (hurts ? 0.85 : 0.75) + (progress?.reason === 'DeploymentPaused' ? 0.05 : 0),
+      confidence: (isDegraded ? 0.85 : 0.75) + (progress?.reason === 'DeploymentPaused' ? 0.05 : 0),
       evidence: [
         {
-          from: objectText({ ...view.object, kind: view.kind }),
-          says: `spec.paused is true, ${updated} of ${wanted} pods run the newest template`,
+          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          message: `spec.paused is true, ${updated} of ${desired} pods run the newest template`,
         },
       ],
       facts: {},
-      remedies: [
-        { id: 'rollout.resume', says: 'Resume it' },
-        { id: 'workload.roll-back', says: 'Or take the waiting change back, if it was stopped for a reason' },
+      recommendations: [
+        { id: 'rollout.resume', message: 'Resume the rollout' },
+        { id: 'workload.roll-back', message: 'Or roll back the pending change if the pause was intentional' },
       ],
     });
   }),

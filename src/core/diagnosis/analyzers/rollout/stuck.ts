@@ -1,84 +1,84 @@
-import type { KubeObject } from '../../../../contracts/kube.ts';
-import type { Analyzer, Verdict, World } from '../../analyzer.ts';
-import { conditionText } from '../../condition-text.ts';
-import { finding, type Line, objectText, podText } from '../../finding.ts';
-import { ageSeconds, conditionOf, containersOf, isReady } from '../../pods/pod-state.ts';
-import { asWorkload } from '../../workloads/as-workload.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import type { WorkloadView } from '../../workloads/workload.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { formatCondition } from '../../model/format.ts';
+import { ageSeconds, findCondition, isReady, listContainers } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { badRevision } from './bad-revision.ts';
 
-/** A controller takes its next step within seconds of a pod being available. */
+/** The controller normally proceeds within seconds of a pod becoming available. */
 const IDLE_SECONDS = 900;
 
 /**
- * The controller itself gave up waiting, or waits although every new pod is ready. Said only where nothing tells more: an endless
- * init container fails no check.
+ * Detects a rollout that exceeded its progress deadline or stalled although all new pods are ready. Covers cases that
+ * `badRevision` does not, such as an init container that never exits.
  */
 export const rolloutStuck: Analyzer & { id: 'rollout.stuck' } = {
   id: 'rollout.stuck',
-  title: 'Rollout makes no progress',
+  title: 'Rollout is not progressing',
   version: 1,
-  says: 'symptom',
-  modes: [49],
-  about: ['Deployment'],
-  needs: ['Deployment', 'ReplicaSet', 'Pod'],
-  remedies: ['workload.roll-back', 'workload.set-strategy'],
-  judge: (world, candidate) => byItself(world, candidate) ?? judgeView(world, candidate),
+  category: 'symptom',
+  failureModes: [49],
+  kinds: ['Deployment'],
+  requiredKinds: ['Deployment', 'ReplicaSet', 'Pod'],
+  recommendations: ['workload.roll-back', 'workload.set-strategy'],
+  analyze: (cluster, candidate) => analyzeWithoutPods(cluster, candidate) ?? analyzeWithPods(cluster, candidate),
 };
 
-/** Whoever may not see pods is told by the Deployment that they do not come up. */
-function byItself(world: World, candidate: KubeObject): Verdict | undefined {
-  if (world.list('Pod', candidate.metadata.namespace).is === 'found') return undefined;
-  const read = asWorkload(candidate);
-  const progress = 'value' in read ? conditionOf(read.value.status?.conditions, 'Progressing') : undefined;
+/** Falls back to the Progressing condition when pods cannot be listed. */
+function analyzeWithoutPods(cluster: ClusterState, candidate: KubeObject): Verdict | undefined {
+  if (cluster.list('Pod', candidate.metadata.namespace).is === 'found') return undefined;
+  const parsed = normalizeWorkload(candidate);
+  const progress = 'value' in parsed ? findCondition(parsed.value.status?.conditions, 'Progressing') : undefined;
   if (progress?.reason !== 'ProgressDeadlineExceeded') return undefined;
-  return finding(rolloutStuck, world, {
+  return createFinding(rolloutStuck, cluster, {
     view: candidate,
     confidence: 0.7,
-    evidence: [{ from: objectText(candidate), says: conditionText(progress) }],
+    evidence: [{ from: formatObjectRef(candidate), message: formatCondition(progress) }],
     facts: {},
-    remedies: [
+    recommendations: [
       {
         id: 'workload.roll-back',
-        says: 'Go back to the revision before',
+        message: 'Roll back to the previous revision',
         params: { revision: 0 },
       },
     ],
   });
 }
 
-const judgeView = ofWorkload((world, view) => {
-  const progress = conditionOf(view.object.status?.conditions, 'Progressing');
+const analyzeWithPods = forWorkload((cluster, view) => {
+  const progress = findCondition(view.object.status?.conditions, 'Progressing');
   if (view.object.spec.paused === true) return { is: 'healthy' };
   const waiting = view.unready;
-  const isStuck = waiting.length === 0 ? isHalfDone(world, view) : progress?.reason === 'ProgressDeadlineExceeded';
-  if (!isStuck || saysMore(world, view)) return { is: 'healthy' };
+  const isStuck =
+    waiting.length === 0 ? isStalledMidway(cluster, view) : progress?.reason === 'ProgressDeadlineExceeded';
+  if (!isStuck || hasBadRevision(cluster, view)) return { is: 'healthy' };
   const { minReadySeconds } = view.object.spec as { minReadySeconds?: unknown };
-  return finding(rolloutStuck, world, {
+  return createFinding(rolloutStuck, cluster, {
     view,
     confidence: 0.7,
     evidence: [
       {
-        from: objectText({ ...view.object, kind: view.kind }),
-        says: `Progressing=${progress?.status ?? 'Unknown'}: ${(progress?.message ?? progress?.reason ?? '').slice(0, 300)}`,
+        from: formatObjectRef({ ...view.object, kind: view.kind }),
+        message: `Progressing=${progress?.status ?? 'Unknown'}: ${(progress?.message ?? progress?.reason ?? '').slice(0, 300)}`,
       },
-      ...(waiting.length > 0 ? [] : [halfDone(view, minReadySeconds)]),
-      ...waiting.slice(0, 1).flatMap(linesOf),
+      ...(waiting.length > 0 ? [] : [describeStall(view, minReadySeconds)]),
+      ...waiting.slice(0, 1).flatMap(describeUnreadyContainers),
     ],
     facts: { revision: view.current?.number ?? 0 },
-    remedies: [
+    recommendations: [
       ...(waiting.length === 0 && typeof minReadySeconds === 'number' && minReadySeconds > 0
         ? [
             {
               id: 'workload.set-strategy',
-              says: `Lower minReadySeconds: each step waits ${minReadySeconds} s`,
+              message: `Lower minReadySeconds: each step waits ${minReadySeconds} s`,
             } as const,
           ]
         : []),
       {
         id: 'workload.roll-back',
-        says: 'Go back to the revision before',
+        message: 'Roll back to the previous revision',
         params: { revision: 0 },
       },
     ],
@@ -86,35 +86,34 @@ const judgeView = ofWorkload((world, view) => {
   });
 });
 
-/** All that is new is ready, something old still runs, and nothing has happened for long. */
-function isHalfDone(world: World, { object, current, olderPods, troubles }: WorkloadView): boolean {
-  const progress = conditionOf(object.status?.conditions, 'Progressing') as { lastUpdateTime?: unknown } | undefined;
+/** Whether old pods remain long after all new pods became ready. */
+function isStalledMidway(cluster: ClusterState, { object, current, olderPods, problems }: WorkloadView): boolean {
+  const progress = findCondition(object.status?.conditions, 'Progressing') as { lastUpdateTime?: unknown } | undefined;
   const times = [current?.createdAt, progress?.lastUpdateTime];
   return (
-    troubles.length === 0 &&
+    problems.length === 0 &&
     olderPods.some((pod) => isReady(pod) && !pod.metadata.deletionTimestamp) &&
     (object.status?.updatedReplicas ?? 0) < (object.spec.replicas ?? 1) &&
-    times.every((time) => (ageSeconds(time, world.at) ?? 0) > IDLE_SECONDS)
+    times.every((time) => (ageSeconds(time, cluster.at) ?? 0) > IDLE_SECONDS)
   );
 }
-const halfDone = (view: WorkloadView, minReadySeconds: unknown): Line => ({
-  from: objectText({ ...view.object, kind: view.kind }),
-  says: `${view.pods.length} new pods are ready, ${view.olderPods.length} old ones still run, minReadySeconds is ${minReadySeconds ?? 0}`,
+const describeStall = (view: WorkloadView, minReadySeconds: unknown): Evidence => ({
+  from: formatObjectRef({ ...view.object, kind: view.kind }),
+  message: `${view.pods.length} new pods are ready, ${view.olderPods.length} old pods are still running, minReadySeconds is ${minReadySeconds ?? 0}`,
 });
 
-const saysMore = (world: World, { object, kind }: WorkloadView): boolean =>
-  badRevision.judge(world, { ...object, kind }).is === 'finding';
+const hasBadRevision = (cluster: ClusterState, { object, kind }: WorkloadView): boolean =>
+  badRevision.analyze(cluster, { ...object, kind }).is === 'finding';
 
-/** What the pod is busy with. */
-const linesOf = (pod: WorkloadView['pods'][number]): Line[] =>
-  containersOf(pod)
+const describeUnreadyContainers = (pod: WorkloadView['pods'][number]): Evidence[] =>
+  listContainers(pod)
     .filter(({ status }) => !status.ready && status.state?.terminated?.exitCode !== 0)
     .slice(0, 2)
     .map(({ spec, status, init }) => ({
-      from: podText(pod),
-      says: `${init ? 'init container' : 'container'} ${spec.name} ${
+      from: formatPodRef(pod),
+      message: `${init ? 'init container' : 'container'} ${spec.name} ${
         status.state?.running === undefined
-          ? `waits: ${status.state?.waiting?.reason ?? 'not started'}`
-          : `runs since ${status.state.running.startedAt ?? '?'} and is not ready`
+          ? `is waiting: ${status.state?.waiting?.reason ?? 'not started'}`
+          : `has been running since ${status.state.running.startedAt ?? '?'} and is not ready`
       }`,
     }));

@@ -1,72 +1,74 @@
-import { refusalOf } from '../../admission/refusal.ts';
-import { refusalLine } from '../../admission/refused.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import { finding, type Line } from '../../finding.ts';
-import { nearestName } from '../../settings/nearest-name.ts';
-import { ofWorkload } from '../../workloads/of-workload.ts';
-import { viewWorkload, type WorkloadView } from '../../workloads/workload.ts';
-import { workloadKinds } from '../../workloads/workload-kinds.ts';
+import { findPodRejection, toRejectionEvidence } from '../../model/admission/rejections.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { createFinding, type Evidence } from '../../model/finding.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
 
-interface Row {
+interface ClassRule {
   id: `pod.${string}`;
   title: string;
   field: 'priorityClassName' | 'runtimeClassName';
   kind: string;
-  /** As admission says it. */
-  when: RegExp;
+  /** Matches the admission error and captures the class name. */
+  pattern: RegExp;
 }
 
-/** Classes that a template names and the cluster does not have. One that only some nodes can run fails later, at the sandbox. */
-const rows: readonly Row[] = [
+/** A RuntimeClass that exists but is unsupported on a node fails later, during sandbox creation. */
+const rules: readonly ClassRule[] = [
   {
     id: 'pod.priority-class-missing',
-    title: 'Template names a priority class that does not exist',
+    title: 'FailedCreate: PriorityClass does not exist',
     field: 'priorityClassName',
     kind: 'PriorityClass',
-    when: /no PriorityClass with name (\S{1,253}) was found/i,
+    pattern: /no PriorityClass with name (\S{1,253}) was found/i,
   },
   {
     id: 'pod.runtime-class-missing',
-    title: 'Template names a runtime class that does not exist',
+    title: 'FailedCreate: RuntimeClass does not exist',
     field: 'runtimeClassName',
     kind: 'RuntimeClass',
-    when: /RuntimeClass "?([^\s":]{1,253})"? not found/i,
+    pattern: /RuntimeClass "?([^\s":]{1,253})"? not found/i,
   },
 ];
 
-export const classMissing: readonly Analyzer[] = rows.map((row) => {
+/** Detects pod templates that reference a missing PriorityClass or RuntimeClass. */
+export const missingClassAnalyzers: readonly Analyzer[] = rules.map((rule) => {
   const analyzer: Analyzer = {
-    id: row.id,
-    title: row.title,
+    id: rule.id,
+    title: rule.title,
     version: 1,
-    modes: [50],
-    about: workloadKinds,
-    needs: ['Pod', 'ReplicaSet', 'Event'],
-    remedies: ['workload.set-scheduling', 'workload.roll-back', 'reference.create'],
-    follow(world, candidate) {
-      const viewed = viewWorkload(world, candidate);
-      const refused = viewed.is === 'found' && toldOf(world, viewed.view, row) !== undefined;
-      return refused && row.kind === 'PriorityClass' ? [{ verb: 'list', kind: 'PriorityClass' }] : [];
+    failureModes: [50],
+    kinds: workloadKinds,
+    requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    recommendations: ['workload.set-scheduling', 'workload.roll-back', 'reference.create'],
+    followUpQueries(cluster, candidate) {
+      const result = getWorkloadView(cluster, candidate);
+      const isRejected = result.is === 'found' && findMissingClass(cluster, result.view, rule) !== undefined;
+      return isRejected && rule.kind === 'PriorityClass' ? [{ verb: 'list', kind: 'PriorityClass' }] : [];
     },
-    judge: ofWorkload((world, view) => {
-      const told = toldOf(world, view, row);
-      if (told === undefined) return { is: 'healthy' };
-      const { name, line } = told;
-      const classes = row.kind === 'PriorityClass' ? world.list('PriorityClass', undefined) : undefined;
-      const names = classes?.is === 'found' ? classes.objects.map((each) => each.metadata.name) : [];
-      const meant = nearestName(name, names);
-      return finding(analyzer, world, {
+    analyze: forWorkload((cluster, view) => {
+      const missing = findMissingClass(cluster, view, rule);
+      if (missing === undefined) return { is: 'healthy' };
+      const { name, line } = missing;
+      const classes = rule.kind === 'PriorityClass' ? cluster.list('PriorityClass', undefined) : undefined;
+      const names = classes?.is === 'found' ? classes.objects.map((priorityClass) => priorityClass.metadata.name) : [];
+      const suggestion = findSimilarName(name, names);
+      return createFinding(analyzer, cluster, {
         view,
         confidence: 0.95,
         evidence: [line],
         facts: { name },
-        remedies: [
+        recommendations: [
           {
             id: 'workload.set-scheduling',
-            says: meant === undefined ? `Correct or remove ${row.field} ${name}` : `Set ${row.field} to ${meant}`,
-            ...(meant === undefined ? {} : { params: { [row.field]: meant } }),
+            message:
+              suggestion === undefined
+                ? `Correct or remove ${rule.field} ${name}`
+                : `Set ${rule.field} to ${suggestion}`,
+            ...(suggestion === undefined ? {} : { params: { [rule.field]: suggestion } }),
           },
-          { id: 'reference.create', says: `Or create the ${row.kind} ${name}` },
+          { id: 'reference.create', message: `Or create the ${rule.kind} ${name}` },
         ],
         pods: view.pods,
       });
@@ -75,8 +77,12 @@ export const classMissing: readonly Analyzer[] = rows.map((row) => {
   return analyzer;
 });
 
-function toldOf(world: World, view: WorkloadView, { when }: Row): { name: string; line: Line } | undefined {
-  const refusal = refusalOf(world, view);
-  const name = when.exec(refusal?.says ?? '')?.[1];
-  return refusal === undefined || name === undefined ? undefined : { name, line: refusalLine(refusal) };
+function findMissingClass(
+  cluster: ClusterState,
+  view: WorkloadView,
+  { pattern }: ClassRule,
+): { name: string; line: Evidence } | undefined {
+  const rejection = findPodRejection(cluster, view);
+  const name = pattern.exec(rejection?.message ?? '')?.[1];
+  return rejection === undefined || name === undefined ? undefined : { name, line: toRejectionEvidence(rejection) };
 }

@@ -1,116 +1,123 @@
-import type { KubeObject } from '../../../../contracts/kube.ts';
-import type { RemedyId } from '../../../../contracts/remedies.ts';
-import type { Analyzer, World } from '../../analyzer.ts';
-import type { Figure } from '../../figures/figure.ts';
-import { figuresOfClaim } from '../../figures/figures-of.ts';
-import type { FigureName } from '../../figures/known-figures.ts';
-import { finding, objectText, type Remedy } from '../../finding.ts';
-import { toldFull } from '../../storage/filled-claim.ts';
-import { readClaims } from '../../storage/read.ts';
-import { classesOf, classNameOf } from '../../storage/volumes.ts';
+import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { createFinding, formatObjectRef, type Recommendation } from '../../model/finding.ts';
+import type { MetricName } from '../../model/metrics/definitions.ts';
+import { getPvcMetrics } from '../../model/metrics/lookup.ts';
+import type { Metric } from '../../model/metrics/metric.ts';
+import { findDiskFullEvidence } from '../../model/storage/disk-full.ts';
+import { getStorageClassName, listStorageClasses, readPvcs } from '../../model/storage/volumes.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
 
-/** As good as full: whoever writes next may fail. */
+/** At this usage, the next write may fail. */
 const FULL_PERCENT = 97;
-/** Many live with this much for years: it counts only where it keeps growing. */
+/** Many volumes are stable at this usage, so it is reported only while it grows. */
 const HIGH_PERCENT = 85;
-const SOON_SECONDS = 4 * 24 * 3600;
-/** Less than this is the breathing of a database. */
-const GROWN_POINTS = 3;
+const FORECAST_SECONDS = 4 * 24 * 3600;
+/** Growth of fewer percentage points is normal fluctuation. */
+const MIN_GROWTH_POINTS = 3;
 
-interface Row {
-  id: `claim.${string}`;
+interface UsageRule {
+  id: `pvc.${string}`;
   title: string;
   modes: readonly number[];
-  figure: FigureName;
-  remedies: readonly RemedyId[];
-  advice(world: World, candidate: KubeObject): Remedy[];
+  metric: MetricName;
+  recommendations: readonly RecommendedActionId[];
+  recommend(cluster: ClusterState, candidate: KubeObject): Recommendation[];
 }
 
-const rows: readonly Row[] = [
+const rules: readonly UsageRule[] = [
   {
-    id: 'claim.filling-up',
+    id: 'pvc.filling-up',
     title: 'Volume is full, or will be within days',
     modes: [74],
-    figure: 'volume_used_percent',
-    remedies: ['claim.expand', 'escalate'],
-    advice: (world, candidate) => [
-      ...(mayGrow(world, candidate) === false
+    metric: 'volume_used_percent',
+    recommendations: ['pvc.expand', 'escalate'],
+    recommend: (cluster, candidate) => [
+      ...(isExpandable(cluster, candidate) === false
         ? []
-        : [{ id: 'claim.expand', says: `Enlarge claim ${candidate.metadata.name}; it cannot shrink again` } as const]),
-      { id: 'escalate', says: 'Or have data deleted or moved that nobody needs' },
+        : [{ id: 'pvc.expand', message: `Expand PVC ${candidate.metadata.name}. This cannot be undone` } as const]),
+      { id: 'escalate', message: 'Or delete or move data that is no longer needed' },
     ],
   },
   {
-    id: 'claim.inodes-used-up',
-    title: 'Volume has no room for more files, or will have none within days',
+    id: 'pvc.inodes-exhausted',
+    title: 'Volume is out of inodes, or will be within days',
     modes: [75],
-    figure: 'volume_inodes_used_percent',
-    remedies: ['escalate'],
-    advice: () => [
-      { id: 'escalate', says: 'Have small files deleted: more space brings more files only with some drivers' },
+    metric: 'volume_inodes_used_percent',
+    recommendations: ['escalate'],
+    recommend: () => [
+      {
+        id: 'escalate',
+        message: 'Delete unneeded small files. Expanding the volume adds inodes only with some drivers',
+      },
     ],
   },
 ];
 
-export const fillingUp: readonly Analyzer[] = rows.map((row) => {
+/** Detects PVCs that are out of space or inodes, or will be within four days. */
+export const volumeUsageAnalyzers: readonly Analyzer[] = rules.map((rule) => {
   const analyzer: Analyzer = {
-    id: row.id,
-    title: row.title,
+    id: rule.id,
+    title: rule.title,
     version: 1,
-    modes: row.modes,
-    about: ['PersistentVolumeClaim'],
-    needs: ['PersistentVolumeClaim'],
-    remedies: row.remedies,
-    judge(world, candidate) {
+    failureModes: rule.modes,
+    kinds: ['PersistentVolumeClaim'],
+    requiredKinds: ['PersistentVolumeClaim'],
+    recommendations: rule.recommendations,
+    analyze(cluster, candidate) {
       const { namespace, name } = candidate.metadata;
-      const figure = figuresOfClaim(world, namespace, name).find((each) => each.name === row.figure);
-      const used = figure?.now;
-      const told = row.figure === 'volume_used_percent' ? toldFull(world, namespace, name) : undefined;
-      if (told !== undefined && (used === undefined || used >= HIGH_PERCENT))
-        return finding(analyzer, world, {
+      const metric = getPvcMetrics(cluster, namespace, name).find((series) => series.name === rule.metric);
+      const used = metric?.current;
+      const logEvidence =
+        rule.metric === 'volume_used_percent' ? findDiskFullEvidence(cluster, namespace, name) : undefined;
+      if (logEvidence !== undefined && (used === undefined || used >= HIGH_PERCENT))
+        return createFinding(analyzer, cluster, {
           view: candidate,
           confidence: 0.92,
           evidence: [
-            told,
+            logEvidence,
             {
-              from: objectText(candidate),
-              says: used === undefined ? 'is what it writes to' : `${Math.floor(used)} % used`,
+              from: formatObjectRef(candidate),
+              message: used === undefined ? 'is the volume being written to' : `${Math.floor(used)} % used`,
             },
           ],
           facts: {},
-          remedies: row.advice(world, candidate),
+          recommendations: rule.recommend(cluster, candidate),
         });
-      if (figure === undefined || used === undefined || used < HIGH_PERCENT) return { is: 'healthy' };
-      const left = secondsLeft(figure, used);
-      if (used < FULL_PERCENT && (left === undefined || left > SOON_SECONDS)) return { is: 'healthy' };
-      const when =
-        left === undefined || used >= FULL_PERCENT ? '' : `, full in ${timeText(left)} if it goes on like this`;
-      return finding(analyzer, world, {
+      if (metric === undefined || used === undefined || used < HIGH_PERCENT) return { is: 'healthy' };
+      const remainingSeconds = estimateSecondsUntilFull(metric, used);
+      if (used < FULL_PERCENT && (remainingSeconds === undefined || remainingSeconds > FORECAST_SECONDS))
+        return { is: 'healthy' };
+      const forecast =
+        remainingSeconds === undefined || used >= FULL_PERCENT
+          ? ''
+          : `, full in ${formatDuration(remainingSeconds)} at the current rate`;
+      return createFinding(analyzer, cluster, {
         view: candidate,
         confidence: used >= FULL_PERCENT ? 0.92 : 0.8,
-        evidence: [{ from: objectText(candidate), says: `${Math.floor(used)} % used${when}` }],
+        evidence: [{ from: formatObjectRef(candidate), message: `${Math.floor(used)} % used${forecast}` }],
         facts: {},
-        remedies: row.advice(world, candidate),
+        recommendations: rule.recommend(cluster, candidate),
       });
     },
   };
   return analyzer;
 });
 
-/** Until it is full, at the pace of the samples; undefined where it does not grow. */
-function secondsLeft({ samples }: Figure, used: number): number | undefined {
+/** Extrapolates the samples linearly. Returns undefined if usage is not growing. */
+function estimateSecondsUntilFull({ samples }: Metric, used: number): number | undefined {
   const [first, last] = [samples[0], samples.at(-1)];
-  if (first === undefined || last === undefined || last[1] - first[1] < GROWN_POINTS) return undefined;
+  if (first === undefined || last === undefined || last[1] - first[1] < MIN_GROWTH_POINTS) return undefined;
   return ((100 - used) * (last[0] - first[0])) / (last[1] - first[1]);
 }
-const timeText = (seconds: number): string =>
+const formatDuration = (seconds: number): string =>
   seconds < 2 * 24 * 3600 ? `${Math.max(1, Math.round(seconds / 3600))} h` : `${Math.round(seconds / 86_400)} days`;
 
-/** Undefined where classes are not known. */
-function mayGrow(world: World, candidate: KubeObject): boolean | undefined {
-  const [claim] = readClaims([candidate]).good;
-  const listed = classesOf(world);
-  if (claim === undefined || listed.is === 'blind') return undefined;
-  const name = classNameOf(claim);
-  return listed.classes.find((each) => each.metadata.name === name)?.allowVolumeExpansion === true;
+/** Returns undefined if StorageClasses cannot be listed. */
+function isExpandable(cluster: ClusterState, candidate: KubeObject): boolean | undefined {
+  const [pvc] = readPvcs([candidate]).valid;
+  const listed = listStorageClasses(cluster);
+  if (pvc === undefined || listed.is === 'unknown') return undefined;
+  const name = getStorageClassName(pvc);
+  return listed.classes.find((storageClass) => storageClass.metadata.name === name)?.allowVolumeExpansion === true;
 }

@@ -1,71 +1,81 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { memoryLimitExceeded as analyzer } from '../../../../../src/core/diagnosis/analyzers/container/memory-limit-exceeded.ts';
-import { facts, judged, says } from '../../judged.ts';
 import {
   ago,
+  clusterRecord,
   container,
+  crashLoopStatus,
   deployment,
-  ended,
   event,
-  looping,
   owner,
   pod,
   podMetrics,
+  replicaSetName,
   running,
-  setName,
   template,
+  terminatedState,
   waiting,
-  world,
-} from '../../objects.ts';
+} from '../../builders/objects.ts';
+import { analyzeFixture, verdictEvidence, verdictFacts } from '../../builders/verdicts.ts';
 
 const small = container({ resources: { limits: { memory: '64Mi' } } });
-const half = container({ resources: { limits: { memory: '512m' } } });
+const wrongUnit = container({ resources: { limits: { memory: '512m' } } });
 const unlimited = container({ resources: { requests: { memory: '64Mi' } } });
-const set = setName('cart', 1);
+const set = replicaSetName('cart', 1);
 const cart = (containers = [small]) => deployment('cart', [{ number: 1, template: template('cart', containers) }]);
-const one = (status: Record<string, unknown>, more: Parameters<typeof pod>[1] = {}) =>
-  pod('cart-a', { set, containers: [small], statuses: [status], ...more });
-const found = { container: 'app', memoryLimit: '64Mi' };
-const creating = one(waiting('app', 'ContainerCreating', ''));
+const buildPod = (status: Record<string, unknown>, overrides: Parameters<typeof pod>[1] = {}) =>
+  pod('cart-a', { set, containers: [small], statuses: [status], ...overrides });
+const expectedFacts = { container: 'app', memoryLimit: '64Mi' };
+const creating = buildPod(waiting('app', 'ContainerCreating', ''));
 
-const rows: [string, KubeObject[], unknown][] = [
-  ['sick: back-off after OOMKilled', [...cart(), one(looping('app', 137, 'OOMKilled'))], found],
+const cases: [string, KubeObject[], unknown][] = [
+  ['detects: back-off after OOMKilled', [...cart(), buildPod(crashLoopStatus('app', 137, 'OOMKilled'))], expectedFacts],
   [
-    'sick: lies dead',
-    [...cart(), one(running('app', { ready: false, restartCount: 2, state: ended(137, 'OOMKilled', 3) }))],
-    found,
-  ],
-  [
-    'sick: runs again, killed two minutes ago',
-    [...cart(), one(running('app', { restartCount: 3, lastState: ended(137, 'OOMKilled', 120) }), { ready: true })],
-    found,
-  ],
-  ['sick: killed with another exit code', [...cart(), one(looping('app', 1, 'OOMKilled'))], found],
-  [
-    'sick: the limit kills the first process',
+    'detects: a terminated container',
     [
       ...cart(),
-      one(
-        looping('app', 128, 'StartError', 3, {
-          lastState: ended(128, 'StartError', 9, {
+      buildPod(running('app', { ready: false, restartCount: 2, state: terminatedState(137, 'OOMKilled', 3) })),
+    ],
+    expectedFacts,
+  ],
+  [
+    'detects: a running container killed two minutes ago',
+    [
+      ...cart(),
+      buildPod(running('app', { restartCount: 3, lastState: terminatedState(137, 'OOMKilled', 120) }), { ready: true }),
+    ],
+    expectedFacts,
+  ],
+  [
+    'detects: killed with another exit code',
+    [...cart(), buildPod(crashLoopStatus('app', 1, 'OOMKilled'))],
+    expectedFacts,
+  ],
+  [
+    'detects: the limit kills the first process',
+    [
+      ...cart(),
+      buildPod(
+        crashLoopStatus('app', 128, 'StartError', 3, {
+          lastState: terminatedState(128, 'StartError', 9, {
             message: 'failed to create containerd task: container init was OOM-killed (memory limit too low?)',
           }),
         }),
       ),
     ],
-    found,
+    expectedFacts,
   ],
   [
-    'sick: the runtime refuses so low a limit',
+    'detects: a limit rejected by the runtime',
     [
       ...cart(),
-      one(waiting('app', 'CreateContainerError', 'set memory limit 4194304 too low; should be at least 12582912')),
+      buildPod(waiting('app', 'CreateContainerError', 'set memory limit 4194304 too low; should be at least 12582912')),
     ],
-    found,
+    expectedFacts,
   ],
   [
-    'sick: too low even for the sandbox',
+    'detects: too low even for the sandbox',
     [
       ...cart(),
       creating,
@@ -75,203 +85,227 @@ const rows: [string, KubeObject[], unknown][] = [
         'runc create failed: container init was OOM-killed (memory limit too low?)',
       ),
     ],
-    found,
+    expectedFacts,
   ],
   [
-    'sick: half a byte, whatever the runtime makes of it',
+    'detects: a limit of 512m, regardless of the runtime error',
     [
-      ...cart([half]),
+      ...cart([wrongUnit]),
       pod('cart-a', {
         set,
-        containers: [half],
+        containers: [wrongUnit],
         statuses: [waiting('app', 'CreateContainerError', 'cannot set memory.max')],
       }),
     ],
     { container: 'app', memoryLimit: '512m' },
   ],
   [
-    'sick: a sidecar, not the app',
+    'detects: a sidecar, not the app',
     [
       ...cart([small, container({ name: 'proxy', resources: { limits: { memory: '32Mi' } } })]),
-      one(running('app'), {
+      buildPod(running('app'), {
         containers: [small, container({ name: 'proxy', resources: { limits: { memory: '32Mi' } } })],
-        statuses: [running('app'), looping('proxy', 137, 'OOMKilled')],
+        statuses: [running('app'), crashLoopStatus('proxy', 137, 'OOMKilled')],
       }),
     ],
     { container: 'proxy', memoryLimit: '32Mi' },
   ],
   [
-    'sick: an init container',
+    'detects: an init container',
     [
       ...cart(),
-      one(waiting('app', 'PodInitializing', ''), {
+      buildPod(waiting('app', 'PodInitializing', ''), {
         phase: 'Pending',
         initContainers: [container({ name: 'migrate', resources: { limits: { memory: '16Mi' } } })],
-        initStatuses: [looping('migrate', 137, 'OOMKilled')],
+        initStatuses: [crashLoopStatus('migrate', 137, 'OOMKilled')],
       }),
     ],
     { container: 'migrate', memoryLimit: '16Mi' },
   ],
   [
-    'sick: a StatefulSet is asked elsewhere, a number as limit',
+    'detects: a numeric limit',
     [
       ...cart([container({ resources: { limits: { memory: 67108864 } } })]),
-      one(looping('app', 137, 'OOMKilled'), {
+      buildPod(crashLoopStatus('app', 137, 'OOMKilled'), {
         containers: [container({ resources: { limits: { memory: 67108864 } } })],
       }),
     ],
     { container: 'app', memoryLimit: '67108864' },
   ],
   [
-    'borderline: killed 29 minutes ago, ready',
-    [...cart(), one(running('app', { restartCount: 1, lastState: ended(137, 'OOMKilled', 1740) }), { ready: true })],
-    found,
-  ],
-  [
-    'borderline: killed 31 minutes ago, ready',
-    [...cart(), one(running('app', { restartCount: 1, lastState: ended(137, 'OOMKilled', 1860) }), { ready: true })],
-    'healthy',
-  ],
-  [
-    'borderline: killed days ago, not ready today for something else',
-    [...cart(), one(running('app', { ready: false, restartCount: 1, lastState: ended(137, 'OOMKilled', 200000) }))],
-    'healthy',
-  ],
-  [
-    'borderline: no time on the kill, ready',
+    'edge case: killed 29 minutes ago, ready',
     [
       ...cart(),
-      one(running('app', { restartCount: 1, lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } } }), {
+      buildPod(running('app', { restartCount: 1, lastState: terminatedState(137, 'OOMKilled', 1740) }), {
+        ready: true,
+      }),
+    ],
+    expectedFacts,
+  ],
+  [
+    'edge case: killed 31 minutes ago, ready',
+    [
+      ...cart(),
+      buildPod(running('app', { restartCount: 1, lastState: terminatedState(137, 'OOMKilled', 1860) }), {
         ready: true,
       }),
     ],
     'healthy',
   ],
-  ['healthy: exit 137 that was no OOM kill', [...cart(), one(looping('app', 137, 'Error'))], 'healthy'],
   [
-    'healthy: OOMKilled without a limit is the node',
-    [...cart([unlimited]), one(looping('app', 137, 'OOMKilled'), { containers: [unlimited] })],
-    'healthy',
-  ],
-  ['healthy: crash with exit 1', [...cart(), one(looping('app', 1, 'Error'))], 'healthy'],
-  [
-    'healthy: a finished init container that was killed once',
+    'edge case: killed days ago, now unready for another reason',
     [
       ...cart(),
-      one(running('app'), {
+      buildPod(running('app', { ready: false, restartCount: 1, lastState: terminatedState(137, 'OOMKilled', 200000) })),
+    ],
+    'healthy',
+  ],
+  [
+    'edge case: no termination timestamp, ready',
+    [
+      ...cart(),
+      buildPod(running('app', { restartCount: 1, lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } } }), {
+        ready: true,
+      }),
+    ],
+    'healthy',
+  ],
+  ['ignores: exit 137 without OOMKilled', [...cart(), buildPod(crashLoopStatus('app', 137, 'Error'))], 'healthy'],
+  [
+    'ignores: OOMKilled without a limit',
+    [...cart([unlimited]), buildPod(crashLoopStatus('app', 137, 'OOMKilled'), { containers: [unlimited] })],
+    'healthy',
+  ],
+  ['ignores: crash with exit 1', [...cart(), buildPod(crashLoopStatus('app', 1, 'Error'))], 'healthy'],
+  [
+    'ignores: a finished init container that was killed once',
+    [
+      ...cart(),
+      buildPod(running('app'), {
         ready: true,
         initContainers: [container({ name: 'migrate', resources: { limits: { memory: '16Mi' } } })],
         initStatuses: [
-          running('migrate', { restartCount: 1, state: ended(0, 'Completed'), lastState: ended(137, 'OOMKilled', 60) }),
+          running('migrate', {
+            restartCount: 1,
+            state: terminatedState(0, 'Completed'),
+            lastState: terminatedState(137, 'OOMKilled', 60),
+          }),
         ],
       }),
     ],
     'healthy',
   ],
   [
-    'healthy: the sick pod is being deleted',
-    [...cart(), one(looping('app', 137, 'OOMKilled'), { metadata: { deletionTimestamp: ago(5) } })],
+    'ignores: a terminating pod',
+    [...cart(), buildPod(crashLoopStatus('app', 137, 'OOMKilled'), { metadata: { deletionTimestamp: ago(5) } })],
     'healthy',
   ],
   [
-    'healthy: scaled to zero',
+    'ignores: scaled to zero',
     [
       ...deployment('cart', [{ number: 1, template: template('cart', [small]) }], { spec: { replicas: 0 } }),
-      one(looping('app', 137, 'OOMKilled')),
+      buildPod(crashLoopStatus('app', 137, 'OOMKilled')),
     ],
     'healthy',
   ],
   [
-    'healthy: the pod is nobody’s',
-    [...cart(), one(looping('app', 137, 'OOMKilled'), { metadata: { ownerReferences: [] } })],
+    'ignores: a pod without an owner',
+    [...cart(), buildPod(crashLoopStatus('app', 137, 'OOMKilled'), { metadata: { ownerReferences: [] } })],
     'healthy',
   ],
   [
-    'healthy: the pod is of an older revision',
+    'ignores: a pod of an older revision',
     [
       ...deployment('cart', [
         { number: 1, template: template('cart', [small]), available: 0 },
         { number: 2, template: template('cart') },
       ]),
-      one(looping('app', 137, 'OOMKilled')),
-      pod('cart-b', { set: setName('cart', 2), ready: true }),
+      buildPod(crashLoopStatus('app', 137, 'OOMKilled')),
+      pod('cart-b', { set: replicaSetName('cart', 2), ready: true }),
     ],
     'healthy',
   ],
   [
-    'healthy: finished pod',
-    [...cart(), one(running('app', { ready: false, state: ended(137, 'OOMKilled') }), { phase: 'Failed' })],
+    'ignores: finished pod',
+    [
+      ...cart(),
+      buildPod(running('app', { ready: false, state: terminatedState(137, 'OOMKilled') }), { phase: 'Failed' }),
+    ],
     'healthy',
   ],
 ];
 
 describe('memory-limit-exceeded', () => {
-  test.each(rows)('%s', (_, objects, expected) => {
-    expect(facts(judged(analyzer, world(objects)))).toEqual(expected);
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(verdictFacts(analyzeFixture(analyzer, clusterRecord(objects)))).toEqual(expected);
   });
 
-  test('StatefulSets and DaemonSets are judged alike', () => {
+  test('also analyzes StatefulSets and DaemonSets', () => {
     for (const kind of ['StatefulSet', 'DaemonSet']) {
       const objects = [
         { ...(cart()[0] as KubeObject), kind },
-        one(looping('app', 137, 'OOMKilled'), { owner: owner(kind, 'cart') }),
+        buildPod(crashLoopStatus('app', 137, 'OOMKilled'), { owner: owner(kind, 'cart') }),
       ];
-      const verdict = judged(analyzer, world(objects), kind);
-      expect(verdict).toMatchObject({ is: 'finding', judgement: { object: { kind, name: 'cart', container: 'app' } } });
+      const verdict = analyzeFixture(analyzer, clusterRecord(objects), kind);
+      expect(verdict).toMatchObject({ is: 'finding', analysis: { object: { kind, name: 'cart', container: 'app' } } });
     }
   });
 
-  test('without pods it is blind, without metrics or events it is not', () => {
-    const objects = [...cart(), one(looping('app', 137, 'OOMKilled'))];
-    expect(judged(analyzer, world(objects, { blind: { Pod: 'forbidden' } }))).toEqual({
-      is: 'blind',
-      asked: 'list Pod in shop',
-      why: 'forbidden',
+  test('requires pods but not metrics or events', () => {
+    const objects = [...cart(), buildPod(crashLoopStatus('app', 137, 'OOMKilled'))];
+    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Pod: 'forbidden' } }))).toEqual({
+      is: 'unknown',
+      source: 'list Pod in shop',
+      reason: 'forbidden',
     });
-    expect(judged(analyzer, world(objects, { blind: { Event: 'forbidden', PodMetrics: 'forbidden' } })).is).toBe(
-      'finding',
-    );
-    // A dump without ReplicaSets still shows which pods run the template as it is now.
-    const without = { blind: { ReplicaSet: 'not in the snapshot' } };
-    expect(facts(judged(analyzer, world(objects, without)))).toEqual(found);
-    const older = [...cart([container()]), one(looping('app', 137, 'OOMKilled'))];
-    expect(judged(analyzer, world(older, without)).is).toBe('healthy');
+    expect(
+      analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Event: 'forbidden', PodMetrics: 'forbidden' } }))
+        .is,
+    ).toBe('finding');
+    // Without ReplicaSets, pods are matched against the current template.
+    const restricted = { unreadable: { ReplicaSet: 'not in the snapshot' } };
+    expect(verdictFacts(analyzeFixture(analyzer, clusterRecord(objects, restricted)))).toEqual(expectedFacts);
+    const older = [...cart([container()]), buildPod(crashLoopStatus('app', 137, 'OOMKilled'))];
+    expect(analyzeFixture(analyzer, clusterRecord(older, restricted)).is).toBe('healthy');
   });
 
-  test('evidence carries numbers, and confidence grows with restarts and a full reading', () => {
-    const sure = (restarts: number, memory?: string) => {
-      const sick = one(looping('app', 137, 'OOMKilled', restarts));
-      const verdict = judged(analyzer, world([...cart(), sick, ...(memory ? [podMetrics(sick, memory)] : [])]));
-      return { verdict, confidence: verdict.is === 'finding' ? verdict.judgement.confidence : 0 };
+  test('includes usage in the evidence, and raises confidence with restarts and high usage', () => {
+    const analyzeWith = (restarts: number, memory?: string) => {
+      const failingPod = buildPod(crashLoopStatus('app', 137, 'OOMKilled', restarts));
+      const verdict = analyzeFixture(
+        analyzer,
+        clusterRecord([...cart(), failingPod, ...(memory ? [podMetrics(failingPod, memory)] : [])]),
+      );
+      return { verdict, confidence: verdict.is === 'finding' ? verdict.analysis.confidence : 0 };
     };
-    expect(sure(4).confidence).toBeGreaterThan(sure(1).confidence);
-    expect(sure(1, '62Mi').confidence).toBeGreaterThan(sure(1).confidence);
-    expect(sure(1, '10Mi').confidence).toBe(sure(1).confidence);
-    expect(says(sure(4, '61Mi').verdict)).toContain('lastState OOMKilled, exit 137');
-    expect(says(sure(4, '61Mi').verdict)).toContain('4 restarts, limit 64Mi');
-    expect(says(sure(4, '61Mi').verdict)).toContain('memory 61Mi of 64Mi (95 %), cpu 12m');
+    expect(analyzeWith(4).confidence).toBeGreaterThan(analyzeWith(1).confidence);
+    expect(analyzeWith(1, '62Mi').confidence).toBeGreaterThan(analyzeWith(1).confidence);
+    expect(analyzeWith(1, '10Mi').confidence).toBe(analyzeWith(1).confidence);
+    expect(verdictEvidence(analyzeWith(4, '61Mi').verdict)).toContain('lastState OOMKilled, exit 137');
+    expect(verdictEvidence(analyzeWith(4, '61Mi').verdict)).toContain('4 restarts, limit 64Mi');
+    expect(verdictEvidence(analyzeWith(4, '61Mi').verdict)).toContain('memory 61Mi of 64Mi (95 %), cpu 12m');
   });
 
-  test('signs: one that dies after twenty minutes keeps quiet for so long, and runs well meanwhile', () => {
+  test('records the container lifetime as the longest gap between failures', () => {
     const terminated = { exitCode: 137, reason: 'OOMKilled', startedAt: ago(1230), finishedAt: ago(30) };
-    const leaks = one(running('app', { restartCount: 1, lastState: { terminated } }));
-    expect(judged(analyzer, world([...cart(), leaks]))).toMatchObject({
-      judgement: { signs: { restarts: 1, longestGapSeconds: 1200 } },
+    const leaking = buildPod(running('app', { restartCount: 1, lastState: { terminated } }));
+    expect(analyzeFixture(analyzer, clusterRecord([...cart(), leaking]))).toMatchObject({
+      analysis: { failureStats: { restarts: 1, longestGapSeconds: 1200 } },
     });
   });
 
-  test('signs: most restarts of all its pods, and the gap between two deaths', () => {
-    const a = one(
+  test('records the highest restart count and the gap between two terminations', () => {
+    const crashing = buildPod(
       running('app', {
         ready: false,
         restartCount: 5,
-        state: ended(137, 'OOMKilled', 10),
-        lastState: ended(137, 'OOMKilled', 95),
+        state: terminatedState(137, 'OOMKilled', 10),
+        lastState: terminatedState(137, 'OOMKilled', 95),
       }),
     );
-    const verdict = judged(analyzer, world([...cart(), a]));
+    const verdict = analyzeFixture(analyzer, clusterRecord([...cart(), crashing]));
     expect(verdict).toMatchObject({
-      judgement: { signs: { restarts: 5, longestGapSeconds: 85, since: `${ago(95).slice(0, -1)}.000Z` } },
+      analysis: { failureStats: { restarts: 5, longestGapSeconds: 85, since: `${ago(95).slice(0, -1)}.000Z` } },
     });
   });
 });

@@ -1,36 +1,57 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { nodeOutOfMemory as analyzer } from '../../../../../src/core/diagnosis/analyzers/container/node-out-of-memory.ts';
-import { facts, judged, second } from '../../judged.ts';
-import { container, event, looping, pod, running, setName, world } from '../../objects.ts';
+import {
+  clusterRecord,
+  container,
+  crashLoopStatus,
+  event,
+  pod,
+  replicaSetName,
+  running,
+} from '../../builders/objects.ts';
+import { analyzeFixture, cartWithNewRevision, verdictFacts } from '../../builders/verdicts.ts';
 
-const free = container({ resources: {} });
-const one = (status: Record<string, unknown>, spec = free): KubeObject =>
-  pod('cart-b', { set: setName('cart', 2), containers: [spec], statuses: [status] });
+const unlimited = container({ resources: {} });
+const buildPod = (status: Record<string, unknown>, spec = unlimited): KubeObject =>
+  pod('cart-b', { set: replicaSetName('cart', 2), containers: [spec], statuses: [status] });
 const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1' } };
-const kernel = (last: number) => ({
+const oomEvent = (last: number) => ({
   ...event(node, 'SystemOOM', 'System OOM encountered, victim process: java, pid: 4711', { first: last, last }),
 });
 
-const rows: [string, KubeObject[], unknown][] = [
-  ['sick: killed for memory without a limit', [one(looping('app', 137, 'OOMKilled'))], { container: 'app' }],
-  ['sick: killed when the node told of it', [one(looping('app', 137, 'Error')), kernel(35)], { container: 'app' }],
-  ['healthy: its own limit', [one(looping('app', 137, 'OOMKilled'), container())], 'healthy'],
-  ['healthy: anybody may have killed it', [one(looping('app', 137, 'Error'))], 'healthy'],
-  ['borderline: the node told of another time', [one(looping('app', 137, 'Error')), kernel(3000)], 'healthy'],
-  ['healthy: runs', [one(running('app')), kernel(35)], 'healthy'],
+const cases: [string, KubeObject[], unknown][] = [
+  ['detects: OOMKilled without a limit', [buildPod(crashLoopStatus('app', 137, 'OOMKilled'))], { container: 'app' }],
+  [
+    'detects: exit 137 with a matching node OOM event',
+    [buildPod(crashLoopStatus('app', 137, 'Error')), oomEvent(35)],
+    { container: 'app' },
+  ],
+  ['ignores: OOMKilled with a limit', [buildPod(crashLoopStatus('app', 137, 'OOMKilled'), container())], 'healthy'],
+  ['ignores: exit 137 without a node event', [buildPod(crashLoopStatus('app', 137, 'Error'))], 'healthy'],
+  [
+    'edge case: a node OOM event at another time',
+    [buildPod(crashLoopStatus('app', 137, 'Error')), oomEvent(3000)],
+    'healthy',
+  ],
+  ['ignores: a running container', [buildPod(running('app')), oomEvent(35)], 'healthy'],
 ];
 
-test.each(rows)('node-out-of-memory: %s', (_, objects, expected) => {
-  const record = world([...second([free]), ...objects], { wide: true });
-  expect(facts(judged(analyzer, record))).toEqual(expected);
+test.each(cases)('%s', (_, objects, expected) => {
+  const record = clusterRecord([...cartWithNewRevision([unlimited]), ...objects], { allNamespaces: true });
+  expect(verdictFacts(analyzeFixture(analyzer, record))).toEqual(expected);
 });
 
-test('blames the node, should that have a cause of its own', () => {
-  const verdict = judged(analyzer, world([...second([free]), one(looping('app', 137, 'OOMKilled'))]));
-  expect(verdict).toMatchObject({ because: [{ kind: 'Node', name: 'node-1' }] });
+test('lists the node as a possible root cause', () => {
+  const verdict = analyzeFixture(
+    analyzer,
+    clusterRecord([...cartWithNewRevision([unlimited]), buildPod(crashLoopStatus('app', 137, 'OOMKilled'))]),
+  );
+  expect(verdict).toMatchObject({ causedBy: [{ kind: 'Node', name: 'node-1' }] });
 });
 
-test('blind without pods', () => {
-  expect(judged(analyzer, world(second([free]), { blind: { Pod: 'forbidden' } })).is).toBe('blind');
+test('returns unknown without pods', () => {
+  expect(
+    analyzeFixture(analyzer, clusterRecord(cartWithNewRevision([unlimited]), { unreadable: { Pod: 'forbidden' } })).is,
+  ).toBe('unknown');
 });

@@ -1,47 +1,77 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { probeChanged as analyzer } from '../../../../../src/core/diagnosis/analyzers/container/probe-changed.ts';
-import { facts, judged, second } from '../../judged.ts';
-import { container, event, looping, pod, running, setName, world } from '../../objects.ts';
+import {
+  clusterRecord,
+  container,
+  crashLoopStatus,
+  event,
+  pod,
+  replicaSetName,
+  running,
+} from '../../builders/objects.ts';
+import { analyzeFixture, cartWithNewRevision, verdictFacts } from '../../builders/verdicts.ts';
 
 const ready = { httpGet: { path: '/readyz', port: 'http' } };
-const asked = container({ readinessProbe: ready });
-const hasty = container({ livenessProbe: { httpGet: { path: '/healthz', port: 'http' }, periodSeconds: 1 } });
-const one = (spec: Record<string, unknown>, status: Record<string, unknown>, isReady = false): KubeObject =>
-  pod('cart-b', { set: setName('cart', 2), ready: isReady, containers: [spec], statuses: [status] });
-const waits = one(asked, running('app', { ready: false }));
+const changed = container({ readinessProbe: ready });
+const aggressive = container({ livenessProbe: { httpGet: { path: '/healthz', port: 'http' }, periodSeconds: 1 } });
+const buildPod = (spec: Record<string, unknown>, status: Record<string, unknown>, isReady = false): KubeObject =>
+  pod('cart-b', { set: replicaSetName('cart', 2), ready: isReady, containers: [spec], statuses: [status] });
+const unreadyPod = buildPod(changed, running('app', { ready: false }));
 const upgraded = container({ readinessProbe: ready, image: 'registry.example/shop/cart:2' });
 
-const rows: [string, KubeObject[], unknown][] = [
-  ['sick: not ready since', [...second([asked]), waits], { container: 'app', probe: 'readinessProbe' }],
+const cases: [string, KubeObject[], unknown][] = [
   [
-    'sick: killed since',
-    [...second([hasty]), one(hasty, looping('app', 137, 'Error'))],
+    'detects: unready after a readiness probe change',
+    [...cartWithNewRevision([changed]), unreadyPod],
+    { container: 'app', probe: 'readinessProbe' },
+  ],
+  [
+    'detects: killed after a liveness probe change',
+    [...cartWithNewRevision([aggressive]), buildPod(aggressive, crashLoopStatus('app', 137, 'Error'))],
     { container: 'app', probe: 'livenessProbe' },
   ],
   [
-    'healthy: the image changed as well',
-    [...second([upgraded]), one(upgraded, running('app', { ready: false }))],
+    'ignores: the image changed as well',
+    [...cartWithNewRevision([upgraded]), buildPod(upgraded, running('app', { ready: false }))],
     'healthy',
   ],
-  ['healthy: it gives up by itself', [...second([hasty]), one(hasty, looping('app', 1, 'Error'))], 'healthy'],
-  ['healthy: changed, and all is well', [...second([asked]), one(asked, running('app'), true)], 'healthy'],
   [
-    'healthy: an event tells more',
+    'ignores: an application exit',
+    [...cartWithNewRevision([aggressive]), buildPod(aggressive, crashLoopStatus('app', 1, 'Error'))],
+    'healthy',
+  ],
+  [
+    'ignores: a changed probe that passes',
+    [...cartWithNewRevision([changed]), buildPod(changed, running('app'), true)],
+    'healthy',
+  ],
+  [
+    'ignores: a failure that a more specific analyzer explains',
     [
-      ...second([asked]),
-      waits,
-      event(waits, 'Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 404'),
+      ...cartWithNewRevision([changed]),
+      unreadyPod,
+      event(unreadyPod, 'Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 404'),
     ],
     'healthy',
   ],
 ];
 
-test.each(rows)('probe-changed: %s', (_, objects, expected) => {
-  expect(facts(judged(analyzer, world(objects)))).toEqual(expected);
+test.each(cases)('%s', (_, objects, expected) => {
+  expect(verdictFacts(analyzeFixture(analyzer, clusterRecord(objects)))).toEqual(expected);
 });
 
-test('needs no events; blind without pods', () => {
-  expect(judged(analyzer, world([...second([asked]), waits], { blind: { Event: 'forbidden' } })).is).toBe('finding');
-  expect(judged(analyzer, world([...second([asked]), waits], { blind: { Pod: 'forbidden' } })).is).toBe('blind');
+test('requires pods but not events', () => {
+  expect(
+    analyzeFixture(
+      analyzer,
+      clusterRecord([...cartWithNewRevision([changed]), unreadyPod], { unreadable: { Event: 'forbidden' } }),
+    ).is,
+  ).toBe('finding');
+  expect(
+    analyzeFixture(
+      analyzer,
+      clusterRecord([...cartWithNewRevision([changed]), unreadyPod], { unreadable: { Pod: 'forbidden' } }),
+    ).is,
+  ).toBe('unknown');
 });

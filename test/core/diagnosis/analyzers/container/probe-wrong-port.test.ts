@@ -1,44 +1,48 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { probeWrongPort as analyzer } from '../../../../../src/core/diagnosis/analyzers/container/probe-wrong-port.ts';
-import { isRefused } from '../../../../../src/core/diagnosis/probes/probes.ts';
-import { facts, judged, says, second } from '../../judged.ts';
+import { isProbeConnectionRefused } from '../../../../../src/core/diagnosis/model/probes/container-probes.ts';
 import {
   ago,
+  clusterRecord,
   container,
   deployment,
-  ended,
   event,
-  neverRan,
+  neverAvailable,
   pod,
+  replicaSetName,
   running,
-  setName,
   template,
-  world,
-} from '../../objects.ts';
+  terminatedState,
+} from '../../builders/objects.ts';
+import { analyzeFixture, cartWithNewRevision, verdictEvidence, verdictFacts } from '../../builders/verdicts.ts';
 
-type Loose = Record<string, unknown>;
-const http = (port: number | string, more: Loose = {}) => ({
+type Fields = Record<string, unknown>;
+const http = (port: number | string, overrides: Fields = {}) => ({
   httpGet: { path: '/healthz', port, scheme: 'HTTP' },
   periodSeconds: 5,
   failureThreshold: 3,
-  ...more,
+  ...overrides,
 });
 const wrong = container({ readinessProbe: http(9090) });
 const unready = running('app', { ready: false });
-const one = (containers: Loose[] = [wrong], status: Loose = unready, more: Parameters<typeof pod>[1] = {}) =>
-  pod('cart-b', { set: setName('cart', 2), containers, statuses: [status], ...more });
-const refusal = (port: number, probe = 'Readiness') =>
+const buildPod = (
+  containers: Fields[] = [wrong],
+  status: Fields = unready,
+  overrides: Parameters<typeof pod>[1] = {},
+) => pod('cart-b', { set: replicaSetName('cart', 2), containers, statuses: [status], ...overrides });
+const refusedMessage = (port: number, probe = 'Readiness') =>
   `${probe} probe failed: Get "http://10.1.0.7:${port}/healthz": dial tcp 10.1.0.7:${port}: connect: connection refused`;
-const sick = one();
-const unhealthy = (of: KubeObject, message = refusal(9090), more: Loose = {}) => event(of, 'Unhealthy', message, more);
-const first = (containers: Loose[]) =>
-  deployment('cart', [{ number: 2, template: template('cart', containers) }], neverRan);
-const found = { container: 'app', probe: 'readinessProbe', handler: 'httpGet', port: 9090, rightPort: 8080 };
+const failingPod = buildPod();
+const probeEvent = (target: KubeObject, message = refusedMessage(9090), overrides: Fields = {}) =>
+  event(target, 'Unhealthy', message, overrides);
+const firstRevision = (containers: Fields[]) =>
+  deployment('cart', [{ number: 2, template: template('cart', containers) }], neverAvailable);
+const expectedFacts = { container: 'app', probe: 'readinessProbe', handler: 'httpGet', port: 9090, expectedPort: 8080 };
 
-const live = container({ livenessProbe: http(9090) });
-const killed = running('app', { restartCount: 3, lastState: ended(137, 'Error', 40) });
-const liveSick = one([live], killed, { ready: true });
+const withLiveness = container({ livenessProbe: http(9090) });
+const killed = running('app', { restartCount: 3, lastState: terminatedState(137, 'Error', 40) });
+const restartedPod = buildPod([withLiveness], killed, { ready: true });
 const grpc = container({
   ports: [
     { name: 'grpc', containerPort: 50051 },
@@ -59,202 +63,247 @@ const both = [
   { name: 'admin', containerPort: 9000 },
 ];
 const moved = container({ ports: both, readinessProbe: http(9000) });
-const pair = (number: number, port: number) => ({
+const revisionWithPort = (number: number, port: number) => ({
   number,
   template: template('cart', [container({ ports: both, readinessProbe: http(port) })]),
   available: number === 1 ? 1 : 0,
 });
 const proxy = container({ name: 'proxy', ports: [{ containerPort: 9090 }], readinessProbe: undefined });
 
-const rows: [string, KubeObject[], unknown][] = [
+const cases: [string, KubeObject[], unknown][] = [
   [
-    'sick: the revision before asked another port',
-    [...second([wrong]), sick, unhealthy(sick, refusal(9090), { count: 1 })],
-    found,
+    'detects: the previous revision probed another port',
+    [...cartWithNewRevision([wrong]), failingPod, probeEvent(failingPod, refusedMessage(9090), { count: 1 })],
+    expectedFacts,
   ],
-  ['sick: events are gone, the revisions tell', [...second([wrong]), sick], found],
-  ['sick: first revision, one declared port', [...first([wrong]), sick, unhealthy(sick)], found],
+  ['detects: a port change without events', [...cartWithNewRevision([wrong]), failingPod], expectedFacts],
   [
-    'sick: tcpSocket',
+    'detects: first revision, one declared port',
+    [...firstRevision([wrong]), failingPod, probeEvent(failingPod)],
+    expectedFacts,
+  ],
+  [
+    'detects: tcpSocket',
     [
-      ...first([container({ readinessProbe: { tcpSocket: { port: 9090 } } })]),
-      one([container({ readinessProbe: { tcpSocket: { port: 9090 } } })]),
-      unhealthy(sick, 'Readiness probe failed: dial tcp 10.1.0.7:9090: connect: connection refused'),
+      ...firstRevision([container({ readinessProbe: { tcpSocket: { port: 9090 } } })]),
+      buildPod([container({ readinessProbe: { tcpSocket: { port: 9090 } } })]),
+      probeEvent(failingPod, 'Readiness probe failed: dial tcp 10.1.0.7:9090: connect: connection refused'),
     ],
-    { ...found, handler: 'tcpSocket' },
+    { ...expectedFacts, handler: 'tcpSocket' },
   ],
-  ['sick: several ports, one is called http', [...first([twoPorts]), one([twoPorts]), unhealthy(sick)], found],
   [
-    'sick: a port name that leads nowhere',
+    'detects: several ports, one is called http',
+    [...firstRevision([twoPorts]), buildPod([twoPorts]), probeEvent(failingPod)],
+    expectedFacts,
+  ],
+  [
+    'detects: an unknown port name',
     [
-      ...first([container({ readinessProbe: http('htpp') })]),
-      one([container({ readinessProbe: http('htpp') })]),
-      unhealthy(
-        sick,
+      ...firstRevision([container({ readinessProbe: http('htpp') })]),
+      buildPod([container({ readinessProbe: http('htpp') })]),
+      probeEvent(
+        failingPod,
         'Readiness probe errored and resulted in unknown state: strconv.Atoi: parsing "htpp": invalid syntax',
       ),
     ],
-    { ...found, port: 'htpp', rightPort: 'http' },
+    { ...expectedFacts, port: 'htpp', expectedPort: 'http' },
   ],
   [
-    'sick: grpc',
+    'detects: grpc',
     [
-      ...first([grpc]),
-      one([grpc]),
-      unhealthy(
-        sick,
+      ...firstRevision([grpc]),
+      buildPod([grpc]),
+      probeEvent(
+        failingPod,
         'Readiness probe failed: timeout: failed to connect service "10.1.0.7:50052" within 1s: context deadline exceeded: connection error: desc = "transport: Error while dialing: dial tcp 10.1.0.7:50052: connect: connection refused"',
       ),
     ],
-    { container: 'app', probe: 'readinessProbe', handler: 'grpc', port: 50052, rightPort: 50051 },
+    { container: 'app', probe: 'readinessProbe', handler: 'grpc', port: 50052, expectedPort: 50051 },
   ],
   [
-    'sick: liveness kills a ready container',
+    'detects: liveness kills a ready container',
     [
-      ...first([live]),
-      liveSick,
-      unhealthy(liveSick, refusal(9090, 'Liveness')),
-      event(liveSick, 'Killing', 'Container app failed liveness probe, will be restarted', { type: 'Normal' }),
+      ...firstRevision([withLiveness]),
+      restartedPod,
+      probeEvent(restartedPod, refusedMessage(9090, 'Liveness')),
+      event(restartedPod, 'Killing', 'Container app failed liveness probe, will be restarted', { type: 'Normal' }),
     ],
-    { ...found, probe: 'livenessProbe' },
+    { ...expectedFacts, probe: 'livenessProbe' },
   ],
   [
-    'sick: a declared port, but the good revision asked another',
-    [...deployment('cart', [pair(1, 8080), pair(2, 9000)]), one([moved]), unhealthy(sick, refusal(9000))],
-    { ...found, port: 9000, rightPort: 8080 },
-  ],
-  [
-    'sick: the refusal is not the latest event',
+    'detects: a declared port that differs from the last working revision',
     [
-      ...second([wrong]),
-      sick,
-      unhealthy(sick, refusal(9090), { last: 60 }),
-      event(sick, 'Pulled', 'Container image already present', { type: 'Normal', last: 1 }),
+      ...deployment('cart', [revisionWithPort(1, 8080), revisionWithPort(2, 9000)]),
+      buildPod([moved]),
+      probeEvent(failingPod, refusedMessage(9000)),
     ],
-    found,
+    { ...expectedFacts, port: 9000, expectedPort: 8080 },
   ],
-  ['healthy: ready', [...second([wrong]), one([wrong], running('app'), { ready: true }), unhealthy(sick)], 'healthy'],
   [
-    'healthy: the declared port refuses: the app is down',
-    [...first([container()]), one([container()]), unhealthy(sick, refusal(8080))],
+    'detects: a probe failure that is not the latest event',
+    [
+      ...cartWithNewRevision([wrong]),
+      failingPod,
+      probeEvent(failingPod, refusedMessage(9090), { last: 60 }),
+      event(failingPod, 'Pulled', 'Container image already present', { type: 'Normal', last: 1 }),
+    ],
+    expectedFacts,
+  ],
+  [
+    'ignores: ready',
+    [...cartWithNewRevision([wrong]), buildPod([wrong], running('app'), { ready: true }), probeEvent(failingPod)],
     'healthy',
   ],
   [
-    'healthy: the good revision asked the same port',
+    'ignores: connection refused on the declared port',
+    [...firstRevision([container()]), buildPod([container()]), probeEvent(failingPod, refusedMessage(8080))],
+    'healthy',
+  ],
+  [
+    'ignores: the same port as the last working revision',
     [
       ...deployment('cart', [
         { number: 1, template: template('cart', [wrong]), available: 2 },
         { number: 2, template: template('cart', [wrong]) },
       ]),
-      sick,
-      unhealthy(sick),
+      failingPod,
+      probeEvent(failingPod),
     ],
     'healthy',
   ],
   [
-    'healthy: HTTP 500 is an answer',
-    [...second([wrong]), sick, unhealthy(sick, 'Readiness probe failed: HTTP probe failed with statuscode: 500')],
-    'healthy',
-  ],
-  [
-    'healthy: a timeout is no refusal',
+    'ignores: HTTP 500',
     [
-      ...second([wrong]),
-      sick,
-      unhealthy(sick, 'Readiness probe failed: Get "http://10.1.0.7:9090/": context deadline exceeded'),
+      ...cartWithNewRevision([wrong]),
+      failingPod,
+      probeEvent(failingPod, 'Readiness probe failed: HTTP probe failed with statuscode: 500'),
     ],
     'healthy',
   ],
   [
-    'healthy: another container serves that port',
-    [...second([wrong, proxy]), one([wrong, proxy]), unhealthy(sick)],
-    'healthy',
-  ],
-  [
-    'healthy: a mesh rewrote the probe',
+    'ignores: a timeout',
     [
-      ...second([wrong]),
-      one([container({ readinessProbe: { httpGet: { path: '/app-health/app/readyz', port: 15020 } } })]),
-      unhealthy(sick, refusal(15020)),
+      ...cartWithNewRevision([wrong]),
+      failingPod,
+      probeEvent(failingPod, 'Readiness probe failed: Get "http://10.1.0.7:9090/": context deadline exceeded'),
     ],
     'healthy',
   ],
   [
-    'healthy: several unnamed ports, no better revision',
-    [...first([unnamed]), one([unnamed]), unhealthy(sick)],
+    'ignores: another container serves that port',
+    [...cartWithNewRevision([wrong, proxy]), buildPod([wrong, proxy]), probeEvent(failingPod)],
     'healthy',
   ],
   [
-    'healthy: the refusals stopped a quarter of an hour ago',
-    [...second([wrong]), sick, unhealthy(sick, refusal(9090), { first: 2000, last: 900 })],
-    'healthy',
-  ],
-  [
-    'healthy: the probe asks another host',
+    'ignores: a mesh rewrote the probe',
     [
-      ...first([container({ readinessProbe: { httpGet: { host: 'db', port: 9090 } } })]),
-      one([container({ readinessProbe: { httpGet: { host: 'db', port: 9090 } } })]),
-      unhealthy(sick),
+      ...cartWithNewRevision([wrong]),
+      buildPod([container({ readinessProbe: { httpGet: { path: '/app-health/app/readyz', port: 15020 } } })]),
+      probeEvent(failingPod, refusedMessage(15020)),
     ],
     'healthy',
   ],
   [
-    'healthy: a command',
+    'ignores: several unnamed ports and no earlier revision',
+    [...firstRevision([unnamed]), buildPod([unnamed]), probeEvent(failingPod)],
+    'healthy',
+  ],
+  [
+    'ignores: failures that stopped 15 minutes ago',
     [
-      ...first([container({ readinessProbe: { exec: { command: ['true'] } } })]),
-      one([container({ readinessProbe: { exec: { command: ['true'] } } })]),
-      unhealthy(sick),
+      ...cartWithNewRevision([wrong]),
+      failingPod,
+      probeEvent(failingPod, refusedMessage(9090), { first: 2000, last: 900 }),
     ],
     'healthy',
   ],
   [
-    'borderline: one refusal ten seconds after the start, nothing to compare',
+    'ignores: a probe of another host',
     [
-      ...first([wrong]),
-      one([wrong], running('app', { ready: false, state: { running: { startedAt: ago(10) } } })),
-      unhealthy(sick, refusal(9090), { count: 1, first: 2, last: 2 }),
+      ...firstRevision([container({ readinessProbe: { httpGet: { host: 'db', port: 9090 } } })]),
+      buildPod([container({ readinessProbe: { httpGet: { host: 'db', port: 9090 } } })]),
+      probeEvent(failingPod),
     ],
     'healthy',
   ],
   [
-    'borderline: the same after half a minute',
+    'ignores: an exec probe',
     [
-      ...first([wrong]),
-      one([wrong], running('app', { ready: false, state: { running: { startedAt: ago(31) } } })),
-      unhealthy(sick, refusal(9090), { count: 2, first: 20, last: 2 }),
+      ...firstRevision([container({ readinessProbe: { exec: { command: ['true'] } } })]),
+      buildPod([container({ readinessProbe: { exec: { command: ['true'] } } })]),
+      probeEvent(failingPod),
     ],
-    found,
+    'healthy',
+  ],
+  [
+    'edge case: first revision, one failure ten seconds after startup',
+    [
+      ...firstRevision([wrong]),
+      buildPod([wrong], running('app', { ready: false, state: { running: { startedAt: ago(10) } } })),
+      probeEvent(failingPod, refusedMessage(9090), { count: 1, first: 2, last: 2 }),
+    ],
+    'healthy',
+  ],
+  [
+    'edge case: first revision, still failing after 30 seconds',
+    [
+      ...firstRevision([wrong]),
+      buildPod([wrong], running('app', { ready: false, state: { running: { startedAt: ago(31) } } })),
+      probeEvent(failingPod, refusedMessage(9090), { count: 2, first: 20, last: 2 }),
+    ],
+    expectedFacts,
   ],
 ];
 
 describe('probe-wrong-port', () => {
-  test.each(rows)('%s', (_, objects, expected) => {
-    expect(facts(judged(analyzer, world(objects)))).toEqual(expected);
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(verdictFacts(analyzeFixture(analyzer, clusterRecord(objects)))).toEqual(expected);
   });
 
-  test('blind when events are, and only where a probe could be wrong', () => {
-    expect(judged(analyzer, world([...first([wrong]), sick], { blind: { Event: 'forbidden' } }))).toEqual({
-      is: 'blind',
-      asked: 'list Event in shop',
-      why: 'forbidden',
-    });
-    const well = one([wrong], running('app'), { ready: true });
-    expect(judged(analyzer, world([...second([wrong]), well], { blind: { Event: 'forbidden' } })).is).toBe('healthy');
-    expect(judged(analyzer, world([...second([wrong]), sick], { blind: { Pod: 'forbidden' } })).is).toBe('blind');
-  });
-
-  test('ports are read from IPv6 addresses, and of this probe only', () => {
+  test('returns unknown without events only if the port could be wrong', () => {
     expect(
-      isRefused('Readiness probe failed: dial tcp [fd00::7]:9090: connect: connection refused', 'readinessProbe', 9090),
-    ).toBe(true);
-    expect(isRefused(refusal(9090), 'livenessProbe', 9090)).toBe(false);
-    expect(isRefused(refusal(9090), 'readinessProbe', 909)).toBe(false);
+      analyzeFixture(
+        analyzer,
+        clusterRecord([...firstRevision([wrong]), failingPod], { unreadable: { Event: 'forbidden' } }),
+      ),
+    ).toEqual({
+      is: 'unknown',
+      source: 'list Event in shop',
+      reason: 'forbidden',
+    });
+    const healthyPod = buildPod([wrong], running('app'), { ready: true });
+    expect(
+      analyzeFixture(
+        analyzer,
+        clusterRecord([...cartWithNewRevision([wrong]), healthyPod], { unreadable: { Event: 'forbidden' } }),
+      ).is,
+    ).toBe('healthy');
+    expect(
+      analyzeFixture(
+        analyzer,
+        clusterRecord([...cartWithNewRevision([wrong]), failingPod], { unreadable: { Pod: 'forbidden' } }),
+      ).is,
+    ).toBe('unknown');
   });
 
-  test('evidence shows the refusal, the declared ports and why the other port is right', () => {
-    const text = says(judged(analyzer, world([...second([wrong]), sick, unhealthy(sick)])));
+  test('parses IPv6 addresses and matches the exact probe and port', () => {
+    expect(
+      isProbeConnectionRefused(
+        'Readiness probe failed: dial tcp [fd00::7]:9090: connect: connection refused',
+        'readinessProbe',
+        9090,
+      ),
+    ).toBe(true);
+    expect(isProbeConnectionRefused(refusedMessage(9090), 'livenessProbe', 9090)).toBe(false);
+    expect(isProbeConnectionRefused(refusedMessage(9090), 'readinessProbe', 909)).toBe(false);
+  });
+
+  test('includes the error, declared ports and previous port in the evidence', () => {
+    const text = verdictEvidence(
+      analyzeFixture(analyzer, clusterRecord([...cartWithNewRevision([wrong]), failingPod, probeEvent(failingPod)])),
+    );
     expect(text).toContain('10.1.0.7:9090: connect: connection refused');
-    expect(text).toContain('readinessProbe httpGet asks port 9090; declared: http 8080');
+    expect(text).toContain('readinessProbe httpGet targets port 9090; declared: http 8080');
     expect(text).toContain('revision 1 ran with readinessProbe on port http');
   });
 });

@@ -1,25 +1,41 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
-import type { Read } from '../../../../../src/contracts/world.ts';
+import type { RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { referenceMissing as analyzer } from '../../../../../src/core/diagnosis/analyzers/container/reference-missing.ts';
-import { openWorld } from '../../../../../src/core/diagnosis/world/world.ts';
-import { facts, judged, second } from '../../judged.ts';
-import { ago, container, deployment, event, pod, running, setName, template, waiting, world } from '../../objects.ts';
+import { createClusterState } from '../../../../../src/core/diagnosis/model/cluster-state/cluster-state.ts';
+import {
+  ago,
+  clusterRecord,
+  container,
+  deployment,
+  event,
+  pod,
+  replicaSetName,
+  running,
+  template,
+  waiting,
+} from '../../builders/objects.ts';
+import { analyzeFixture, cartWithNewRevision, verdictFacts } from '../../builders/verdicts.ts';
 
-const needs = container({
+const withReference = container({
   env: [{ name: 'LIMITS', valueFrom: { configMapKeyRef: { name: 'cart-limits', key: 'limits' } } }],
 });
 const mounts = template('cart', [container()], {
   volumes: [{ name: 'conf', configMap: { name: 'cart-conf', items: [{ key: 'app.yaml', path: 'app.yaml' }] } }],
 });
-const refused = (message: string, reason = 'CreateContainerConfigError', more = {}) =>
-  pod('cart-b', { set: setName('cart', 2), phase: 'Pending', statuses: [waiting('app', reason, message)], ...more });
-const creating = refused('', 'ContainerCreating');
-const failed = (message: string, more = {}) =>
-  event(creating, 'FailedMount', `MountVolume.SetUp failed for volume "conf" : ${message}`, more);
-const maps = (...named: [string, string[]][]): Read => ({
-  ask: { verb: 'list', kind: 'ConfigMap', namespace: 'shop' },
-  answer: {
+const waitingPod = (message: string, reason = 'CreateContainerConfigError', overrides = {}) =>
+  pod('cart-b', {
+    set: replicaSetName('cart', 2),
+    phase: 'Pending',
+    statuses: [waiting('app', reason, message)],
+    ...overrides,
+  });
+const creating = waitingPod('', 'ContainerCreating');
+const failed = (message: string, overrides = {}) =>
+  event(creating, 'FailedMount', `MountVolume.SetUp failed for volume "conf" : ${message}`, overrides);
+const configMaps = (...named: [string, string[]][]): RecordedQuery => ({
+  query: { verb: 'list', kind: 'ConfigMap', namespace: 'shop' },
+  result: {
     is: 'objects',
     objects: named.map(([name, keys]) => ({
       apiVersion: 'v1',
@@ -31,139 +47,153 @@ const maps = (...named: [string, string[]][]): Read => ({
 });
 const mounted = deployment('cart', [{ number: 2, template: mounts }]);
 
-const rows: [string, KubeObject[], Read[], unknown][] = [
+const cases: [string, KubeObject[], RecordedQuery[], unknown][] = [
   [
-    'sick: ConfigMap',
-    [...second([needs]), refused('configmap "cart-limits" not found')],
+    'detects: ConfigMap',
+    [...cartWithNewRevision([withReference]), waitingPod('configmap "cart-limits" not found')],
     [],
     { kind: 'ConfigMap', name: 'cart-limits' },
   ],
-  ['sick: Secret', [...second([needs]), refused('secret "db" not found')], [], { kind: 'Secret', name: 'db' }],
   [
-    'sick: key',
-    [...second([needs]), refused("couldn't find key limits in ConfigMap shop/cart-limits")],
+    'detects: Secret',
+    [...cartWithNewRevision([withReference]), waitingPod('secret "db" not found')],
+    [],
+    { kind: 'Secret', name: 'db' },
+  ],
+  [
+    'detects: key',
+    [...cartWithNewRevision([withReference]), waitingPod("couldn't find key limits in ConfigMap shop/cart-limits")],
     [],
     { kind: 'ConfigMap', name: 'cart-limits', key: 'limits' },
   ],
   [
-    'sick: mounted Secret',
+    'detects: mounted Secret',
     [...mounted, creating, failed('secret "tls" not found')],
     [],
     { kind: 'Secret', name: 'tls' },
   ],
   [
-    'sick: one of a projected volume, in the words of the API server',
+    'detects: a projected volume source',
     [...mounted, creating, failed('[configmaps "a" not found, secrets "b" not found]')],
     [],
     { kind: 'ConfigMap', name: 'a' },
   ],
   [
-    'sick: a mounted key, whose map only the template names',
+    'detects: a mounted key, with the ConfigMap name taken from the template',
     [...mounted, creating, failed('configmap references non-existent config key: app.yaml')],
     [],
     { kind: 'ConfigMap', name: 'cart-conf', key: 'app.yaml' },
   ],
   [
-    'sick: a service account that was deleted',
+    'detects: a service account that was deleted',
     [...mounted, creating, failed('failed to fetch token: serviceaccounts "cart" not found')],
     [],
     { kind: 'ServiceAccount', name: 'cart' },
   ],
   [
-    'sick: no event tells, the list does',
+    'detects: a ConfigMap absent from the list, without events',
     [...mounted, creating],
-    [maps(['other', []])],
+    [configMaps(['other', []])],
     { kind: 'ConfigMap', name: 'cart-conf' },
   ],
   [
-    'sick: the list shows the map without the key',
+    'detects: a listed ConfigMap without the key',
     [...mounted, creating],
-    [maps(['cart-conf', ['app.yml']])],
+    [configMaps(['cart-conf', ['app.yml']])],
     { kind: 'ConfigMap', name: 'cart-conf', key: 'app.yaml' },
   ],
   [
-    'healthy: all is there, it waits for something else',
+    'ignores: a pending pod whose references exist',
     [...mounted, creating],
-    [maps(['cart-conf', ['app.yaml']])],
+    [configMaps(['cart-conf', ['app.yaml']])],
     'healthy',
   ],
   [
-    'healthy: came late, runs now',
-    [...mounted, pod('cart-b', { set: setName('cart', 2), ready: true }), failed('configmap "cart-conf" not found')],
-    [],
-    'healthy',
-  ],
-  [
-    'healthy: came late, pulls its image now',
-    [...mounted, refused('Back-off', 'ImagePullBackOff'), failed('configmap "cart-conf" not found')],
-    [],
-    'healthy',
-  ],
-  [
-    'healthy: was refused long ago',
-    [...mounted, creating, failed('configmap "cart-conf" not found', { last: 1200 })],
-    [maps(['cart-conf', ['app.yaml']])],
-    'healthy',
-  ],
-  [
-    'healthy: just created, the rest of the chart is on its way',
+    'ignores: a stale event on a ready pod',
     [
       ...mounted,
-      refused('', 'ContainerCreating', { status: { startTime: ago(5) } }),
+      pod('cart-b', { set: replicaSetName('cart', 2), ready: true }),
       failed('configmap "cart-conf" not found'),
     ],
     [],
     'healthy',
   ],
   [
-    'healthy: a claim is missing, which is another cause',
-    [...mounted, creating, failed('persistentvolumeclaim "data" not found')],
+    'ignores: a stale event on a pod that is pulling its image',
+    [...mounted, waitingPod('Back-off', 'ImagePullBackOff'), failed('configmap "cart-conf" not found')],
     [],
     'healthy',
   ],
   [
-    'healthy: a kubelet that has not heard of the object yet',
+    'ignores: an old mount failure',
+    [...mounted, creating, failed('configmap "cart-conf" not found', { last: 1200 })],
+    [configMaps(['cart-conf', ['app.yaml']])],
+    'healthy',
+  ],
+  [
+    'ignores: a pod created seconds ago',
+    [
+      ...mounted,
+      waitingPod('', 'ContainerCreating', { status: { startTime: ago(5) } }),
+      failed('configmap "cart-conf" not found'),
+    ],
+    [],
+    'healthy',
+  ],
+  ['ignores: a missing PVC', [...mounted, creating, failed('persistentvolumeclaim "data" not found')], [], 'healthy'],
+  [
+    'ignores: an object not yet in the kubelet cache',
     [...mounted, creating, failed('object "shop"/"cart-conf" not registered')],
     [],
     'healthy',
   ],
   [
-    'healthy: optional and absent',
-    [...second([container({ envFrom: [{ configMapRef: { name: 'extra', optional: true } }] })]), creating],
-    [maps()],
+    'ignores: optional and absent',
+    [...cartWithNewRevision([container({ envFrom: [{ configMapRef: { name: 'extra', optional: true } }] })]), creating],
+    [configMaps()],
     'healthy',
   ],
 ];
 
 describe('reference-missing', () => {
-  test.each(rows)('%s', (_, objects, reads, expected) => {
-    expect(facts(judged(analyzer, world(objects, { reads })))).toEqual(expected);
+  test.each(cases)('%s', (_, objects, reads, expected) => {
+    expect(verdictFacts(analyzeFixture(analyzer, clusterRecord(objects, { reads })))).toEqual(expected);
   });
 
-  test('asks for ConfigMaps only where pods wait and need one', () => {
-    const asks = (objects: KubeObject[]) => analyzer.follow?.(openWorld(world(objects)), objects[0] as KubeObject);
-    expect(asks([...mounted, creating])).toEqual([{ verb: 'list', kind: 'ConfigMap', namespace: 'shop' }]);
+  test('lists ConfigMaps only for stuck pods that reference one', () => {
+    const getFollowUps = (objects: KubeObject[]) =>
+      analyzer.followUpQueries?.(createClusterState(clusterRecord(objects)), objects[0] as KubeObject);
+    expect(getFollowUps([...mounted, creating])).toEqual([{ verb: 'list', kind: 'ConfigMap', namespace: 'shop' }]);
     expect(
-      asks([...mounted, pod('cart-b', { set: setName('cart', 2), ready: true, statuses: [running('app')] })]),
+      getFollowUps([
+        ...mounted,
+        pod('cart-b', { set: replicaSetName('cart', 2), ready: true, statuses: [running('app')] }),
+      ]),
     ).toEqual([]);
-    expect(asks([...second([container()]), creating])).toEqual([]);
+    expect(getFollowUps([...cartWithNewRevision([container()]), creating])).toEqual([]);
   });
 
-  test('offers the name that was meant, then the revision that ran, then to create it', () => {
-    const objects = [...second([needs]), refused('configmap "cart-limits" not found')];
-    const verdict = judged(analyzer, world(objects, { reads: [maps(['cart-limit', []], ['web', []])] }));
-    expect(verdict.is === 'finding' && verdict.judgement.remedies).toEqual([
-      { id: 'workload.set-env', says: 'Refer to cart-limit, which exists, in place of cart-limits' },
-      { id: 'workload.roll-back', says: 'Go back to revision 1, which ran without ConfigMap cart-limits' },
+  test('recommends a similar name, then a rollback, then creating the object', () => {
+    const objects = [...cartWithNewRevision([withReference]), waitingPod('configmap "cart-limits" not found')];
+    const verdict = analyzeFixture(
+      analyzer,
+      clusterRecord(objects, { reads: [configMaps(['cart-limit', []], ['web', []])] }),
+    );
+    expect(verdict.is === 'finding' && verdict.analysis.recommendations).toEqual([
+      { id: 'workload.set-env', message: 'Reference the existing cart-limit instead of cart-limits' },
+      { id: 'workload.roll-back', message: 'Roll back to revision 1, which ran without ConfigMap cart-limits' },
       {
         id: 'reference.create',
-        says: 'Create ConfigMap cart-limits in namespace shop, with the values the program expects',
+        message: 'Create ConfigMap cart-limits in namespace shop with the values that the application expects',
       },
     ]);
   });
 
-  test('blind where pods wait for volumes and events were refused', () => {
-    const verdict = judged(analyzer, world([...mounted, creating], { blind: { Event: 'forbidden' } }));
-    expect(verdict).toMatchObject({ is: 'blind', asked: 'list Event in shop' });
+  test('returns unknown if pods are waiting for volumes and events are forbidden', () => {
+    const verdict = analyzeFixture(
+      analyzer,
+      clusterRecord([...mounted, creating], { unreadable: { Event: 'forbidden' } }),
+    );
+    expect(verdict).toMatchObject({ is: 'unknown', source: 'list Event in shop' });
   });
 });

@@ -1,32 +1,32 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
-import type { Read } from '../../../../../src/contracts/world.ts';
+import type { RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { variableMissing as analyzer } from '../../../../../src/core/diagnosis/analyzers/container/variable-missing.ts';
-import { openWorld } from '../../../../../src/core/diagnosis/world/world.ts';
-import { facts, judged, says, second } from '../../judged.ts';
+import { createClusterState } from '../../../../../src/core/diagnosis/model/cluster-state/cluster-state.ts';
 import {
+  clusterRecord,
   container,
+  crashLoopStatus,
   deployment,
-  ended,
   log,
-  looping,
-  neverRan,
+  neverAvailable,
   pod,
+  replicaSetName,
   running,
-  setName,
   template,
-  world,
-} from '../../objects.ts';
+  terminatedState,
+} from '../../builders/objects.ts';
+import { analyzeFixture, cartWithNewRevision, verdictEvidence, verdictFacts } from '../../builders/verdicts.ts';
 
 const bare = container({ env: [] });
-const one = (status: Record<string, unknown> = looping('app', 1, 'Error'), containers = [bare]) =>
-  pod('cart-b', { set: setName('cart', 2), containers, statuses: [status] });
-const sick = one();
-const lastGood = { number: 1, replicaSet: setName('cart', 1) };
-const found = { container: 'app', variable: 'DATABASE_URL', lastGood };
-const nameless = 'starting\nconfig: required environment variable is not set\nfatal: exiting with status 1\n';
-const named = 'starting\npanic: environment variable DATABASE_URL not found\n';
-const twoGone = [
+const buildPod = (status: Record<string, unknown> = crashLoopStatus('app', 1, 'Error'), containers = [bare]) =>
+  pod('cart-b', { set: replicaSetName('cart', 2), containers, statuses: [status] });
+const failingPod = buildPod();
+const lastGood = { number: 1, replicaSet: replicaSetName('cart', 1) };
+const expectedFacts = { container: 'app', variable: 'DATABASE_URL', lastGood };
+const unnamedLog = 'starting\nconfig: required environment variable is not set\nfatal: exiting with status 1\n';
+const namedLog = 'starting\npanic: environment variable DATABASE_URL not found\n';
+const twoRemoved = [
   {
     number: 1,
     template: template('cart', [
@@ -42,173 +42,233 @@ const twoGone = [
   { number: 2, template: template('cart', [bare]) },
 ];
 
-const rows: [string, KubeObject[], Read[], unknown][] = [
-  ['sick: the log names it, the revision had it', [...second([bare]), sick], [log(sick, named)], found],
-  ['sick: nobody names it, one disappeared', [...second([bare]), sick], [log(sick, nameless)], found],
-  ['sick: only the current log is there', [...second([bare]), sick], [log(sick, named, false)], found],
+const cases: [string, KubeObject[], RecordedQuery[], unknown][] = [
   [
-    'sick: first revision, the log names it',
-    [...deployment('cart', [{ number: 2, template: template('cart', [bare]) }]), sick],
-    [log(sick, named)],
+    'detects: named in the log and set in the previous revision',
+    [...cartWithNewRevision([bare]), failingPod],
+    [log(failingPod, namedLog)],
+    expectedFacts,
+  ],
+  [
+    'detects: unnamed, with one variable removed',
+    [...cartWithNewRevision([bare]), failingPod],
+    [log(failingPod, unnamedLog)],
+    expectedFacts,
+  ],
+  [
+    'detects: only the current log is available',
+    [...cartWithNewRevision([bare]), failingPod],
+    [log(failingPod, namedLog, false)],
+    expectedFacts,
+  ],
+  [
+    'detects: first revision, the log names it',
+    [...deployment('cart', [{ number: 2, template: template('cart', [bare]) }]), failingPod],
+    [log(failingPod, namedLog)],
     { container: 'app', variable: 'DATABASE_URL' },
   ],
   [
-    'sick: set to an empty value',
-    [...second([container({ env: [{ name: 'DATABASE_URL', value: '' }] })]), sick],
-    [log(sick, named)],
-    found,
+    'detects: set to an empty value',
+    [...cartWithNewRevision([container({ env: [{ name: 'DATABASE_URL', value: '' }] })]), failingPod],
+    [log(failingPod, namedLog)],
+    expectedFacts,
   ],
   [
-    'sick: a settings class names its field',
-    [...second([bare]), sick],
-    [log(sick, '1 validation error for Settings\ndatabase_url\n  Field required [type=missing]')],
-    found,
+    'detects: a pydantic settings field',
+    [...cartWithNewRevision([bare]), failingPod],
+    [log(failingPod, '1 validation error for Settings\ndatabase_url\n  Field required [type=missing]')],
+    expectedFacts,
   ],
   [
-    'sick: envFrom is there, less sure',
-    [...second([container({ env: [], envFrom: [{ configMapRef: { name: 'x' } }] })]), sick],
-    [log(sick, named)],
-    found,
+    'detects: a container with envFrom',
+    [...cartWithNewRevision([container({ env: [], envFrom: [{ configMapRef: { name: 'x' } }] })]), failingPod],
+    [log(failingPod, namedLog)],
+    expectedFacts,
   ],
   [
-    'sick: several named, one disappeared',
-    [...second([bare]), sick],
+    'detects: several named, one removed',
+    [...cartWithNewRevision([bare]), failingPod],
     [
       log(
-        sick,
+        failingPod,
         'Missing required environment variable: CACHE_DIR\nMissing required environment variable: DATABASE_URL',
       ),
     ],
-    found,
+    expectedFacts,
   ],
   [
-    'sick: the last words are in the status',
+    'detects: named in the termination message',
     [
-      ...second([bare]),
-      one(looping('app', 1, 'Error', 3, { lastState: ended(1, 'Error', 9, { message: 'DATABASE_URL must be set' }) })),
+      ...cartWithNewRevision([bare]),
+      buildPod(
+        crashLoopStatus('app', 1, 'Error', 3, {
+          lastState: terminatedState(1, 'Error', 9, { message: 'DATABASE_URL must be set' }),
+        }),
+      ),
     ],
-    [log(sick, '')],
-    found,
+    [log(failingPod, '')],
+    expectedFacts,
   ],
   [
-    'healthy: it is set, so the log means something else',
-    [...second([container()]), sick],
-    [log(sick, named)],
+    'ignores: a variable that is set',
+    [...cartWithNewRevision([container()]), failingPod],
+    [log(failingPod, namedLog)],
     'healthy',
   ],
   [
-    'healthy: it comes from a Secret',
+    'ignores: it comes from a Secret',
     [
-      ...second([
+      ...cartWithNewRevision([
         container({ env: [{ name: 'DATABASE_URL', valueFrom: { secretKeyRef: { name: 'db', key: 'url' } } }] }),
       ]),
-      sick,
+      failingPod,
     ],
-    [log(sick, named)],
+    [log(failingPod, namedLog)],
     'healthy',
   ],
   [
-    'healthy: nobody names it and nothing disappeared',
-    [...second([container()]), sick],
-    [log(sick, nameless)],
+    'ignores: unnamed, with none removed',
+    [...cartWithNewRevision([container()]), failingPod],
+    [log(failingPod, unnamedLog)],
     'healthy',
   ],
   [
-    'healthy: nobody names it and two disappeared',
-    [...deployment('cart', twoGone), sick],
-    [log(sick, nameless)],
+    'ignores: unnamed, with two removed',
+    [...deployment('cart', twoRemoved), failingPod],
+    [log(failingPod, unnamedLog)],
     'healthy',
   ],
   [
-    'healthy: nobody names it, no revision ran',
-    [...second([bare], { available: 0 }, neverRan), sick],
-    [log(sick, nameless)],
+    'ignores: unnamed, with no working revision',
+    [...cartWithNewRevision([bare], { available: 0 }, neverAvailable), failingPod],
+    [log(failingPod, unnamedLog)],
     'healthy',
   ],
   [
-    'healthy: a dependency is down',
-    [...second([bare]), sick],
-    [log(sick, 'dial tcp db:5432: connect: connection refused')],
+    'ignores: a dependency is down',
+    [...cartWithNewRevision([bare]), failingPod],
+    [log(failingPod, 'dial tcp db:5432: connect: connection refused')],
     'healthy',
   ],
   [
-    'healthy: only a warning with a default',
-    [...second([bare]), sick],
-    [log(sick, 'DATABASE_URL is not set, using default\npanic: nil pointer')],
-    'healthy',
-  ],
-  ['healthy: killed, exit 137', [...second([bare]), one(looping('app', 137, 'Error'))], [log(sick, named)], 'healthy'],
-  [
-    'healthy: the command is not there, exit 127',
-    [...second([bare]), one(looping('app', 127, 'Error'))],
-    [log(sick, named)],
-    'healthy',
-  ],
-  ['healthy: OOMKilled', [...second([bare]), one(looping('app', 1, 'OOMKilled'))], [log(sick, named)], 'healthy'],
-  [
-    'borderline: one crash at start, ready since',
-    [...second([bare]), one(running('app', { restartCount: 1, lastState: ended(1, 'Error', 60) }))],
-    [log(sick, named)],
+    'ignores: only a warning with a default',
+    [...cartWithNewRevision([bare]), failingPod],
+    [log(failingPod, 'DATABASE_URL is not set, using default\npanic: nil pointer')],
     'healthy',
   ],
   [
-    'borderline: between two crashes',
-    [...second([bare]), one(running('app', { ready: false, restartCount: 3, lastState: ended(1, 'Error', 8) }))],
-    [log(sick, named)],
-    found,
+    'ignores: killed, exit 137',
+    [...cartWithNewRevision([bare]), buildPod(crashLoopStatus('app', 137, 'Error'))],
+    [log(failingPod, namedLog)],
+    'healthy',
+  ],
+  [
+    'ignores: command not found, exit 127',
+    [...cartWithNewRevision([bare]), buildPod(crashLoopStatus('app', 127, 'Error'))],
+    [log(failingPod, namedLog)],
+    'healthy',
+  ],
+  [
+    'ignores: OOMKilled',
+    [...cartWithNewRevision([bare]), buildPod(crashLoopStatus('app', 1, 'OOMKilled'))],
+    [log(failingPod, namedLog)],
+    'healthy',
+  ],
+  [
+    'edge case: one crash at start, ready since',
+    [
+      ...cartWithNewRevision([bare]),
+      buildPod(running('app', { restartCount: 1, lastState: terminatedState(1, 'Error', 60) })),
+    ],
+    [log(failingPod, namedLog)],
+    'healthy',
+  ],
+  [
+    'edge case: between two crashes',
+    [
+      ...cartWithNewRevision([bare]),
+      buildPod(running('app', { ready: false, restartCount: 3, lastState: terminatedState(1, 'Error', 8) })),
+    ],
+    [log(failingPod, namedLog)],
+    expectedFacts,
   ],
 ];
 
 describe('variable-missing', () => {
-  test.each(rows)('%s', (_, objects, reads, expected) => {
-    expect(facts(judged(analyzer, world(objects, { reads })))).toEqual(expected);
+  test.each(cases)('%s', (_, objects, reads, expected) => {
+    expect(verdictFacts(analyzeFixture(analyzer, clusterRecord(objects, { reads })))).toEqual(expected);
   });
 
-  test('asks for the logs of at most two pods, and of none that is well', () => {
+  test('requests logs from at most two pods, and none from healthy pods', () => {
     const pods = ['a', 'b', 'c'].map((name) =>
-      pod(`cart-${name}`, { set: setName('cart', 2), containers: [bare], statuses: [looping('app', 1, 'Error')] }),
+      pod(`cart-${name}`, {
+        set: replicaSetName('cart', 2),
+        containers: [bare],
+        statuses: [crashLoopStatus('app', 1, 'Error')],
+      }),
     );
-    const [candidate] = second([bare]);
-    const asks = (objects: KubeObject[]) => analyzer.follow?.(openWorld(world(objects)), candidate as KubeObject);
-    expect(asks([...second([bare]), ...pods])).toHaveLength(4);
-    expect(asks([...second([bare]), pod('cart-a', { set: setName('cart', 2), ready: true })])).toEqual([]);
+    const [candidate] = cartWithNewRevision([bare]);
+    const getFollowUps = (objects: KubeObject[]) =>
+      analyzer.followUpQueries?.(createClusterState(clusterRecord(objects)), candidate as KubeObject);
+    expect(getFollowUps([...cartWithNewRevision([bare]), ...pods])).toHaveLength(4);
+    expect(
+      getFollowUps([...cartWithNewRevision([bare]), pod('cart-a', { set: replicaSetName('cart', 2), ready: true })]),
+    ).toEqual([]);
   });
 
-  test('blind without any log; one of the two is enough', () => {
-    const objects = [...second([bare]), sick];
-    expect(judged(analyzer, world(objects))).toMatchObject({
-      is: 'blind',
-      asked: 'previous logs of pod/shop/cart-b app',
-      why: 'not asked',
+  test('requires either the current or the previous log', () => {
+    const objects = [...cartWithNewRevision([bare]), failingPod];
+    expect(analyzeFixture(analyzer, clusterRecord(objects))).toMatchObject({
+      is: 'unknown',
+      source: 'previous logs of pod/shop/cart-b app',
+      reason: 'not collected',
     });
-    const refused: Read = { ...log(sick, ''), answer: { is: 'blind', why: 'forbidden' } };
-    expect(judged(analyzer, world(objects, { reads: [refused] }))).toMatchObject({ is: 'blind', why: 'forbidden' });
-    expect(judged(analyzer, world(objects, { reads: [refused, log(sick, named, false)] })).is).toBe('finding');
+    const refused: RecordedQuery = { ...log(failingPod, ''), result: { is: 'unknown', reason: 'forbidden' } };
+    expect(analyzeFixture(analyzer, clusterRecord(objects, { reads: [refused] }))).toMatchObject({
+      is: 'unknown',
+      reason: 'forbidden',
+    });
+    expect(
+      analyzeFixture(analyzer, clusterRecord(objects, { reads: [refused, log(failingPod, namedLog, false)] })).is,
+    ).toBe('finding');
   });
 
-  test('without ReplicaSets the log must name it', () => {
-    const objects = [...second([bare]), sick];
-    const without = { blind: { ReplicaSet: 'not in the snapshot' } };
-    const read = (text: string) => judged(analyzer, world(objects, { ...without, reads: [log(sick, text)] }));
-    expect(facts(read(named))).toEqual({ container: 'app', variable: 'DATABASE_URL' });
-    expect(read(nameless)).toEqual({ is: 'blind', asked: 'list ReplicaSet in shop', why: 'not in the snapshot' });
+  test('requires a named variable if ReplicaSets are unavailable', () => {
+    const objects = [...cartWithNewRevision([bare]), failingPod];
+    const restricted = { unreadable: { ReplicaSet: 'not in the snapshot' } };
+    const read = (text: string) =>
+      analyzeFixture(analyzer, clusterRecord(objects, { ...restricted, reads: [log(failingPod, text)] }));
+    expect(verdictFacts(read(namedLog))).toEqual({ container: 'app', variable: 'DATABASE_URL' });
+    expect(read(unnamedLog)).toEqual({
+      is: 'unknown',
+      source: 'list ReplicaSet in shop',
+      reason: 'not in the snapshot',
+    });
   });
 
-  test('surer when log and revisions agree, less so when a ConfigMap could hold it', () => {
-    const sure = (containers: Record<string, unknown>[], text: string) => {
-      const verdict = judged(analyzer, world([...second(containers), sick], { reads: [log(sick, text)] }));
-      return verdict.is === 'finding' ? verdict.judgement.confidence : 0;
+  test('raises confidence if the log and revisions agree, and lowers it with envFrom', () => {
+    const getConfidence = (containers: Record<string, unknown>[], text: string) => {
+      const verdict = analyzeFixture(
+        analyzer,
+        clusterRecord([...cartWithNewRevision(containers), failingPod], { reads: [log(failingPod, text)] }),
+      );
+      return verdict.is === 'finding' ? verdict.analysis.confidence : 0;
     };
-    const open = container({ env: [], envFrom: [{ configMapRef: { name: 'x' } }] });
-    expect(sure([bare], named)).toBeGreaterThan(sure([bare], nameless));
-    expect(sure([bare], named)).toBeGreaterThan(sure([open], named));
-    expect(sure([open], named)).toBeGreaterThan(0.7);
+    const withEnvFrom = container({ env: [], envFrom: [{ configMapRef: { name: 'x' } }] });
+    expect(getConfidence([bare], namedLog)).toBeGreaterThan(getConfidence([bare], unnamedLog));
+    expect(getConfidence([bare], namedLog)).toBeGreaterThan(getConfidence([withEnvFrom], namedLog));
+    expect(getConfidence([withEnvFrom], namedLog)).toBeGreaterThan(0.7);
   });
 
   test('evidence quotes the line and names the revision', () => {
-    const text = says(judged(analyzer, world([...second([bare]), sick], { reads: [log(sick, nameless)] })));
+    const text = verdictEvidence(
+      analyzeFixture(
+        analyzer,
+        clusterRecord([...cartWithNewRevision([bare]), failingPod], { reads: [log(failingPod, unnamedLog)] }),
+      ),
+    );
     expect(text).toContain('config: required environment variable is not set');
-    expect(text).toContain('revision 1 had DATABASE_URL and ran, 2 of its pods are available');
+    expect(text).toContain('revision 1 ran with DATABASE_URL set, 2 of its pods are available');
     expect(text).toContain('exit 1');
   });
 });

@@ -1,28 +1,32 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { killedAtShutdown } from '../../../../../src/core/diagnosis/analyzers/lifecycle/killed-at-shutdown.ts';
-import { facts, judged } from '../../judged.ts';
-import { deployment, event, pod, setName, template, world } from '../../objects.ts';
+import { clusterRecord, deployment, event, pod, replicaSetName, template } from '../../builders/objects.ts';
+import { analyzeFixture, verdictFacts } from '../../builders/verdicts.ts';
 
 const cart = deployment('cart', [{ number: 1, template: template('cart') }]);
-const late = (suffix: string, more: Record<string, unknown> = {}): KubeObject =>
+const killEvent = (suffix: string, overrides: Record<string, unknown> = {}): KubeObject =>
   event(
-    pod(`${setName('cart', 1)}-${suffix}`),
+    pod(`${replicaSetName('cart', 1)}-${suffix}`),
     'ExceededGracePeriod',
     'Container runtime did not kill the pod within specified grace period.',
-    more,
+    overrides,
   );
 
 test.each([
-  ['sick: two pods of a rollout', [late('aaaaa'), late('bbbbb')], { terminationGracePeriodSeconds: 30 }],
-  ['borderline: one', [late('aaaaa', { count: 1 })], 'healthy'],
-  ['healthy: hours ago', [late('aaaaa', { last: 9000 }), late('bbbbb', { last: 9000 })], 'healthy'],
-  ['healthy: none', [], 'healthy'],
+  ['detects: two pods of a rollout', [killEvent('aaaaa'), killEvent('bbbbb')], { terminationGracePeriodSeconds: 30 }],
+  ['edge case: a single kill', [killEvent('aaaaa', { count: 1 })], 'healthy'],
+  [
+    'ignores: kills from hours ago',
+    [killEvent('aaaaa', { last: 9000 }), killEvent('bbbbb', { last: 9000 })],
+    'healthy',
+  ],
+  ['ignores: no events', [], 'healthy'],
 ])('%s', (_, events, expected) => {
-  expect(facts(judged(killedAtShutdown, world([...cart, ...events])))).toEqual(expected);
+  expect(verdictFacts(analyzeFixture(killedAtShutdown, clusterRecord([...cart, ...events])))).toEqual(expected);
 });
 
-test('healthy: pods of somebody else', () => {
+test('ignores: pods of another workload', () => {
   const others = ['x', 'y'].map((name) => event(pod(`cart-api-5c9-${name}`), 'ExceededGracePeriod', 'x'));
-  expect(facts(judged(killedAtShutdown, world([...cart, ...others])))).toBe('healthy');
+  expect(verdictFacts(analyzeFixture(killedAtShutdown, clusterRecord([...cart, ...others])))).toBe('healthy');
 });

@@ -1,32 +1,36 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
-import { judgeWorld } from '../../../../../src/core/diagnosis/judge-world.ts';
-import { ago, deployment, pod, setName, template, world } from '../../objects.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import { analyzeCluster } from '../../../../../src/core/diagnosis/engine/analyze-cluster.ts';
+import { ago, clusterRecord, deployment, pod, replicaSetName, template } from '../../builders/objects.ts';
 
-const told = (objects: KubeObject[]) =>
-  judgeWorld(world(objects, { wide: true }), {}).judgements.map((each) => [
-    each.object.name,
-    each.cause.id,
-    each.facts,
+const diagnose = (objects: KubeObject[]) =>
+  analyzeCluster(clusterRecord(objects, { allNamespaces: true }), {}).analyses.map((finding) => [
+    finding.object.name,
+    finding.cause.id,
+    finding.facts,
   ]);
 
 describe('a deleted pod', () => {
   const cart = deployment('cart', [{ number: 1, template: template('cart') }], { spec: { replicas: 1 } });
-  const fresh = pod('cart-b', { set: setName('cart', 1), ready: true });
-  const leaving = (since: number, more: Record<string, unknown> = {}) =>
-    pod('cart-a', { set: setName('cart', 1), metadata: { deletionTimestamp: ago(since), ...more } });
-  const rows: [string, KubeObject[], unknown][] = [
+  const replacement = pod('cart-b', { set: replicaSetName('cart', 1), ready: true });
+  const terminating = (since: number, overrides: Record<string, unknown> = {}) =>
+    pod('cart-a', { set: replicaSetName('cart', 1), metadata: { deletionTimestamp: ago(since), ...overrides } });
+  const cases: [string, KubeObject[], unknown][] = [
     [
-      'sick: a finalizer holds it',
-      [...cart, fresh, leaving(900, { finalizers: ['example.com/x'] })],
+      'detects: blocked by a finalizer',
+      [...cart, replacement, terminating(900, { finalizers: ['example.com/x'] })],
       [['cart', 'pod.stuck-terminating', { finalizers: ['example.com/x'] }]],
     ],
-    ['sick: nobody ends it', [...cart, fresh, leaving(900)], [['cart', 'pod.stuck-terminating', { finalizers: [] }]]],
-    ['healthy: within its grace', [...cart, fresh, leaving(-20)], []],
-    ['borderline: a minute late', [...cart, fresh, leaving(60)], []],
+    [
+      'detects: overdue without finalizers',
+      [...cart, replacement, terminating(900)],
+      [['cart', 'pod.stuck-terminating', { finalizers: [] }]],
+    ],
+    ['ignores: within the grace period', [...cart, replacement, terminating(-20)], []],
+    ['edge case: a minute late', [...cart, replacement, terminating(60)], []],
   ];
-  test.each(rows)('%s', (_, objects, expected) => {
-    expect(told(objects)).toEqual(expected);
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(diagnose(objects)).toEqual(expected);
   });
 });
 
@@ -37,27 +41,27 @@ describe('a deleted namespace', () => {
     metadata: { name: 'old', deletionTimestamp: ago(since) },
     status: { phase: 'Terminating', conditions },
   });
-  const left = {
+  const contentRemaining = {
     type: 'NamespaceContentRemaining',
     status: 'True',
     message: 'Some resources are remaining: queues.example.com has 1 resource instances',
   };
-  const rows: [string, KubeObject[], unknown][] = [
+  const cases: [string, KubeObject[], unknown][] = [
     [
-      'sick: something is left',
-      [namespace(900, [left])],
-      [['old', 'namespace.stuck-terminating', { waits: ['NamespaceContentRemaining'] }]],
+      'detects: remaining content',
+      [namespace(900, [contentRemaining])],
+      [['old', 'namespace.stuck-terminating', { conditions: ['NamespaceContentRemaining'] }]],
     ],
-    ['healthy: what it holds is being cleaned up', [namespace(400, [left])], []],
+    ['ignores: cleanup in progress', [namespace(400, [contentRemaining])], []],
     [
-      'sick: cleaning up fails',
-      [namespace(400, [{ ...left, type: 'NamespaceDeletionContentFailure' }])],
-      [['old', 'namespace.stuck-terminating', { waits: ['NamespaceDeletionContentFailure'] }]],
+      'detects: a cleanup failure',
+      [namespace(400, [{ ...contentRemaining, type: 'NamespaceDeletionContentFailure' }])],
+      [['old', 'namespace.stuck-terminating', { conditions: ['NamespaceDeletionContentFailure'] }]],
     ],
-    ['healthy: it takes its minutes', [namespace(60, [left])], []],
-    ['healthy: it lives', [{ ...namespace(0), metadata: { name: 'old' }, status: { phase: 'Active' } }], []],
+    ['ignores: deleted a minute ago', [namespace(60, [contentRemaining])], []],
+    ['ignores: an active namespace', [{ ...namespace(0), metadata: { name: 'old' }, status: { phase: 'Active' } }], []],
   ];
-  test.each(rows)('%s', (_, objects, expected) => {
-    expect(told(objects)).toEqual(expected);
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(diagnose(objects)).toEqual(expected);
   });
 });

@@ -1,95 +1,110 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
-import type { Read } from '../../../../../src/contracts/world.ts';
-import type { Analyzer } from '../../../../../src/core/diagnosis/analyzer.ts';
-import { addressNamesNoService } from '../../../../../src/core/diagnosis/analyzers/network/address-names-no-service.ts';
+import type { RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { addressPortNotServed } from '../../../../../src/core/diagnosis/analyzers/network/address-port-not-served.ts';
+import { addressServiceNotFound } from '../../../../../src/core/diagnosis/analyzers/network/address-service-not-found.ts';
 import { scaledToZero } from '../../../../../src/core/diagnosis/analyzers/network/scaled-to-zero.ts';
 import { serviceMissing } from '../../../../../src/core/diagnosis/analyzers/network/service-missing.ts';
-import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
-import { reprove } from '../../../../../src/core/diagnosis/reprove.ts';
-import { openWorld } from '../../../../../src/core/diagnosis/world/world.ts';
-import { facts, judged } from '../../judged.ts';
-import { app, cluster, configMap, logOf, object } from '../../network-objects.ts';
-import { container, deployment, event, log, looping, owner, pod, service, setName, template } from '../../objects.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/engine/diagnose.ts';
+import { revalidatePrecondition } from '../../../../../src/core/diagnosis/engine/revalidate.ts';
+import { createClusterState } from '../../../../../src/core/diagnosis/model/cluster-state/cluster-state.ts';
+import type { Analyzer } from '../../../../../src/core/diagnosis/model/types.ts';
+import { app, appLog, cluster, configMap, object } from '../../builders/network.ts';
+import {
+  container,
+  crashLoopStatus,
+  deployment,
+  event,
+  log,
+  owner,
+  pod,
+  replicaSetName,
+  service,
+  template,
+} from '../../builders/objects.ts';
+import { analyzeFixture, verdictFacts } from '../../builders/verdicts.ts';
 
-type Row = [string, KubeObject[], unknown, Read[]?];
+type Row = [string, KubeObject[], unknown, RecordedQuery[]?];
 const table = (analyzer: Analyzer, rows: readonly Row[], kind = 'Deployment') =>
   describe(`${analyzer.id} of ${kind}`, () => {
     test.each(rows)('%s', (_, objects, expected, reads = []) => {
-      expect(facts(judged(analyzer, cluster(objects, { reads }), kind))).toEqual(expected);
+      expect(verdictFacts(analyzeFixture(analyzer, cluster(objects, { reads }), kind))).toEqual(expected);
     });
   });
 
-/** `cart` is judged; `orders` is whom it calls. */
-const calls = (url: string, more = {}) => app('cart', { env: { ORDERS_URL: url }, ...more });
+/** `cart` is the workload under analysis and `orders` is its dependency. */
+const calls = (url: string, overrides = {}) => app('cart', { env: { ORDERS_URL: url }, ...overrides });
 const orders = [...app('orders'), service('orders', 'orders', { ports: [{ port: 80, targetPort: 'http' }] })];
-const said = (text: string) => [logOf('cart', `ERROR ${text}`)];
+const errorLog = (text: string) => [appLog('cart', `ERROR ${text}`)];
 const changed = (from: string, to: string) => {
-  const made = (value: string) => template('cart', [container({ env: [{ name: 'ORDERS_URL', value }] })]);
+  const withUrl = (value: string) => template('cart', [container({ env: [{ name: 'ORDERS_URL', value }] })]);
   return [
     ...deployment('cart', [
-      { number: 1, template: made(from), available: 2 },
-      { number: 2, template: made(to) },
+      { number: 1, template: withUrl(from), available: 2 },
+      { number: 2, template: withUrl(to) },
     ]),
-    pod('cart-b', { set: setName('cart', 2), ready: true }),
+    pod('cart-b', { set: replicaSetName('cart', 2), ready: true }),
   ];
 };
 
-table(addressNamesNoService, [
+table(addressServiceNotFound, [
   [
-    'sick: misspelt',
+    'unhealthy: misspelled name',
     [...calls('http://ordres'), ...orders],
-    { place: 'env ORDERS_URL', host: 'ordres', right: 'orders' },
+    { location: 'env ORDERS_URL', host: 'ordres', suggested: 'orders' },
   ],
   [
-    'sick: it could not be looked up',
+    'unhealthy: the lookup fails',
     [...calls('http://billing:80'), ...orders],
-    { place: 'env ORDERS_URL', host: 'billing' },
-    said('dial tcp: lookup billing on 10.96.0.10:53: no such host'),
+    { location: 'env ORDERS_URL', host: 'billing' },
+    errorLog('dial tcp: lookup billing on 10.96.0.10:53: no such host'),
   ],
   [
-    'sick: the revision before knew a better one',
+    'unhealthy: the previous revision had a valid address',
     [...changed('http://orders', 'http://sales'), ...orders],
-    { place: 'env ORDERS_URL', host: 'sales', right: 'http://orders' },
+    { location: 'env ORDERS_URL', host: 'sales', suggested: 'http://orders' },
   ],
   [
-    'sick: in another namespace',
+    'unhealthy: the Service is in another namespace',
     [
-      ...calls('redis://cache', { pod: 'sick' }),
+      ...calls('redis://cache', { pod: 'unhealthy' }),
       object('Service', 'cache', { spec: { ports: [{ port: 6379 }] } }, 'data'),
     ],
-    { place: 'env ORDERS_URL', host: 'cache', right: 'cache.data' },
+    { location: 'env ORDERS_URL', host: 'cache', suggested: 'cache.data' },
   ],
-  ['healthy: it exists', [...calls('http://orders'), ...orders], 'healthy'],
-  ['healthy: a collector nobody installed', [...calls('http://otel-collector:4317'), ...orders], 'healthy'],
+  ['healthy: the Service exists', [...calls('http://orders'), ...orders], 'healthy'],
+  ['healthy: an optional collector is not installed', [...calls('http://otel-collector:4317'), ...orders], 'healthy'],
   [
-    'healthy: others live well with it, so it is not why this one is sick',
+    'healthy: other workloads work with the same address',
     [
-      ...calls('http://otel-collector:4317', { pod: 'sick' }),
+      ...calls('http://otel-collector:4317', { pod: 'unhealthy' }),
       ...app('web', { env: { OTEL: 'http://otel-collector:4317' } }),
     ],
     'healthy',
   ],
-  ['healthy: the internet', [...calls('https://api.example.com', { pod: 'sick' }), ...orders], 'healthy'],
-  ['healthy: an old edition that nobody misses', [...calls('http://orders-old'), ...orders], 'healthy'],
-  ['borderline: sick, but nobody says for that', [...calls('http://billing', { pod: 'sick' }), ...orders], 'healthy'],
+  ['healthy: external host', [...calls('https://api.example.com', { pod: 'unhealthy' }), ...orders], 'healthy'],
+  ['healthy: a removed Service with no impact', [...calls('http://orders-old'), ...orders], 'healthy'],
+  [
+    'borderline: the pod fails but nothing links that to the address',
+    [...calls('http://billing', { pod: 'unhealthy' }), ...orders],
+    'healthy',
+  ],
 ]);
 
 const routes = configMap('routes', { 'nginx.conf': 'location /orders {\n  proxy_pass http://ordres:80;\n}\n' });
-const gateway = (told = {}) =>
-  app('gateway', { container: { envFrom: [{ configMapRef: { name: 'routes' } }] }, ...told });
+const gateway = (options = {}) =>
+  app('gateway', { container: { envFrom: [{ configMapRef: { name: 'routes' } }] }, ...options });
 table(
-  addressNamesNoService,
+  addressServiceNotFound,
   [
     [
-      'sick: a route of a gateway',
+      'unhealthy: misspelled gateway upstream',
       [routes, ...gateway(), ...orders],
-      { place: 'key nginx.conf', host: 'ordres', right: 'orders' },
+      { location: 'key nginx.conf', host: 'ordres', suggested: 'orders' },
     ],
-    ['healthy: nobody uses it', [routes, ...orders], 'healthy'],
+    ['healthy: the ConfigMap is unused', [routes, ...orders], 'healthy'],
     [
-      'healthy: who uses it is switched off',
+      'healthy: its only consumer is scaled to zero',
       [routes, ...gateway({ spec: { replicas: 0 }, pod: 'none' }), ...orders],
       'healthy',
     ],
@@ -99,61 +114,66 @@ table(
 
 table(addressPortNotServed, [
   [
-    'sick: written out',
+    'unhealthy: explicit port',
     [...calls('http://orders:8080'), ...orders],
-    { place: 'env ORDERS_URL', host: 'orders', port: 8080, right: 80 },
+    { location: 'env ORDERS_URL', host: 'orders', port: 8080, suggested: 80 },
   ],
   [
-    'sick: refused',
+    'unhealthy: default port with connection errors',
     [...calls('https://orders'), ...orders],
-    { place: 'env ORDERS_URL', host: 'orders', port: 443, right: 80 },
-    said('connect to orders:443 failed: i/o timeout'),
+    { location: 'env ORDERS_URL', host: 'orders', port: 443, suggested: 80 },
+    errorLog('connect to orders:443 failed: i/o timeout'),
   ],
   [
-    'sick: changed',
+    'unhealthy: the port changed in the latest revision',
     [...changed('http://orders:80', 'http://orders:81'), ...orders],
-    { place: 'env ORDERS_URL', host: 'orders', port: 81, right: 80 },
+    { location: 'env ORDERS_URL', host: 'orders', port: 81, suggested: 80 },
   ],
-  ['healthy: it fits', [...calls('http://orders:80'), ...orders], 'healthy'],
-  ['healthy: only the scheme implies it, and nobody complains', [...calls('https://orders'), ...orders], 'healthy'],
+  ['healthy: the port matches', [...calls('http://orders:80'), ...orders], 'healthy'],
+  ['healthy: default port without errors', [...calls('https://orders'), ...orders], 'healthy'],
   [
-    'healthy: a headless Service has no ports of its own',
+    'healthy: a headless Service allows any port',
     [...calls('http://orders:8080'), service('orders', 'orders', { clusterIP: 'None', ports: [{ port: 80 }] })],
     'healthy',
   ],
 ]);
 
 const web = app('web', { env: { CART_HOST: 'cart' } });
-const missing = (objects: KubeObject[], reads: Read[] = []) =>
+const listFindings = (objects: KubeObject[], reads: RecordedQuery[] = []) =>
   diagnose(cluster(objects, { reads }), {}, () => []).diagnosis.findings.map(
-    ({ cause, object: { kind, name }, victims }) => [cause.id, kind, name, victims.map((each) => each.name)],
+    ({ cause, object: { kind, name }, affected }) => [cause.id, kind, name, affected.map((item) => item.name)],
   );
 describe(serviceMissing.id, () => {
-  const unknown = (name: string) => logOf(name, 'ERROR getaddrinfo ENOTFOUND cart');
-  const sick = (name: string) => app(name, { env: { CART_HOST: 'cart' }, pod: 'sick' });
-  const set: KubeObject = { ...(app('cart')[0] as KubeObject), kind: 'StatefulSet' };
-  const alone = pod('cart-0', {
+  const nxdomainLog = (name: string) => appLog(name, 'ERROR getaddrinfo ENOTFOUND cart');
+  const unhealthy = (name: string) => app(name, { env: { CART_HOST: 'cart' }, pod: 'unhealthy' });
+  const statefulSet: KubeObject = { ...(app('cart')[0] as KubeObject), kind: 'StatefulSet' };
+  const crashingPod = pod('cart-0', {
     owner: owner('StatefulSet', 'cart'),
-    statuses: [looping('app', 1, 'Error')],
+    statuses: [crashLoopStatus('app', 1, 'Error')],
   });
-  test.each<[string, KubeObject[], Read[], unknown[]]>([
-    ['sick: its workload is there', [...app('cart'), ...web], [], [['service.missing', 'Service', 'cart', []]]],
+  test.each<[string, KubeObject[], RecordedQuery[], unknown[]]>([
     [
-      'sick: two look for it',
-      [...sick('web'), ...sick('api')],
-      [unknown('web'), unknown('api')],
+      'unhealthy: the workload still exists',
+      [...app('cart'), ...web],
+      [],
+      [['service.missing', 'Service', 'cart', []]],
+    ],
+    [
+      'unhealthy: two callers cannot resolve it',
+      [...unhealthy('web'), ...unhealthy('api')],
+      [nxdomainLog('web'), nxdomainLog('api')],
       [['service.missing', 'Service', 'cart', ['api', 'web']]],
     ],
     [
-      'one alone has a wrong address',
-      [...sick('web')],
-      [unknown('web')],
-      [['address.names-no-service', 'Deployment', 'web', []]],
+      'a single caller is reported as having a wrong address',
+      [...unhealthy('web')],
+      [nxdomainLog('web')],
+      [['address.service-not-found', 'Deployment', 'web', []]],
     ],
     [
-      'sick: a set that gives its pods names by it',
+      'unhealthy: a caller uses the governing Service of a StatefulSet',
       [
-        { ...set, spec: { ...(set.spec as object), serviceName: 'cart-all' } },
+        { ...statefulSet, spec: { ...(statefulSet.spec as object), serviceName: 'cart-all' } },
         service('cart'),
         pod('cart-0', { owner: owner('StatefulSet', 'cart'), ready: true }),
         ...app('web', { env: { CART_ADDR: 'cart-0.cart-all:80' } }),
@@ -162,47 +182,56 @@ describe(serviceMissing.id, () => {
       [['service.missing', 'Service', 'cart-all', []]],
     ],
     [
-      'sick: the pods of a set do not find each other',
-      [{ ...set, spec: { ...(set.spec as object), serviceName: 'peers' } }, alone],
-      [log(alone, 'ERROR lookup cart-1.peers.shop.svc.cluster.local: no such host')],
+      'unhealthy: StatefulSet pods cannot resolve each other',
+      [{ ...statefulSet, spec: { ...(statefulSet.spec as object), serviceName: 'peers' } }, crashingPod],
+      [log(crashingPod, 'ERROR lookup cart-1.peers.shop.svc.cluster.local: no such host')],
       [['service.missing', 'Service', 'peers', ['cart']]],
     ],
     [
-      'healthy: two sets name one that neither needs',
+      'healthy: two StatefulSets refer to an unused governing Service',
       ['cart', 'basket'].flatMap((name) => [
-        { ...set, metadata: { ...set.metadata, name }, spec: { ...(set.spec as object), serviceName: 'peers' } },
+        {
+          ...statefulSet,
+          metadata: { ...statefulSet.metadata, name },
+          spec: { ...(statefulSet.spec as object), serviceName: 'peers' },
+        },
         pod(`${name}-0`, { owner: owner('StatefulSet', name), ready: true }),
       ]),
       [],
       [],
     ],
-    ['healthy: nobody calls it', [...app('cart'), ...app('web')], [], []],
-    ['healthy: a Service of another name leads to it', [...app('cart'), ...web, service('basket', 'cart')], [], []],
+    ['healthy: no callers', [...app('cart'), ...app('web')], [], []],
+    ['healthy: another Service selects the workload', [...app('cart'), ...web, service('basket', 'cart')], [], []],
   ])('%s', (_, objects, reads, expected) => {
-    expect(missing(objects, reads)).toEqual(expected);
+    expect(listFindings(objects, reads)).toEqual(expected);
   });
 
-  test('it is proven again as long as it is missing', () => {
+  test('revalidates until the Service is created', () => {
     const record = cluster([...app('cart'), ...web]);
-    const [claim] = diagnose(record, {}, () => []).judgements.map(
-      ({ analyzer, version, object: at, cause, facts: is }) => ({
+    const [precondition] = diagnose(record, {}, () => []).analyses.map(
+      ({ analyzer, version, object: target, cause, facts: findingFacts }) => ({
         analyzer,
         version,
-        object: at,
+        object: target,
         cause: cause.id,
-        facts: is,
+        facts: findingFacts,
       }),
     );
-    if (claim === undefined) throw new Error('nothing found');
-    expect(reprove(claim, record)).toEqual({ is: 'holds' });
-    expect(reprove(claim, cluster([...app('cart'), ...web, service('cart')])).is).toBe('gone');
+    if (precondition === undefined) throw new Error('expected a finding');
+    expect(revalidatePrecondition(precondition, record)).toEqual({ is: 'valid' });
+    expect(revalidatePrecondition(precondition, cluster([...app('cart'), ...web, service('cart')])).is).toBe('gone');
   });
 });
 
-const off = app('cart', { pod: 'none', spec: { replicas: 0 } });
-const down = event(off[0] as KubeObject, 'ScalingReplicaSet', 'Scaled down replica set cart-6f to 0 from 3', {
-  type: 'Normal',
-});
+const scaledDown = app('cart', { pod: 'none', spec: { replicas: 0 } });
+const scaleDownEvent = event(
+  scaledDown[0] as KubeObject,
+  'ScalingReplicaSet',
+  'Scaled down replica set cart-6f to 0 from 3',
+  {
+    type: 'Normal',
+  },
+);
 const scaler = (kind: string) =>
   object('HorizontalPodAutoscaler', 'h', {
     metadata: { ownerReferences: [owner(kind, 'x')] },
@@ -212,36 +241,40 @@ const ingress = object('Ingress', 'i', {
   spec: { defaultBackend: { service: { name: 'cart', port: { number: 80 } } } },
 });
 table(scaledToZero, [
-  ['sick: others call it', [...off, ...web, service('cart')], { service: 'cart' }],
-  ['sick: just now, with a route to it', [...off, ingress, down, service('cart')], { service: 'cart' }],
-  ['healthy: parked with its route', [...off, ingress, service('cart')], 'healthy'],
-  ['healthy: nobody calls it', [...off, service('cart')], 'healthy'],
+  ['unhealthy: has callers', [...scaledDown, ...web, service('cart')], { service: 'cart' }],
   [
-    'healthy: others serve in its place',
-    [...off, ...web, ...app('cart2', { labels: { app: 'cart' } }), service('cart')],
+    'unhealthy: has a route and was scaled down recently',
+    [...scaledDown, ingress, scaleDownEvent, service('cart')],
+    { service: 'cart' },
+  ],
+  ['healthy: has a route but no recent scale-down', [...scaledDown, ingress, service('cart')], 'healthy'],
+  ['healthy: no callers', [...scaledDown, service('cart')], 'healthy'],
+  [
+    'healthy: another workload backs the Service',
+    [...scaledDown, ...web, ...app('cart2', { labels: { app: 'cart' } }), service('cart')],
     'healthy',
   ],
-  ['healthy: scaled by demand', [...off, ...web, service('cart'), scaler('ScaledObject')], 'healthy'],
-  ['healthy: it runs', [...app('cart'), ...web, service('cart')], 'healthy'],
+  ['healthy: scaled by KEDA', [...scaledDown, ...web, service('cart'), scaler('ScaledObject')], 'healthy'],
+  ['healthy: running', [...app('cart'), ...web, service('cart')], 'healthy'],
 ]);
 
-test('it goes back to as many as it had', () => {
-  const verdict = judged(scaledToZero, cluster([...off, ...web, down, service('cart')]));
-  expect(verdict).toMatchObject({ judgement: { remedies: [{ id: 'workload.scale', params: { replicas: 3 } }] } });
+test('recommends the previous replica count', () => {
+  const verdict = analyzeFixture(scaledToZero, cluster([...scaledDown, ...web, scaleDownEvent, service('cart')]));
+  expect(verdict).toMatchObject({ analysis: { recommendations: [{ id: 'workload.scale', params: { replicas: 3 } }] } });
 });
 
-test('where the port stands by itself, that is what to correct', () => {
+test('recommends changing the port variable when it is separate from the host', () => {
   const record = cluster([...app('cart', { env: { ORDERS_HOST: 'orders', ORDERS_PORT: '81' } }), ...orders]);
-  const verdict = judged(addressPortNotServed, record);
-  const says = 'Correct ORDERS_PORT in cart: port 80 of orders instead of 81';
-  expect(verdict).toMatchObject({ judgement: { remedies: [{ id: 'workload.set-env', says }] } });
+  const verdict = analyzeFixture(addressPortNotServed, record);
+  const message = 'Correct ORDERS_PORT in cart: use port 80 of orders instead of 81';
+  expect(verdict).toMatchObject({ analysis: { recommendations: [{ id: 'workload.set-env', message }] } });
 });
 
-test('of many who are well and name a peer nobody installed, few are asked for their logs', () => {
-  const many = Array.from({ length: 30 }, (_, at) =>
-    app(`app${at}`, { env: { OTEL: 'http://collector:4317' } }),
+test('limits log queries for healthy workloads with an optional dependency', () => {
+  const workloads = Array.from({ length: 30 }, (_, index) =>
+    app(`app${index}`, { env: { OTEL: 'http://collector:4317' } }),
   ).flat();
-  const world = openWorld(cluster([...many, ...orders]));
-  const asks = many.flatMap((each) => addressNamesNoService.follow?.(world, each) ?? []);
-  expect(asks.length).toBeLessThan(5);
+  const clusterState = createClusterState(cluster([...workloads, ...orders]));
+  const queries = workloads.flatMap((item) => addressServiceNotFound.followUpQueries?.(clusterState, item) ?? []);
+  expect(queries.length).toBeLessThan(5);
 });

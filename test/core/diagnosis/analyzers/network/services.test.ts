@@ -1,38 +1,38 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
-import type { Read } from '../../../../../src/contracts/world.ts';
-import type { Analyzer } from '../../../../../src/core/diagnosis/analyzer.ts';
+import type { RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { externalNameUnknown } from '../../../../../src/core/diagnosis/analyzers/network/external-name-unknown.ts';
-import { hasNoWorkload } from '../../../../../src/core/diagnosis/analyzers/network/has-no-workload.ts';
 import { loadBalancerPending } from '../../../../../src/core/diagnosis/analyzers/network/load-balancer-pending.ts';
 import { selectorMatchesNothing } from '../../../../../src/core/diagnosis/analyzers/network/selector-matches-nothing.ts';
-import { selectsUnlikeWorkloads } from '../../../../../src/core/diagnosis/analyzers/network/selects-unlike-workloads.ts';
+import { selectorTooBroad } from '../../../../../src/core/diagnosis/analyzers/network/selector-too-broad.ts';
+import { serviceWithoutWorkload } from '../../../../../src/core/diagnosis/analyzers/network/service-without-workload.ts';
 import { targetPortNotServed } from '../../../../../src/core/diagnosis/analyzers/network/target-port-not-served.ts';
-import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
-import { facts, judged } from '../../judged.ts';
-import { app, cluster, logOf, namespace, object } from '../../network-objects.ts';
-import { AT, ago, container, event, pod, service } from '../../objects.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/engine/diagnose.ts';
+import type { Analyzer } from '../../../../../src/core/diagnosis/model/types.ts';
+import { app, appLog, cluster, namespace, object } from '../../builders/network.ts';
+import { AT, ago, container, event, pod, service } from '../../builders/objects.ts';
+import { analyzeFixture, verdictFacts } from '../../builders/verdicts.ts';
 
-type Row = [string, KubeObject[], unknown, Read[]?];
+type Row = [string, KubeObject[], unknown, RecordedQuery[]?];
 const table = (analyzer: Analyzer, rows: readonly Row[]) =>
   describe(analyzer.id, () => {
     test.each(rows)('%s', (_, objects, expected, reads = []) => {
-      expect(facts(judged(analyzer, cluster(objects, { reads }), 'Service'))).toEqual(expected);
+      expect(verdictFacts(analyzeFixture(analyzer, cluster(objects, { reads }), 'Service'))).toEqual(expected);
     });
   });
 
 const web = app('web', { env: { CART_URL: 'http://cart' } });
-const refused = [logOf('web', 'level=error msg="dial tcp: lookup cart: connect to cart:80: connection refused"')];
+const refused = [appLog('web', 'level=error msg="dial tcp: lookup cart: connect to cart:80: connection refused"')];
 const canary = service('cart', 'cart', { selector: { app: 'cart', track: 'canary' } });
 
 table(selectorMatchesNothing, [
   [
-    'sick: one letter off',
+    'unhealthy: misspelled label value',
     [...app('cart'), service('cart', 'catr')],
     { selector: { app: 'catr' }, labels: { app: 'cart' } },
   ],
   [
-    'sick: one label of two',
+    'unhealthy: one of two labels differs',
     [
       ...app('cart', { labels: { tier: 'back' } }),
       service('cart', 'cart', { selector: { app: 'cart', tier: 'backend' } }),
@@ -40,17 +40,17 @@ table(selectorMatchesNothing, [
     { selector: { app: 'cart', tier: 'backend' }, labels: { app: 'cart', tier: 'back' } },
   ],
   [
-    'sick: another name, and somebody calls it',
+    'unhealthy: the workload has another name and the Service has callers',
     [...app('basket'), ...web, service('cart', 'baskets')],
     { selector: { app: 'baskets' }, labels: { app: 'basket' } },
   ],
-  ['healthy: it fits', [...app('cart'), service('cart')], 'healthy'],
-  ['healthy: pods are yet to come', [...app('cart', { pod: 'none' }), service('cart')], 'healthy'],
+  ['healthy: the selector matches', [...app('cart'), service('cart')], 'healthy'],
+  ['healthy: pods are not created yet', [...app('cart', { pod: 'none' }), service('cart')], 'healthy'],
   ['healthy: scaled to zero', [...app('cart', { pod: 'none', spec: { replicas: 0 } }), service('cart')], 'healthy'],
   ['healthy: no selector', [...app('cart'), service('cart', 'x', { selector: null })], 'healthy'],
-  ['healthy: nobody is like it', [...app('search'), service('cart')], 'healthy'],
+  ['healthy: no similar workload', [...app('search'), service('cart')], 'healthy'],
   [
-    'healthy: for a canary nobody runs, beside the Service that serves',
+    'healthy: idle canary Service next to the main Service',
     [...app('cart'), canary, service('cart-all', 'cart')],
     'healthy',
   ],
@@ -64,7 +64,7 @@ table(selectorMatchesNothing, [
     'healthy',
   ],
   [
-    'borderline: made a moment ago',
+    'borderline: just created',
     [
       ...app('cart'),
       { ...service('cart', 'catr'), metadata: { name: 'cart', namespace: 'shop', creationTimestamp: ago(20) } },
@@ -79,25 +79,21 @@ const endpoints = (...names: readonly string[]): KubeObject =>
     endpoints: names.map((name) => ({ targetRef: { kind: 'Pod', name } })),
   });
 test.each<[string, KubeObject[], unknown]>([
-  ['nobody else has seen them', [], 'healthy'],
-  ['its endpoints are none', [endpoints()], { selector: { app: 'catr' }, labels: { app: 'cart' } }],
-  ['it has endpoints', [endpoints('catr-0')], 'healthy'],
-])('a selector, where pods may not be listed: %s', (_, slices, expected) => {
-  const record = cluster([...app('cart'), service('cart', 'catr'), ...slices], { blind: { Pod: 'forbidden' } });
-  expect(facts(judged(selectorMatchesNothing, record, 'Service'))).toEqual(expected);
+  ['no EndpointSlice', [], 'healthy'],
+  ['empty EndpointSlice', [endpoints()], { selector: { app: 'catr' }, labels: { app: 'cart' } }],
+  ['has endpoints', [endpoints('catr-0')], 'healthy'],
+])('selector analysis without permission to list pods: %s', (_, slices, expected) => {
+  const record = cluster([...app('cart'), service('cart', 'catr'), ...slices], { unreadable: { Pod: 'forbidden' } });
+  expect(verdictFacts(analyzeFixture(selectorMatchesNothing, record, 'Service'))).toEqual(expected);
 });
 
-table(hasNoWorkload, [
-  ['sick: called, and nothing like it runs', [...web, service('cart')], { selector: { app: 'cart' } }],
-  ['sick: its callers say so', [...web, service('cart')], { selector: { app: 'cart' } }, refused],
-  ['healthy: nobody calls it', [...app('search'), service('cart')], 'healthy'],
+table(serviceWithoutWorkload, [
+  ['unhealthy: has callers and no similar workload', [...web, service('cart')], { selector: { app: 'cart' } }],
+  ['unhealthy: callers log errors', [...web, service('cart')], { selector: { app: 'cart' } }, refused],
+  ['healthy: no callers', [...app('search'), service('cart')], 'healthy'],
+  ['healthy: a wrong selector is a different cause', [...web, ...app('cart'), service('cart', 'catr')], 'healthy'],
   [
-    'healthy: the selector is wrong, which is another cause',
-    [...web, ...app('cart'), service('cart', 'catr')],
-    'healthy',
-  ],
-  [
-    'healthy: an operator keeps it',
+    'healthy: managed by an operator',
     [
       ...web,
       {
@@ -114,27 +110,27 @@ table(hasNoWorkload, [
 ]);
 
 const ports = (list: Record<string, unknown>[]) => ({ container: { ports: list, readinessProbe: undefined } });
-const to = (port: Record<string, unknown>) => service('cart', 'cart', { ports: [{ port: 80, ...port }] });
+const serviceWithPort = (port: Record<string, unknown>) => service('cart', 'cart', { ports: [{ port: 80, ...port }] });
 table(targetPortNotServed, [
   [
-    'sick: a name no container has',
-    [...app('cart'), to({ targetPort: 'htpp' })],
-    { port: 80, targetPort: 'htpp', rightPort: 'http' },
+    'unhealthy: unknown port name',
+    [...app('cart'), serviceWithPort({ targetPort: 'htpp' })],
+    { port: 80, targetPort: 'htpp', suggestedPort: 'http' },
   ],
   [
-    'sick: a number',
-    [...app('cart'), ...web, to({ targetPort: 8081 })],
-    { port: 80, targetPort: 8081, rightPort: 8080 },
+    'unhealthy: wrong port number',
+    [...app('cart'), ...web, serviceWithPort({ targetPort: 8081 })],
+    { port: 80, targetPort: 8081, suggestedPort: 8080 },
   ],
   [
-    'sick: no target, so the same number',
-    [...app('cart'), ...web, to({})],
-    { port: 80, targetPort: 80, rightPort: 8080 },
+    'unhealthy: targetPort defaults to the Service port',
+    [...app('cart'), ...web, serviceWithPort({})],
+    { port: 80, targetPort: 80, suggestedPort: 8080 },
   ],
   [
-    'sick: the protocol',
-    [...app('cart'), to({ targetPort: 8080, protocol: 'UDP' })],
-    { port: 80, targetPort: 8080, rightPort: 8080, rightProtocol: 'TCP' },
+    'unhealthy: wrong protocol',
+    [...app('cart'), serviceWithPort({ targetPort: 8080, protocol: 'UDP' })],
+    { port: 80, targetPort: 8080, suggestedPort: 8080, suggestedProtocol: 'TCP' },
   ],
   [
     'healthy: both protocols on one port, one of them declared',
@@ -149,31 +145,31 @@ table(targetPortNotServed, [
     ],
     'healthy',
   ],
-  ['healthy: by name', [...app('cart'), to({ targetPort: 'http' })], 'healthy'],
-  ['healthy: by number', [...app('cart'), to({ targetPort: 8080 })], 'healthy'],
+  ['healthy: by name', [...app('cart'), serviceWithPort({ targetPort: 'http' })], 'healthy'],
+  ['healthy: by number', [...app('cart'), serviceWithPort({ targetPort: 8080 })], 'healthy'],
   [
-    'sick: no probe, but the port of the Service is the one declared',
+    'unhealthy: no probe, but the declared port equals the Service port',
     [
       ...app('cart', { container: { readinessProbe: undefined } }),
       service('cart', 'cart', { ports: [{ port: 8080, targetPort: 9999 }] }),
     ],
-    { port: 8080, targetPort: 9999, rightPort: 8080 },
+    { port: 8080, targetPort: 9999, suggestedPort: 8080 },
   ],
   [
-    'sick: no probe, but somebody changed it today',
-    [...app('cart', { container: { readinessProbe: undefined } }), to({ targetPort: 3000 })],
-    { port: 80, targetPort: 3000, rightPort: 8080 },
+    'unhealthy: no probe, but targetPort changed recently',
+    [...app('cart', { container: { readinessProbe: undefined } }), serviceWithPort({ targetPort: 3000 })],
+    { port: 80, targetPort: 3000, suggestedPort: 8080 },
     [
       {
-        ask: { verb: 'signals', of: 'changes' },
-        answer: {
+        query: { verb: 'signals', of: 'changes' },
+        result: {
           is: 'changes',
           items: [
             {
               at: AT,
               by: 'kubectl-edit',
               object: { kind: 'Service', namespace: 'shop', name: 'cart' },
-              says: 'changed',
+              message: 'changed',
               fields: ['spec.ports[80].targetPort'],
             },
           ],
@@ -182,92 +178,108 @@ table(targetPortNotServed, [
     ],
   ],
   [
-    'healthy: no probe proves the declared port, which may be the one that is wrong',
-    [...app('cart', { container: { readinessProbe: undefined } }), to({ targetPort: 3000 })],
+    'healthy: no probe confirms the declared port',
+    [...app('cart', { container: { readinessProbe: undefined } }), serviceWithPort({ targetPort: 3000 })],
     'healthy',
   ],
   [
-    'healthy: a port for peers that nobody declared, beside one for probes',
+    'healthy: undeclared port next to a probe port',
     [...app('cart'), service('cart', 'cart', { ports: [{ port: 443, targetPort: 9443 }] })],
     'healthy',
   ],
-  ['healthy: nothing is declared', [...app('cart', ports([])), to({ targetPort: 9000 })], 'healthy'],
-  ['healthy: served, not declared', [...app('cart', { env: { PORT: '9000' } }), to({ targetPort: 9000 })], 'healthy'],
+  ['healthy: no declared ports', [...app('cart', ports([])), serviceWithPort({ targetPort: 9000 })], 'healthy'],
   [
-    'healthy: another Service leads to the declared port',
-    [...app('cart'), to({ targetPort: 9000 }), service('cart-http', 'cart')],
+    'healthy: the port is set in a variable',
+    [...app('cart', { env: { PORT: '9000' } }), serviceWithPort({ targetPort: 9000 })],
     'healthy',
   ],
   [
-    'sick: the same, and callers are refused',
-    [...app('cart'), ...web, to({ targetPort: 9000 }), service('cart-http', 'cart')],
-    { port: 80, targetPort: 9000, rightPort: 8080 },
+    'healthy: another Service targets the declared port',
+    [...app('cart'), serviceWithPort({ targetPort: 9000 }), service('cart-http', 'cart')],
+    'healthy',
+  ],
+  [
+    'unhealthy: another Service targets the declared port, but connections are refused',
+    [...app('cart'), ...web, serviceWithPort({ targetPort: 9000 }), service('cart-http', 'cart')],
+    { port: 80, targetPort: 9000, suggestedPort: 8080 },
     refused,
   ],
   [
-    'healthy: the new revision brings the port',
+    'healthy: the new revision adds the port',
     [
       ...app('cart'),
       pod('cart-new', { ready: true, containers: [container({ ports: [{ name: 'web', containerPort: 8080 }] })] }),
-      to({ targetPort: 'web' }),
+      serviceWithPort({ targetPort: 'web' }),
     ],
     'healthy',
   ],
 ]);
 
-const shared = (name: string, image: string, port?: number) =>
+const appWithSharedLabel = (name: string, image: string, port?: number) =>
   app(name, {
     labels: { app: name, part: 'shop' },
     container: { image, ports: port === undefined ? [] : [{ containerPort: port }] },
   });
-const wide = service('cart', 'cart', { selector: { part: 'shop' }, ports: [{ port: 80, targetPort: 8080 }] });
-table(selectsUnlikeWorkloads, [
+const broadService = service('cart', 'cart', { selector: { part: 'shop' }, ports: [{ port: 80, targetPort: 8080 }] });
+table(selectorTooBroad, [
   [
-    'sick: a label both have',
-    [...shared('cart', 'x/cart:1', 8080), ...shared('worker', 'x/worker:1', 9100), wide],
-    { own: 'cart', stranger: 'worker' },
+    'unhealthy: the selector uses a shared label',
+    [
+      ...appWithSharedLabel('cart', 'x/cart:1', 8080),
+      ...appWithSharedLabel('worker', 'x/worker:1', 9100),
+      broadService,
+    ],
+    { intended: 'cart', unrelated: 'worker' },
   ],
   [
-    'sick: the other declares nothing',
-    [...shared('cart', 'x/cart:1', 8080), ...shared('worker', 'x/worker:1'), wide],
-    { own: 'cart', stranger: 'worker' },
+    'unhealthy: the other workload declares no ports',
+    [...appWithSharedLabel('cart', 'x/cart:1', 8080), ...appWithSharedLabel('worker', 'x/worker:1'), broadService],
+    { intended: 'cart', unrelated: 'worker' },
   ],
   [
     'healthy: two versions',
-    [...shared('cart', 'x/cart:1', 8080), ...shared('canary', 'x/cart:2', 8081), wide],
+    [...appWithSharedLabel('cart', 'x/cart:1', 8080), ...appWithSharedLabel('canary', 'x/cart:2', 8081), broadService],
     'healthy',
   ],
-  ['healthy: both serve it', [...shared('cart', 'x/cart:1', 8080), ...shared('web', 'x/web:1', 8080), wide], 'healthy'],
   [
-    'healthy: its own label',
-    [...shared('cart', 'x/cart:1', 8080), ...shared('worker', 'x/worker:1', 9100), service('cart')],
+    'healthy: both workloads expose the port',
+    [...appWithSharedLabel('cart', 'x/cart:1', 8080), ...appWithSharedLabel('web', 'x/web:1', 8080), broadService],
+    'healthy',
+  ],
+  [
+    'healthy: the selector uses a unique label',
+    [
+      ...appWithSharedLabel('cart', 'x/cart:1', 8080),
+      ...appWithSharedLabel('worker', 'x/worker:1', 9100),
+      service('cart'),
+    ],
     'healthy',
   ],
 ]);
 
-const balanced = (name: string, more: Record<string, unknown> = {}): KubeObject => ({
+const loadBalancer = (name: string, overrides: Record<string, unknown> = {}): KubeObject => ({
   ...service(name, name, { type: 'LoadBalancer' }),
   status: { loadBalancer: {} },
-  ...more,
+  ...overrides,
 });
 table(loadBalancerPending, [
   [
-    'sick: the cloud refuses',
+    'unhealthy: the cloud provider reports an error',
     [
-      balanced('cart'),
-      event(balanced('cart'), 'SyncLoadBalancerFailed', 'Error syncing load balancer: quota exceeded'),
+      loadBalancer('cart'),
+      event(loadBalancer('cart'), 'SyncLoadBalancerFailed', 'Error syncing load balancer: quota exceeded'),
     ],
     { refused: true },
   ],
   [
-    'sick: others have theirs',
-    [balanced('cart'), balanced('web', { status: { loadBalancer: { ingress: [{ ip: '192.0.2.7' }] } } })],
+    'unhealthy: other Services have load balancers',
+    [loadBalancer('cart'), loadBalancer('web', { status: { loadBalancer: { ingress: [{ ip: '192.0.2.7' }] } } })],
     { refused: false },
   ],
-  ['healthy: a cluster without load balancers', [balanced('cart'), balanced('web')], 'healthy'],
+  ['healthy: a cluster without load balancers', [loadBalancer('cart'), loadBalancer('web')], 'healthy'],
   [
-    'healthy: it has one',
-    [balanced('cart', { status: { loadBalancer: { ingress: [{ hostname: 'x.example' }] } } })],
+    'healthy: has an address',
+    [loadBalancer('cart', { status: { loadBalancer: { ingress: [{ hostname: 'x.example' }] } } })],
     'healthy',
   ],
 ]);
@@ -276,22 +288,22 @@ const alias = (externalName: string) =>
   service('cart', 'cart', { type: 'ExternalName', externalName, selector: undefined });
 table(externalNameUnknown, [
   [
-    'sick: no such Service',
+    'unhealthy: no such Service',
     [alias('carts.data.svc.cluster.local'), object('Service', 'cart', { spec: {} }, 'data'), namespace('data')],
     { externalName: 'carts.data.svc.cluster.local' },
   ],
   [
-    'healthy: it is there',
+    'healthy: the Service exists',
     [alias('cart.data.svc.cluster.local'), object('Service', 'cart', { spec: {} }, 'data')],
     'healthy',
   ],
-  ['healthy: the internet', [alias('db.example.com')], 'healthy'],
+  ['healthy: external host', [alias('db.example.com')], 'healthy'],
 ]);
 
-test('those who call the Service suffer from it', () => {
-  const sick = app('web', { env: { CART_URL: 'http://cart' }, pod: 'sick' });
-  const { diagnosis } = diagnose(cluster([...sick, ...app('cart'), service('cart', 'catr')]), {}, () => []);
-  expect(diagnosis.findings.map(({ object, victims }) => [object.kind, victims.map((each) => each.name)])).toEqual([
-    ['Service', ['web']],
-  ]);
+test('lists the callers of the Service as affected', () => {
+  const unhealthy = app('web', { env: { CART_URL: 'http://cart' }, pod: 'unhealthy' });
+  const { diagnosis } = diagnose(cluster([...unhealthy, ...app('cart'), service('cart', 'catr')]), {}, () => []);
+  expect(
+    diagnosis.findings.map(({ object, affected }) => [object.kind, affected.map((workload) => workload.name)]),
+  ).toEqual([['Service', ['web']]]);
 });

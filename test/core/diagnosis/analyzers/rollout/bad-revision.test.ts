@@ -1,28 +1,28 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { badRevision as analyzer } from '../../../../../src/core/diagnosis/analyzers/rollout/bad-revision.ts';
-import { facts, judged, says, second } from '../../judged.ts';
 import {
   ago,
+  clusterRecord,
   container,
+  crashLoopStatus,
   deployment,
-  looping,
-  neverRan,
+  neverAvailable,
   pod,
+  replicaSetName,
   running,
-  setName,
   template,
   waiting,
-  world,
-} from '../../objects.ts';
+} from '../../builders/objects.ts';
+import { analyzeFixture, cartWithNewRevision, verdictEvidence, verdictFacts } from '../../builders/verdicts.ts';
 
-const fresh = container({ image: 'registry.example/shop/cart:2.0.0' });
-const one = (status: Record<string, unknown>, more: Parameters<typeof pod>[1] = {}) =>
-  pod('cart-b', { set: setName('cart', 2), containers: [fresh], statuses: [status], ...more });
-const old = pod('cart-a', { set: setName('cart', 1), ready: true });
-const crash = one(looping('app', 1, 'Error'));
-const lastGood = { number: 1, replicaSet: setName('cart', 1) };
-const found = (symptom: string) => ({ revision: 2, symptom, lastGood });
+const updated = container({ image: 'registry.example/shop/cart:2.0.0' });
+const buildPod = (status: Record<string, unknown>, overrides: Parameters<typeof pod>[1] = {}) =>
+  pod('cart-b', { set: replicaSetName('cart', 2), containers: [updated], statuses: [status], ...overrides });
+const old = pod('cart-a', { set: replicaSetName('cart', 1), ready: true });
+const crash = buildPod(crashLoopStatus('app', 1, 'Error'));
+const lastGood = { number: 1, replicaSet: replicaSetName('cart', 1) };
+const expectedFacts = (symptom: string) => ({ revision: 2, symptom, lastGood });
 const conditions = (available: string, since: number, reason = 'ReplicaSetUpdated', status = 'True') => ({
   status: {
     conditions: [
@@ -31,64 +31,84 @@ const conditions = (available: string, since: number, reason = 'ReplicaSetUpdate
     ],
   },
 });
-const three = [
+const threeRevisions = [
   { number: 1, template: template('cart'), available: 2 },
   { number: 2, template: template('cart', [container({ image: 'x:1' })]), available: 0 },
-  { number: 3, template: template('cart', [fresh]) },
+  { number: 3, template: template('cart', [updated]) },
 ];
 
-const rows: [string, KubeObject[], unknown][] = [
-  ['sick: crashes, the old pods run', [...second([fresh]), crash, old], found('crash')],
+const cases: [string, KubeObject[], unknown][] = [
   [
-    'sick: image cannot be pulled',
-    [...second([fresh]), one(waiting('app', 'ImagePullBackOff', 'x')), old],
-    found('image'),
+    'detects: new pods crash while old pods are healthy',
+    [...cartWithNewRevision([updated]), crash, old],
+    expectedFacts('crash'),
   ],
   [
-    'sick: configuration error',
-    [...second([fresh]), one(waiting('app', 'CreateContainerConfigError', 'secret "x" not found')), old],
-    found('config'),
+    'detects: image cannot be pulled',
+    [...cartWithNewRevision([updated]), buildPod(waiting('app', 'ImagePullBackOff', 'x')), old],
+    expectedFacts('image'),
   ],
   [
-    'sick: not ready for minutes',
-    [...second([fresh]), one(running('app', { ready: false }), { readySince: 300 }), old],
-    found('not-ready'),
+    'detects: configuration error',
+    [
+      ...cartWithNewRevision([updated]),
+      buildPod(waiting('app', 'CreateContainerConfigError', 'secret "x" not found')),
+      old,
+    ],
+    expectedFacts('config'),
   ],
   [
-    'sick: the good one is two back',
-    [...deployment('cart', three), pod('cart-c', { set: setName('cart', 3), statuses: [looping('app', 1, 'Error')] })],
+    'detects: not ready for minutes',
+    [...cartWithNewRevision([updated]), buildPod(running('app', { ready: false }), { readySince: 300 }), old],
+    expectedFacts('not-ready'),
+  ],
+  [
+    'detects: the last working revision is two revisions back',
+    [
+      ...deployment('cart', threeRevisions),
+      pod('cart-c', { set: replicaSetName('cart', 3), statuses: [crashLoopStatus('app', 1, 'Error')] }),
+    ],
     { revision: 3, symptom: 'crash', lastGood },
   ],
   [
-    'sick: Recreate, available until it came',
-    [...second([fresh], { available: 0, replicas: 0 }, conditions('False', 620)), crash],
-    found('crash'),
+    'detects: Recreate strategy, available until the rollout',
+    [...cartWithNewRevision([updated], { available: 0, replicas: 0 }, conditions('False', 620)), crash],
+    expectedFacts('crash'),
   ],
   [
-    'sick: a crash loop that counts as complete',
-    [...second([fresh], { available: 0, replicas: 0 }, conditions('False', 500, 'NewReplicaSetAvailable')), crash],
-    found('crash'),
-  ],
-  [
-    'sick: several symptoms, the earliest in a start wins',
+    'detects: a crash loop that counts as complete',
     [
-      ...second([fresh]),
+      ...cartWithNewRevision(
+        [updated],
+        { available: 0, replicas: 0 },
+        conditions('False', 500, 'NewReplicaSetAvailable'),
+      ),
       crash,
-      pod('cart-c', { set: setName('cart', 2), statuses: [waiting('app', 'ErrImagePull', 'x')] }),
     ],
-    found('image'),
+    expectedFacts('crash'),
   ],
-  ['healthy: all run', [...second([fresh]), one(running('app'), { ready: true })], 'healthy'],
   [
-    'healthy: a rollout under way, twenty seconds old',
-    [...second([fresh]), one(running('app', { ready: false }), { readySince: 20 }), old],
+    'detects: several symptoms, reporting the earliest startup stage',
+    [
+      ...cartWithNewRevision([updated]),
+      crash,
+      pod('cart-c', { set: replicaSetName('cart', 2), statuses: [waiting('app', 'ErrImagePull', 'x')] }),
+    ],
+    expectedFacts('image'),
+  ],
+  ['ignores: healthy pods', [...cartWithNewRevision([updated]), buildPod(running('app'), { ready: true })], 'healthy'],
+  [
+    'ignores: a rollout under way, twenty seconds old',
+    [...cartWithNewRevision([updated]), buildPod(running('app', { ready: false }), { readySince: 20 }), old],
     'healthy',
   ],
   [
-    'healthy: within its startup budget',
+    'ignores: within its startup budget',
     [
-      ...second([container({ startupProbe: { httpGet: { port: 8080 }, periodSeconds: 10, failureThreshold: 30 } })]),
-      one(running('app', { ready: false, started: false }), {
+      ...cartWithNewRevision([
+        container({ startupProbe: { httpGet: { port: 8080 }, periodSeconds: 10, failureThreshold: 30 } }),
+      ]),
+      buildPod(running('app', { ready: false, started: false }), {
         readySince: 200,
         containers: [container({ startupProbe: { httpGet: { port: 8080 }, periodSeconds: 10, failureThreshold: 30 } })],
       }),
@@ -97,36 +117,44 @@ const rows: [string, KubeObject[], unknown][] = [
     'healthy',
   ],
   [
-    'healthy: the first revision has nothing before it',
-    [...deployment('cart', [{ number: 2, template: template('cart', [fresh]) }]), crash],
-    'healthy',
-  ],
-  ['healthy: the one before never ran either', [...second([fresh], { available: 0 }, neverRan), crash], 'healthy'],
-  [
-    'healthy: the old pods crash, too',
-    [...second([fresh]), crash, pod('cart-a', { set: setName('cart', 1), statuses: [looping('app', 1, 'Error')] })],
+    'ignores: a first revision',
+    [...deployment('cart', [{ number: 2, template: template('cart', [updated]) }]), crash],
     'healthy',
   ],
   [
-    'healthy: it served for a day before it failed',
+    'ignores: no working previous revision',
+    [...cartWithNewRevision([updated], { available: 0 }, neverAvailable), crash],
+    'healthy',
+  ],
+  [
+    'ignores: the old pods crash, too',
+    [
+      ...cartWithNewRevision([updated]),
+      crash,
+      pod('cart-a', { set: replicaSetName('cart', 1), statuses: [crashLoopStatus('app', 1, 'Error')] }),
+    ],
+    'healthy',
+  ],
+  [
+    'ignores: it served for a day before it failed',
     [
       ...deployment(
         'cart',
         [
           { number: 1, template: template('cart'), available: 0, replicas: 0, age: 200000 },
-          { number: 2, template: template('cart', [fresh]), age: 90000 },
+          { number: 2, template: template('cart', [updated]), age: 90000 },
         ],
         conditions('False', 300, 'NewReplicaSetAvailable'),
       ),
-      one(running('app', { ready: false }), { readySince: 300 }),
+      buildPod(running('app', { ready: false }), { readySince: 300 }),
     ],
     'healthy',
   ],
   [
-    'healthy: no node takes the pod',
+    'ignores: an unschedulable pod',
     [
-      ...second([fresh]),
-      one(running('app', { ready: false }), {
+      ...cartWithNewRevision([updated]),
+      buildPod(running('app', { ready: false }), {
         phase: 'Pending',
         statuses: [],
         conditions: [
@@ -143,12 +171,12 @@ const rows: [string, KubeObject[], unknown][] = [
     ],
     'healthy',
   ],
-  ['healthy: scaled to zero', [...second([fresh], {}, { spec: { replicas: 0 } }), crash], 'healthy'],
+  ['ignores: scaled to zero', [...cartWithNewRevision([updated], {}, { spec: { replicas: 0 } }), crash], 'healthy'],
   [
-    'borderline: one restart at start, ready since',
+    'edge case: one restart at start, ready since',
     [
-      ...second([fresh]),
-      one(
+      ...cartWithNewRevision([updated]),
+      buildPod(
         running('app', {
           restartCount: 1,
           lastState: { terminated: { exitCode: 1, reason: 'Error', finishedAt: ago(60) } },
@@ -162,33 +190,39 @@ const rows: [string, KubeObject[], unknown][] = [
 ];
 
 describe('bad-revision', () => {
-  test.each(rows)('%s', (_, objects, expected) => {
-    expect(facts(judged(analyzer, world(objects)))).toEqual(expected);
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(verdictFacts(analyzeFixture(analyzer, clusterRecord(objects)))).toEqual(expected);
   });
 
-  test('blind without ReplicaSets or pods when somebody is sick; a healthy one needs no revisions', () => {
-    const objects = [...second([fresh]), crash, old];
-    expect(judged(analyzer, world(objects, { blind: { ReplicaSet: 'forbidden' } }))).toEqual({
-      is: 'blind',
-      asked: 'list ReplicaSet in shop',
-      why: 'forbidden',
+  test('requires pods, and requires ReplicaSets only for an unhealthy workload', () => {
+    const objects = [...cartWithNewRevision([updated]), crash, old];
+    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { ReplicaSet: 'forbidden' } }))).toEqual({
+      is: 'unknown',
+      source: 'list ReplicaSet in shop',
+      reason: 'forbidden',
     });
-    expect(judged(analyzer, world(objects, { blind: { Pod: 'forbidden' } })).is).toBe('blind');
-    expect(judged(analyzer, world([...second([fresh]), old], { blind: { ReplicaSet: 'forbidden' } })).is).toBe(
-      'healthy',
-    );
-    expect(judged(analyzer, world(objects, { blind: { Event: 'forbidden' } })).is).toBe('finding');
+    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Pod: 'forbidden' } })).is).toBe('unknown');
+    expect(
+      analyzeFixture(
+        analyzer,
+        clusterRecord([...cartWithNewRevision([updated]), old], { unreadable: { ReplicaSet: 'forbidden' } }),
+      ).is,
+    ).toBe('healthy');
+    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Event: 'forbidden' } })).is).toBe('finding');
   });
 
-  test('surer with old pods at work, surest when the deadline passed; never as sure as a specific cause', () => {
-    const sure = (objects: KubeObject[]) => {
-      const verdict = judged(analyzer, world(objects));
-      return verdict.is === 'finding' ? verdict.judgement.confidence : 0;
+  test('raises confidence with healthy old pods and a missed deadline, but stays below 0.8', () => {
+    const getConfidence = (objects: KubeObject[]) => {
+      const verdict = analyzeFixture(analyzer, clusterRecord(objects));
+      return verdict.is === 'finding' ? verdict.analysis.confidence : 0;
     };
-    const before = sure([...second([fresh], { available: 0 }, conditions('False', 500)), crash]);
-    const now = sure([...second([fresh]), crash, old]);
-    const stuck = sure([
-      ...second([fresh], {}, conditions('True', 3600, 'ProgressDeadlineExceeded', 'False')),
+    const before = getConfidence([
+      ...cartWithNewRevision([updated], { available: 0 }, conditions('False', 500)),
+      crash,
+    ]);
+    const now = getConfidence([...cartWithNewRevision([updated]), crash, old]);
+    const stuck = getConfidence([
+      ...cartWithNewRevision([updated], {}, conditions('True', 3600, 'ProgressDeadlineExceeded', 'False')),
       crash,
       old,
     ]);
@@ -197,14 +231,18 @@ describe('bad-revision', () => {
     expect(stuck).toBeLessThan(0.8);
   });
 
-  test('evidence says when it began and what still runs', () => {
-    const text = says(
-      judged(
+  test('includes the failing and the working revision in the evidence', () => {
+    const text = verdictEvidence(
+      analyzeFixture(
         analyzer,
-        world([...second([fresh], {}, conditions('True', 3600, 'ProgressDeadlineExceeded', 'False')), crash, old]),
+        clusterRecord([
+          ...cartWithNewRevision([updated], {}, conditions('True', 3600, 'ProgressDeadlineExceeded', 'False')),
+          crash,
+          old,
+        ]),
       ),
     );
-    expect(text).toContain('began with revision 2 made at');
+    expect(text).toContain('began with revision 2 created at');
     expect(text).toContain('1 of 1 pods fail');
     expect(text).toContain('revision 1 still has 2 available pods');
     expect(text).toContain('ProgressDeadlineExceeded');

@@ -1,27 +1,27 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
-import { judgeWorld } from '../../../../../src/core/diagnosis/judge-world.ts';
-import { ago, pod, template, world } from '../../objects.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import { analyzeCluster } from '../../../../../src/core/diagnosis/engine/analyze-cluster.ts';
+import { ago, clusterRecord, pod, template } from '../../builders/objects.ts';
 
-type Loose = Record<string, unknown>;
-const told = (objects: KubeObject[]) =>
-  judgeWorld(world(objects, { wide: true }), {}).judgements.map((each) => each.cause.id);
+type Fields = Record<string, unknown>;
+const diagnose = (objects: KubeObject[]) =>
+  analyzeCluster(clusterRecord(objects, { allNamespaces: true }), {}).analyses.map((finding) => finding.cause.id);
 
-const daemons = (spec: Loose, status: Loose, generation = 2): KubeObject => ({
+const daemonSet = (spec: Fields, status: Fields, generation = 2): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
   metadata: { name: 'agent', namespace: 'shop', generation, creationTimestamp: ago(900_000) },
   spec: { selector: { matchLabels: { app: 'agent' } }, template: template('agent', undefined, spec) },
   status: { observedGeneration: generation, desiredNumberScheduled: 1, ...status },
 });
-const node = (labels: Record<string, string>, taints: Loose[] = []): KubeObject => ({
+const node = (labels: Record<string, string>, taints: Fields[] = []): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: { name: 'node-1', labels },
   spec: { taints },
   status: { conditions: [{ type: 'Ready', status: 'True' }] },
 });
-const revision = (number: number, nodeSelector: Loose, age: number): KubeObject => ({
+const revision = (number: number, nodeSelector: Fields, age: number): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'ControllerRevision',
   metadata: {
@@ -36,12 +36,12 @@ const revision = (number: number, nodeSelector: Loose, age: number): KubeObject 
 
 describe('a DaemonSet without nodes', () => {
   const none = { desiredNumberScheduled: 0 };
-  const wants = (disk: string) => ({ nodeSelector: { disk } });
-  const rows: [string, KubeObject[], string[]][] = [
+  const selectDisk = (disk: string) => ({ nodeSelector: { disk } });
+  const cases: [string, KubeObject[], string[]][] = [
     [
-      'sick: a change took them away',
+      'detects: a selector change that excludes all nodes',
       [
-        daemons(wants('sdd'), none),
+        daemonSet(selectDisk('sdd'), none),
         node({ disk: 'ssd' }),
         revision(1, { disk: 'ssd' }, 800_000),
         revision(2, { disk: 'sdd' }, 900),
@@ -49,14 +49,14 @@ describe('a DaemonSet without nodes', () => {
       ['daemonset.matches-no-node'],
     ],
     [
-      'healthy: it never had any',
-      [daemons(wants('gpu'), none, 1), node({ disk: 'ssd' }), revision(1, { disk: 'gpu' }, 800_000)],
+      'ignores: a first revision that matches no node',
+      [daemonSet(selectDisk('gpu'), none, 1), node({ disk: 'ssd' }), revision(1, { disk: 'gpu' }, 800_000)],
       [],
     ],
     [
-      'healthy: nor did the template before',
+      'ignores: a previous revision that also matched no node',
       [
-        daemons(wants('gpu'), none),
+        daemonSet(selectDisk('gpu'), none),
         node({ disk: 'ssd' }),
         revision(1, { disk: 'tpu' }, 800_000),
         revision(2, { disk: 'gpu' }, 900),
@@ -64,40 +64,44 @@ describe('a DaemonSet without nodes', () => {
       [],
     ],
   ];
-  test.each(rows)('%s', (_, objects, expected) => {
-    expect(told(objects)).toEqual(expected);
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(diagnose(objects)).toEqual(expected);
   });
 });
 
-describe('a DaemonSet on nodes that would not take it again', () => {
-  const one = pod('agent-x', {
+describe('a misscheduled DaemonSet', () => {
+  const agentPod = pod('agent-x', {
     ready: true,
     metadata: { ownerReferences: [{ kind: 'DaemonSet', name: 'agent', controller: true }] },
   });
   const taint = (key: string) => [{ key, effect: 'NoSchedule' }];
-  const rows: [string, KubeObject[], string[]][] = [
+  const cases: [string, KubeObject[], string[]][] = [
     [
-      'sick: a taint came later',
-      [daemons({}, { numberMisscheduled: 1 }), one, node({}, taint('team'))],
+      'detects: a taint added after scheduling',
+      [daemonSet({}, { numberMisscheduled: 1 }), agentPod, node({}, taint('team'))],
       ['daemonset.misscheduled'],
     ],
     [
-      'healthy: tolerated',
+      'ignores: a tolerated taint',
       [
-        daemons({ tolerations: [{ key: 'team', operator: 'Exists' }] }, { numberMisscheduled: 1 }),
-        one,
+        daemonSet({ tolerations: [{ key: 'team', operator: 'Exists' }] }, { numberMisscheduled: 1 }),
+        agentPod,
         node({}, taint('team')),
       ],
       [],
     ],
     [
-      'healthy: the control plane',
-      [daemons({}, { numberMisscheduled: 1 }), one, node({}, taint('node-role.kubernetes.io/control-plane'))],
+      'ignores: a control plane taint',
+      [daemonSet({}, { numberMisscheduled: 1 }), agentPod, node({}, taint('node-role.kubernetes.io/control-plane'))],
       [],
     ],
-    ['healthy: none', [daemons({}, { numberMisscheduled: 0 }), one, node({}, taint('team'))], []],
+    [
+      'ignores: no misscheduled pods',
+      [daemonSet({}, { numberMisscheduled: 0 }), agentPod, node({}, taint('team'))],
+      [],
+    ],
   ];
-  test.each(rows)('%s', (_, objects, expected) => {
-    expect(told(objects)).toEqual(expected);
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(diagnose(objects)).toEqual(expected);
   });
 });

@@ -1,13 +1,23 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
-import { judgeWorld } from '../../../../../src/core/diagnosis/judge-world.ts';
-import { ago, container, deployment, looping, pod, running, setName, template, world } from '../../objects.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import { analyzeCluster } from '../../../../../src/core/diagnosis/engine/analyze-cluster.ts';
+import {
+  ago,
+  clusterRecord,
+  container,
+  crashLoopStatus,
+  deployment,
+  pod,
+  replicaSetName,
+  running,
+  template,
+} from '../../builders/objects.ts';
 
-const told = (objects: KubeObject[]) =>
-  judgeWorld(world(objects), { namespace: 'shop' }).judgements.map((each) => each.cause.id);
+const diagnose = (objects: KubeObject[]) =>
+  analyzeCluster(clusterRecord(objects), { namespace: 'shop' }).analyses.map((finding) => finding.cause.id);
 
-type Loose = Record<string, unknown>;
-const cart = (old: number, conditions: Loose[], strategy: Loose = {}): KubeObject[] =>
+type Fields = Record<string, unknown>;
+const cart = (old: number, conditions: Fields[], strategy: Fields = {}): KubeObject[] =>
   deployment(
     'cart',
     [
@@ -16,29 +26,29 @@ const cart = (old: number, conditions: Loose[], strategy: Loose = {}): KubeObjec
     ],
     { spec: { strategy }, status: { conditions } },
   );
-const gaveUp = {
+const deadlineExceeded = {
   type: 'Progressing',
   status: 'False',
   reason: 'ProgressDeadlineExceeded',
   message: 'timed out',
   lastTransitionTime: ago(300),
 };
-const goesOn = { type: 'Progressing', status: 'True', reason: 'ReplicaSetUpdated', lastTransitionTime: ago(880) };
+const progressing = { type: 'Progressing', status: 'True', reason: 'ReplicaSetUpdated', lastTransitionTime: ago(880) };
 const down = { type: 'Available', status: 'False', lastTransitionTime: ago(880) };
 const up = { type: 'Available', status: 'True', lastTransitionTime: ago(80000) };
-const all = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%', maxSurge: 0 } };
+const replaceAll = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%', maxSurge: 0 } };
 
 const inInit = pod('cart-b', {
-  set: setName('cart', 2),
+  set: replicaSetName('cart', 2),
   phase: 'Pending',
   initContainers: [container({ name: 'wait' })],
   initStatuses: [running('wait', { ready: false })],
   statuses: [{ name: 'app', ready: false, restartCount: 0, state: { waiting: { reason: 'PodInitializing' } } }],
 });
-const crash = pod('cart-b', { set: setName('cart', 2), statuses: [looping('app', 1, 'Error')] });
-const old = pod('cart-a', { set: setName('cart', 1), ready: true });
+const crash = pod('cart-b', { set: replicaSetName('cart', 2), statuses: [crashLoopStatus('app', 1, 'Error')] });
+const old = pod('cart-a', { set: replicaSetName('cart', 1), ready: true });
 
-const halfDone = (since: number): KubeObject[] => [
+const stalled = (since: number): KubeObject[] => [
   ...deployment(
     'cart',
     [
@@ -47,27 +57,35 @@ const halfDone = (since: number): KubeObject[] => [
     ],
     {
       spec: { minReadySeconds: 7200 },
-      status: { updatedReplicas: 1, conditions: [up, { ...goesOn, lastUpdateTime: ago(since) }] },
+      status: { updatedReplicas: 1, conditions: [up, { ...progressing, lastUpdateTime: ago(since) }] },
     },
   ),
   old,
-  pod('cart-b', { set: setName('cart', 2), ready: true }),
+  pod('cart-b', { set: replicaSetName('cart', 2), ready: true }),
 ];
 
-const rows: [string, KubeObject[], string[]][] = [
-  ['sick: an init container without end', [...cart(2, [up, gaveUp]), inInit, old], ['rollout.stuck']],
-  ['sick: the same, and nothing is left', [...cart(0, [down, goesOn], all), inInit], ['rollout.takes-all-down']],
-  ['sick: the new revision fails', [...cart(2, [up, gaveUp]), crash, old], ['workload.bad-revision']],
-  ['sick: all that is new is ready, and the old stays', halfDone(5000), ['rollout.stuck']],
-  ['healthy: the same, a moment ago', halfDone(200), []],
-  ['healthy: a migration takes its time', [...cart(2, [up, goesOn]), inInit, old], []],
+const cases: [string, KubeObject[], string[]][] = [
+  ['detects: a hung init container', [...cart(2, [up, deadlineExceeded]), inInit, old], ['rollout.stuck']],
   [
-    'healthy: all at once, and all came up',
-    [...cart(0, [up, goesOn], all), pod('cart-b', { set: setName('cart', 2), ready: true })],
+    'detects: a hung init container with no old pods left',
+    [...cart(0, [down, progressing], replaceAll), inInit],
+    ['rollout.all-unavailable'],
+  ],
+  ['detects: the new revision fails', [...cart(2, [up, deadlineExceeded]), crash, old], ['workload.bad-revision']],
+  ['detects: old pods remain long after the new pods are ready', stalled(5000), ['rollout.stuck']],
+  ['ignores: a partial rollout with recent progress', stalled(200), []],
+  ['ignores: a slow migration', [...cart(2, [up, progressing]), inInit, old], []],
+  [
+    'ignores: a successful rollout with maxUnavailable 100%',
+    [...cart(0, [up, progressing], replaceAll), pod('cart-b', { set: replicaSetName('cart', 2), ready: true })],
     [],
   ],
-  ['borderline: down for a minute', [...cart(0, [{ ...down, lastTransitionTime: ago(60) }, goesOn], all), inInit], []],
+  [
+    'edge case: down for a minute',
+    [...cart(0, [{ ...down, lastTransitionTime: ago(60) }, progressing], replaceAll), inInit],
+    [],
+  ],
 ];
-test.each(rows)('%s', (_, objects, expected) => {
-  expect(told(objects)).toEqual(expected);
+test.each(cases)('%s', (_, objects, expected) => {
+  expect(diagnose(objects)).toEqual(expected);
 });

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
-import { judgeWorld } from '../../../../../src/core/diagnosis/judge-world.ts';
-import { cluster } from '../../nodes.ts';
-import { ago, deployment, template } from '../../objects.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import { analyzeCluster } from '../../../../../src/core/diagnosis/engine/analyze-cluster.ts';
+import { cluster } from '../../builders/nodes.ts';
+import { ago, deployment, template } from '../../builders/objects.ts';
 
-const told = (objects: KubeObject[]) =>
-  judgeWorld(cluster(objects), {}).judgements.map((each) => [each.cause.id, each.facts]);
+const listFindings = (objects: KubeObject[]) =>
+  analyzeCluster(cluster(objects), {}).analyses.map((finding) => [finding.cause.id, finding.facts]);
 
-const refused = (message: string): KubeObject[] =>
+const rejectedDeployment = (message: string): KubeObject[] =>
   deployment('cart', [{ number: 1, template: template('cart') }], {
     status: {
       conditions: [
@@ -18,22 +18,26 @@ const refused = (message: string): KubeObject[] =>
   });
 const high: KubeObject = { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', metadata: { name: 'high' } };
 
-const rows: [string, KubeObject[], unknown[]][] = [
+const cases: [string, KubeObject[], unknown[]][] = [
   [
-    'sick: a priority class that is not there',
-    [high, ...refused('pods "cart-" is forbidden: no PriorityClass with name hihg was found')],
+    'unhealthy: missing PriorityClass',
+    [high, ...rejectedDeployment('pods "cart-" is forbidden: no PriorityClass with name hihg was found')],
     [['pod.priority-class-missing', { name: 'hihg' }]],
   ],
   [
-    'sick: a runtime class that is not there',
-    refused('pods "cart-" is forbidden: pod rejected: RuntimeClass "gvisor" not found'),
+    'unhealthy: missing RuntimeClass',
+    rejectedDeployment('pods "cart-" is forbidden: pod rejected: RuntimeClass "gvisor" not found'),
     [['pod.runtime-class-missing', { name: 'gvisor' }]],
   ],
-  ['healthy: refused for another reason', refused('pods "cart-" is forbidden: x'), [['workload.pods-refused', {}]]],
+  [
+    'leaves other rejections to the generic analyzer',
+    rejectedDeployment('pods "cart-" is forbidden: x'),
+    [['workload.pods-rejected', {}]],
+  ],
 ];
 
-describe('classes a template names', () => {
-  test.each(rows)('%s', (_, objects, expected) => {
-    expect(told(objects)).toEqual(expected);
+describe('missing classes', () => {
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(listFindings(objects)).toEqual(expected);
   });
 });

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import type { Series } from '../../../../../src/contracts/signals.ts';
-import { fillingUp } from '../../../../../src/core/diagnosis/analyzers/storage/filling-up.ts';
-import { claim, stored, usual } from '../../claims.ts';
-import { judged } from '../../judged.ts';
+import type { MetricSeries } from '../../../../../src/contracts/diagnosis/signals.ts';
+import { volumeUsageAnalyzers } from '../../../../../src/core/diagnosis/analyzers/storage/filling-up.ts';
+import { defaultStorageClass, persistentVolumeClaim, storageCluster } from '../../builders/storage.ts';
+import { analyzeFixture } from '../../builders/verdicts.ts';
 
 const DAY = 86_400;
-/** A day of samples that rise evenly. */
-const series = (from: number, to: number, name = 'volume_used_percent'): Series => ({
+/** Builds one day of linearly increasing samples. */
+const series = (from: number, to: number, name = 'volume_used_percent'): MetricSeries => ({
   name,
   labels: { namespace: 'shop', persistentvolumeclaim: 'cart' },
   values: Array.from({ length: 25 }, (_, hour) => [
@@ -14,25 +14,29 @@ const series = (from: number, to: number, name = 'volume_used_percent'): Series 
     from + ((to - from) * hour) / 24,
   ]),
 });
-const told = (items: Series[]) =>
-  fillingUp.flatMap((analyzer) => {
-    const reads = [{ ask: { verb: 'signals', of: 'metrics' }, answer: { is: 'metrics', items } }] as const;
-    const verdict = judged(analyzer, stored([usual, claim('cart', {}, 'Bound')], { reads }), 'PersistentVolumeClaim');
-    return verdict.is === 'healthy' ? [] : [verdict.is === 'finding' ? verdict.judgement.cause.id : 'blind'];
+const listCauses = (items: MetricSeries[]) =>
+  volumeUsageAnalyzers.flatMap((analyzer) => {
+    const reads = [{ query: { verb: 'signals', of: 'metrics' }, result: { is: 'metrics', items } }] as const;
+    const verdict = analyzeFixture(
+      analyzer,
+      storageCluster([defaultStorageClass, persistentVolumeClaim('cart', {}, 'Bound')], { reads }),
+      'PersistentVolumeClaim',
+    );
+    return verdict.is === 'healthy' ? [] : [verdict.is === 'finding' ? verdict.analysis.cause.id : 'unknown'];
   });
 
-const rows: [string, Series[], string[]][] = [
-  ['sick: full', [series(98, 99)], ['claim.filling-up']],
-  ['sick: full within days', [series(80, 90)], ['claim.filling-up']],
-  ['sick: no inodes left', [series(99, 99, 'volume_inodes_used_percent')], ['claim.inodes-used-up']],
-  ['healthy: high for years', [series(91, 91)], []],
-  ['healthy: grows with much room left', [series(20, 40)], []],
-  ['borderline: high and breathing', [series(89, 91)], []],
-  ['healthy: nobody measures', [], []],
+const cases: [string, MetricSeries[], string[]][] = [
+  ['unhealthy: full', [series(98, 99)], ['pvc.filling-up']],
+  ['unhealthy: full within days', [series(80, 90)], ['pvc.filling-up']],
+  ['unhealthy: no inodes left', [series(99, 99, 'volume_inodes_used_percent')], ['pvc.inodes-exhausted']],
+  ['healthy: high but stable', [series(91, 91)], []],
+  ['healthy: growing with plenty of free space', [series(20, 40)], []],
+  ['borderline: high with minor fluctuation', [series(89, 91)], []],
+  ['healthy: no metrics', [], []],
 ];
 
-describe('volumes that fill up', () => {
-  test.each(rows)('%s', (_, items, expected) => {
-    expect(told(items)).toEqual(expected);
+describe('volume usage', () => {
+  test.each(cases)('%s', (_, items, expected) => {
+    expect(listCauses(items)).toEqual(expected);
   });
 });

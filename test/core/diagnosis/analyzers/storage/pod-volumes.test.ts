@@ -1,19 +1,32 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/contracts/kube.ts';
-import { judgeWorld } from '../../../../../src/core/diagnosis/judge-world.ts';
-import { claim, storageClass, stored, usual, volume } from '../../claims.ts';
-import { node, silent } from '../../nodes.ts';
-import { ago, container, deployment, event, pod, setName, template, waiting } from '../../objects.ts';
-import { machine, settled, stuck } from '../../placed.ts';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import { analyzeCluster } from '../../../../../src/core/diagnosis/engine/analyze-cluster.ts';
+import { kubeletStoppedCondition, node } from '../../builders/nodes.ts';
+import { ago, container, deployment, event, pod, replicaSetName, template, waiting } from '../../builders/objects.ts';
+import { scheduledPod, unschedulableCart, workerNode } from '../../builders/scheduling.ts';
+import {
+  defaultStorageClass,
+  persistentVolumeClaim,
+  storageClass,
+  storageCluster,
+  volume,
+} from '../../builders/storage.ts';
 
-const told = (objects: KubeObject[], more: Parameters<typeof stored>[1] = {}) => {
-  const { judgements, victims } = judgeWorld(stored([machine('a'), usual, ...objects], more), {});
-  return judgements.map((each) => [each.cause.id, each.object.name, (victims.get(each) ?? []).map(({ name }) => name)]);
+const listFindings = (objects: KubeObject[], overrides: Parameters<typeof storageCluster>[1] = {}) => {
+  const { analyses, affected } = analyzeCluster(
+    storageCluster([workerNode('a'), defaultStorageClass, ...objects], overrides),
+    {},
+  );
+  return analyses.map((finding) => [
+    finding.cause.id,
+    finding.object.name,
+    (affected.get(finding) ?? []).map(({ name }) => name),
+  ]);
 };
 
 const mounts = { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] };
-const absent = stuck('0/1 nodes are available: persistentvolumeclaim "data" not found.', mounts);
-const unbound = stuck('0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims.', mounts);
+const absent = unschedulableCart('0/1 nodes are available: persistentvolumeclaim "data" not found.', mounts);
+const unbound = unschedulableCart('0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims.', mounts);
 const quota = (used: string): KubeObject => ({
   apiVersion: 'v1',
   kind: 'ResourceQuota',
@@ -21,13 +34,13 @@ const quota = (used: string): KubeObject => ({
   spec: {},
   status: { hard: { 'requests.storage': '100Gi' }, used: { 'requests.storage': used } },
 });
-/** Placed ten minutes ago, and its volumes do not come. */
-const creating = unbound.map((each) =>
-  each.kind !== 'Pod'
-    ? each
+/** A pod that was scheduled ten minutes ago and is still waiting for its volumes. */
+const creating = unbound.map((object) =>
+  object.kind !== 'Pod'
+    ? object
     : {
-        ...each,
-        spec: { ...(each.spec as object), nodeName: 'a' },
+        ...object,
+        spec: { ...(object.spec as object), nodeName: 'a' },
         status: {
           phase: 'Pending',
           startTime: ago(590),
@@ -38,50 +51,57 @@ const creating = unbound.map((each) =>
         },
       },
 );
-const [, , placed] = creating as [KubeObject, KubeObject, KubeObject];
-const failed = (reason: string, message: string, more = {}) => [
+const [, , creatingPod] = creating as [KubeObject, KubeObject, KubeObject];
+const failed = (reason: string, message: string, overrides = {}) => [
   ...creating,
-  claim('data', { volumeName: 'v1' }, 'Bound'),
-  event(placed, reason, message, more),
+  persistentVolumeClaim('data', { volumeName: 'v1' }, 'Bound'),
+  event(creatingPod, reason, message, overrides),
 ];
 const zoned = volume('v1', {}, 'Bound', { 'topology.kubernetes.io/zone': 'b' });
 
 const onB = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['b'] }] };
 
-const dead = settled('cart-old', 'b', {}, mounts, { ready: false });
+const oldPod = scheduledPod('cart-old', 'b', {}, mounts, { ready: false });
 
 const driver = [container({ args: ['--driver=disk.csi.example'] })];
 
-const rows: [string, KubeObject[], unknown[]][] = [
+const cases: [string, KubeObject[], unknown[]][] = [
   [
-    'sick: the kubelet waits, and no driver says anything',
+    'unhealthy: a mount timeout without a driver error',
     failed(
       'FailedMount',
       'Unable to attach or mount volumes: unmounted volumes=[data]: timed out waiting for the condition',
     ),
     [['pod.volume-not-mounted', 'cart', []]],
   ],
-  ['sick: a claim that does not exist', absent, [['pod.claim-missing', 'cart', []]]],
-  ['sick: because a quota is used up', [...absent, quota('98Gi')], [['quota.refuses-claims', 'storage', ['cart']]]],
+  ['unhealthy: missing PVC', absent, [['pod.pvc-missing', 'cart', []]]],
   [
-    'borderline: a quota with room left refuses nobody',
+    'unhealthy: a PVC is missing because the quota is exhausted',
+    [...absent, quota('98Gi')],
+    [['quota.storage-exhausted', 'storage', ['cart']]],
+  ],
+  [
+    'borderline: a quota with free space does not explain a missing PVC',
     [...absent, quota('40Gi')],
-    [['pod.claim-missing', 'cart', []]],
+    [['pod.pvc-missing', 'cart', []]],
   ],
   [
-    'sick: the claim has a cause, the workload is its victim',
-    [...unbound, claim('data', { storageClassName: 'fast' })],
-    [['claim.class-missing', 'data', ['cart']]],
+    'unhealthy: the PVC is the root cause and the workload is affected',
+    [...unbound, persistentVolumeClaim('data', { storageClassName: 'fast' })],
+    [['pvc.class-missing', 'data', ['cart']]],
   ],
   [
-    'sick: the driver that makes volumes does not start: everybody waits for it',
+    'unhealthy: a CSI driver that cannot start is the root cause',
     [
       ...unbound,
-      claim('data', { storageClassName: 'standard' }),
-      event(claim('data'), 'ExternalProvisioning', 'Waiting for a volume', { type: 'Normal', first: 3000 }),
+      persistentVolumeClaim('data', { storageClassName: 'standard' }),
+      event(persistentVolumeClaim('data'), 'ExternalProvisioning', 'Waiting for a volume', {
+        type: 'Normal',
+        first: 3000,
+      }),
       ...deployment('csi', [{ number: 1, template: template('csi', driver) }]),
       pod('csi-x', {
-        set: setName('csi', 1),
+        set: replicaSetName('csi', 1),
         containers: driver,
         statuses: [waiting('app', 'ErrImagePull', 'not found')],
       }),
@@ -89,87 +109,94 @@ const rows: [string, KubeObject[], unknown[]][] = [
     [['pod.image-not-found', 'csi', ['cart', 'data']]],
   ],
   [
-    'sick: the volume is in a zone without a node',
+    'unhealthy: the volume is in a zone without a node',
     [
-      ...stuck('0/1 nodes are available: 1 node(s) had volume node affinity conflict.', mounts),
-      claim('data', { volumeName: 'v1' }, 'Bound'),
+      ...unschedulableCart('0/1 nodes are available: 1 node(s) had volume node affinity conflict.', mounts),
+      persistentVolumeClaim('data', { volumeName: 'v1' }, 'Bound'),
       zoned,
     ],
-    [['pod.volume-out-of-reach', 'cart', []]],
+    [['pod.volume-node-affinity-conflict', 'cart', []]],
   ],
   [
-    'sick: the only local volume that fits is where the pod may not run',
+    'unhealthy: the only matching local volume is on an ineligible node',
     [
       storageClass('local', { provisioner: 'kubernetes.io/no-provisioner', volumeBindingMode: 'WaitForFirstConsumer' }),
-      claim('data', { storageClassName: 'local' }),
+      persistentVolumeClaim('data', { storageClassName: 'local' }),
       volume('v1', { storageClassName: 'local', nodeAffinity: { required: { nodeSelectorTerms: [onB] } } }),
-      machine('b', { cordoned: true }),
-      ...stuck("0/2 nodes are available: 2 node(s) didn't find available persistent volumes to bind.", {
+      workerNode('b', { cordoned: true }),
+      ...unschedulableCart("0/2 nodes are available: 2 node(s) didn't find available persistent volumes to bind.", {
         ...mounts,
         nodeSelector: { 'kubernetes.io/hostname': 'a' },
       }),
     ],
-    [['pod.volume-out-of-reach', 'cart', []]],
+    [['pod.volume-node-affinity-conflict', 'cart', []]],
   ],
   [
-    'sick: attached elsewhere',
+    'unhealthy: attached elsewhere',
     failed('FailedAttachVolume', 'Multi-Attach error for volume "v1" Volume is already used by pod(s) cart-old'),
     [['pod.volume-attached-elsewhere', 'cart', []]],
   ],
   [
-    'sick: attached to a dead node, which is the cause',
+    'unhealthy: attached to an unreachable node, which is the root cause',
     [
       ...failed(
         'FailedAttachVolume',
         'Multi-Attach error for volume "v1" Volume is already exclusively attached to one node',
       ),
-      { ...dead, metadata: { ...dead.metadata, deletionTimestamp: ago(500) } },
-      node('b', [silent(900)]),
+      { ...oldPod, metadata: { ...oldPod.metadata, deletionTimestamp: ago(500) } },
+      node('b', [kubeletStoppedCondition(900)]),
     ],
     [[expect.stringMatching(/^node\./), 'b', ['cart']]],
   ],
   [
-    'sick: the server does not give it, said before the latest event that says nothing',
+    'unhealthy: a specific mount error is followed by a generic timeout',
     [
       ...failed('FailedMount', 'MountVolume.SetUp failed for volume "v1" : mount failed: exit status 32', { last: 60 }),
-      event(placed, 'FailedMount', 'Unable to attach or mount volumes: timed out waiting for the condition', {
+      event(creatingPod, 'FailedMount', 'Unable to attach or mount volumes: timed out waiting for the condition', {
         last: 10,
       }),
     ],
     [['pod.volume-not-mounted', 'cart', []]],
   ],
   [
-    'sick: a path of the node',
+    'unhealthy: hostPath has the wrong type',
     failed(
       'FailedMount',
       'MountVolume.SetUp failed for volume "sock" : hostPath type check failed: /run/x.sock is not a socket file',
     ),
-    [['pod.host-path-unfit', 'cart', []]],
+    [['pod.host-path-invalid', 'cart', []]],
   ],
   [
-    'healthy: it waits for its first pod, which runs',
+    'healthy: the PVC is waiting for its first consumer',
     [
-      settled('one', 'a'),
+      scheduledPod('one', 'a'),
       storageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }),
-      claim('data', { storageClassName: 'late' }),
+      persistentVolumeClaim('data', { storageClassName: 'late' }),
     ],
     [],
   ],
 ];
 
-describe('pods and their volumes', () => {
-  test.each(rows)('%s', (_, objects, expected) => {
-    expect(told(objects)).toEqual(expected);
+describe('pod volumes', () => {
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(listFindings(objects)).toEqual(expected);
   });
 
-  test('where claims may not be read the scheduler’s words tell', () => {
-    const blind = { blind: ['PersistentVolumeClaim'] as const };
-    expect(told(absent, blind)).toEqual([['pod.claim-missing', 'cart', []]]);
-    expect(told(unbound, blind)).toEqual([['pod.waits-for-claim', 'cart', []]]);
-    const said = event(claim('data'), 'ProvisioningFailed', 'storageclass.storage.k8s.io "fast" not found');
-    const [judgement] = judgeWorld(stored([machine('a'), ...unbound, said], blind), {}).judgements;
-    expect(judgement?.evidence.map((each) => each.says)).toContain(
-      'claim data: storageclass.storage.k8s.io "fast" not found',
+  test('falls back to the scheduler message if PVCs cannot be listed', () => {
+    const options = { unreadable: ['PersistentVolumeClaim'] as const };
+    expect(listFindings(absent, options)).toEqual([['pod.pvc-missing', 'cart', []]]);
+    expect(listFindings(unbound, options)).toEqual([['pod.pvc-unbound', 'cart', []]]);
+    const failureEvent = event(
+      persistentVolumeClaim('data'),
+      'ProvisioningFailed',
+      'storageclass.storage.k8s.io "fast" not found',
+    );
+    const [analysis] = analyzeCluster(
+      storageCluster([workerNode('a'), ...unbound, failureEvent], options),
+      {},
+    ).analyses;
+    expect(analysis?.evidence.map((line) => line.message)).toContain(
+      'PVC data: storageclass.storage.k8s.io "fast" not found',
     );
   });
 });

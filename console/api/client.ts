@@ -1,0 +1,148 @@
+import * as z from 'zod';
+import { Problem } from '../../src/contracts/common/errors.ts';
+
+/** A failed API request. `status` is 0 for a network error and -1 for an error in the console. */
+export class ApiError extends Error {
+  readonly status: number;
+  readonly hint: string;
+  readonly extra: Readonly<Record<string, unknown>>;
+
+  constructor(status: number, message: string, hint: string, extra: Readonly<Record<string, unknown>> = {}) {
+    super(message);
+    this.name = 'ApiError';
+    this.status = status;
+    this.hint = hint;
+    this.extra = extra;
+  }
+}
+
+/** Options for an API request. A body that is not a string is sent as JSON. */
+export interface RequestOptions {
+  method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  body?: unknown;
+  headers?: Readonly<Record<string, string>>;
+  signal?: AbortSignal;
+}
+/** A validated response body and its ETag. */
+export interface ApiResponse<T> {
+  value: T;
+  etag: string | undefined;
+}
+
+/** Schema for responses whose body is ignored. */
+export const EmptyResponse = z.unknown();
+
+/** Undefined in local mode, which uses a session cookie. */
+let tokenProvider: (() => Promise<string | undefined>) | undefined;
+/** Sets the function that supplies the OIDC bearer token for each request. */
+export function setTokenProvider(provider: (() => Promise<string | undefined>) | undefined): void {
+  tokenProvider = provider;
+}
+
+/**
+ * Sends a same-origin request and validates the JSON response.
+ *
+ * @throws ApiError if the request fails or the response does not match the schema.
+ */
+export async function fetchJson<T>(
+  schema: z.ZodType<T>,
+  path: string,
+  options: RequestOptions = {},
+): Promise<ApiResponse<T>> {
+  const response = await send(path, options);
+  const body: unknown = response.status === 204 ? null : await response.json().catch(() => undefined);
+  if (!response.ok) throw parseApiError(response.status, body);
+  const parsed = schema.safeParse(body);
+  const isCompatible = parsed.success || parsed.error.issues.every(({ code }) => code === 'unrecognized_keys');
+  if (!isCompatible)
+    throw new ApiError(
+      response.status,
+      `Unexpected response from ${path.split('?')[0]}`,
+      'The console and server versions may differ. Reload the page.',
+    );
+  // Tolerate unknown fields, which a newer server may send to a page opened before an upgrade.
+  return { value: parsed.success ? parsed.data : (body as T), etag: response.headers.get('etag') ?? undefined };
+}
+
+/**
+ * Fetches a raw response body.
+ *
+ * @throws ApiError if the request fails.
+ */
+export async function fetchBlob(path: string, signal?: AbortSignal): Promise<Blob> {
+  const response = await send(path, signal === undefined ? {} : { signal });
+  if (!response.ok) throw parseApiError(response.status, await response.json().catch(() => undefined));
+  return response.blob();
+}
+
+/** Returns the headers that authenticate a same-origin request as the signed-in user. */
+export async function getSessionHeaders(): Promise<Record<string, string>> {
+  const token = await tokenProvider?.();
+  return {
+    // CSRF protection for cookie sessions: another origin cannot set this header without a preflight request.
+    'x-mendgate': 'console',
+    ...(token !== undefined && { authorization: `Bearer ${token}` }),
+  };
+}
+
+async function send(path: string, { method = 'GET', body, headers, signal }: RequestOptions): Promise<Response> {
+  const sessionHeaders = await getSessionHeaders();
+  try {
+    return await fetch(path, {
+      method,
+      credentials: 'same-origin',
+      cache: 'no-store',
+      redirect: 'error',
+      headers: {
+        accept: 'application/json',
+        ...(body !== undefined && { 'content-type': 'application/json' }),
+        ...sessionHeaders,
+        ...headers,
+      },
+      ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
+      ...(signal !== undefined && { signal }),
+    });
+  } catch (error) {
+    if (signal?.aborted) throw error;
+    throw new ApiError(
+      0,
+      'Cannot connect to Mendgate',
+      'Check your network connection and that the server is running.',
+    );
+  }
+}
+
+function parseApiError(status: number, body: unknown): ApiError {
+  const problem = Problem.safeParse(body);
+  if (problem.success) return new ApiError(status, problem.data.detail, problem.data.hint, problem.data);
+  // API Gateway errors have the form `{ message }`.
+  const message =
+    typeof body === 'object' && body !== null && 'message' in body && typeof body.message === 'string'
+      ? body.message
+      : `The server returned HTTP ${status}`;
+  return new ApiError(
+    status,
+    message,
+    status === 401
+      ? 'Sign in again.'
+      : status === 429
+        ? 'Too many requests. Wait a moment and try again.'
+        : 'Try again.',
+  );
+}
+
+/** Converts any thrown value to an `ApiError`. */
+export const toApiError = (error: unknown): ApiError =>
+  error instanceof ApiError
+    ? error
+    : new ApiError(-1, error instanceof Error ? error.message : String(error), 'This is a bug in the console.');
+
+/** Downloads a blob as `application/octet-stream`, so that the browser never renders untrusted content. */
+export function saveAs(bytes: Blob, name: string): void {
+  const url = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
+  const link = document.createElement('a');
+  link.href = url;
+  link.download = name.replace(/[^\w.-]/g, '_');
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(url), 60_000);
+}

@@ -1,0 +1,74 @@
+import { type QueryClient, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useCallback, useRef } from 'react';
+import { IncidentDetails, IncidentList } from '../../src/contracts/api/incidents.ts';
+import { emptyIncidentList, type LoadedIncidents, mergePage, toIncidentRow } from '../view-models/incident-rows.ts';
+import { fetchJson } from './client.ts';
+import { queryKeys } from './queries.ts';
+
+const pageSize = 100;
+
+const getCachedList = (client: QueryClient): LoadedIncidents =>
+  client.getQueryData<LoadedIncidents>(queryKeys.incidents) ?? emptyIncidentList;
+
+async function fetchPage(cursor: string | undefined, signal?: AbortSignal) {
+  const query = new URLSearchParams({ limit: String(pageSize), ...(cursor !== undefined && { cursor }) });
+  const { value } = await fetchJson(IncidentList, `/api/v1/incidents?${query}`, signal === undefined ? {} : { signal });
+  return { rows: value.items.map(toIncidentRow), cursor: value.cursor };
+}
+
+/** Fetches the newest incidents and merges them into the cache, keeping previously loaded rows. */
+export async function refreshFirstPage(client: QueryClient, signal?: AbortSignal): Promise<LoadedIncidents> {
+  const page = await fetchPage(undefined, signal);
+  const before = getCachedList(client);
+  const after = mergePage(before, page.rows, before.cursor === undefined ? page.cursor : undefined);
+  client.setQueryData(queryKeys.incidents, after);
+  return after;
+}
+
+/** Fetches one incident and updates its cached row. */
+export async function refreshIncident(client: QueryClient, id: string): Promise<void> {
+  const { value } = await fetchJson(IncidentDetails, `/api/v1/incidents/${encodeURIComponent(id)}`);
+  client.setQueryData(queryKeys.incidents, mergePage(getCachedList(client), [toIncidentRow(value.incident)]));
+}
+
+/** State and controls of the paginated incident list. */
+export interface IncidentListQuery {
+  loaded: LoadedIncidents;
+  error: Error | null;
+  isLoading: boolean;
+  /** Loads the next page. Returns false if there is none or a load is in progress. */
+  loadMore(): Promise<boolean>;
+  retry(): void;
+}
+
+/** Polls the first page of incidents and loads further pages on demand. */
+export function useIncidentList(pollIntervalMs: number): IncidentListQuery {
+  const client = useQueryClient();
+  const isFetching = useRef(false);
+  const query = useQuery({
+    queryKey: queryKeys.incidents,
+    queryFn: ({ signal }) => refreshFirstPage(client, signal),
+    refetchInterval: pollIntervalMs,
+    // Deep-comparing 10,000 rows on each poll costs more than rendering the visible ones.
+    structuralSharing: false,
+  });
+  const loadMore = useCallback(async () => {
+    const { cursor } = getCachedList(client);
+    if (isFetching.current || typeof cursor !== 'string') return false;
+    isFetching.current = true;
+    try {
+      const page = await fetchPage(cursor);
+      client.setQueryData(queryKeys.incidents, mergePage(getCachedList(client), page.rows, page.cursor));
+      return true;
+    } finally {
+      isFetching.current = false;
+    }
+  }, [client]);
+  return {
+    loaded: query.data ?? emptyIncidentList,
+    error: query.error,
+    isLoading: query.isPending,
+    loadMore,
+    retry: () => void query.refetch(),
+  };
+}

@@ -1,0 +1,50 @@
+import type { QueryClient } from '@tanstack/react-query';
+import { type EventName, tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
+import type { StreamEvent } from '../../src/contracts/incidents/event-stream.ts';
+import { refreshFirstPage, refreshIncident } from './incident-list.ts';
+import { queryKeys } from './queries.ts';
+
+/** Events that change the list of pending approval requests. */
+const approvalEvents: ReadonlySet<string> = new Set<EventName>([
+  'proposals_submitted',
+  'decision_made',
+  'approval_expired',
+  'approval_resolved',
+  'plan_withdrawn',
+  'plan_invalidated',
+  'question_answered',
+  'alternative_selected',
+]);
+/** Above this number of changed incidents, fetching a whole page is cheaper. */
+const maxIndividualFetches = 8;
+
+/** Invalidates the queries affected by a batch of events. Active queries refetch immediately. */
+export async function applyEvents(client: QueryClient, frames: readonly StreamEvent[]): Promise<void> {
+  const incidents = [...new Set(frames.map(({ incident }) => incident))].filter((id) => id !== tenantLogId);
+  const refreshes: Promise<unknown>[] = incidents.flatMap((id) => [
+    client.invalidateQueries({ queryKey: queryKeys.incident(id) }),
+    client.invalidateQueries({ queryKey: queryKeys.log(id) }),
+  ]);
+  if (frames.some(({ event }) => approvalEvents.has(event)))
+    refreshes.push(client.invalidateQueries({ queryKey: queryKeys.approvals }));
+  if (frames.some(({ event, subject }) => event === 'setting_changed' && subject === 'kill-switch'))
+    refreshes.push(client.invalidateQueries({ queryKey: queryKeys.killSwitch }));
+  if (client.getQueryData(queryKeys.incidents) !== undefined)
+    refreshes.push(
+      ...(incidents.length > maxIndividualFetches
+        ? [refreshFirstPage(client)]
+        : incidents.map((id) => refreshIncident(client, id).catch(() => undefined))),
+    );
+  await Promise.allSettled(refreshes);
+}
+
+/** Refreshes the newest incidents and active queries, because events may have been missed while disconnected. */
+export async function refreshAfterReconnect(client: QueryClient): Promise<void> {
+  await Promise.allSettled([
+    client.getQueryData(queryKeys.incidents) === undefined ? undefined : refreshFirstPage(client),
+    client.invalidateQueries({
+      predicate: ({ queryKey }) =>
+        ['incident', 'log', 'approvals', 'kill-switch', 'dead-letters'].includes(String(queryKey[0])),
+    }),
+  ]);
+}

@@ -1,0 +1,98 @@
+import { type QueryClient, useQuery, useQueryClient } from '@tanstack/react-query';
+import { ApprovalList } from '../../src/contracts/api/approvals.ts';
+import { AuditLogPage, IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { KillSwitchState, Setting } from '../../src/contracts/api/settings.ts';
+import { DeadLetterDetails, DeadLetterList } from '../../src/contracts/api/webhooks.ts';
+import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
+import { fetchJson } from './client.ts';
+
+/** React Query cache keys. */
+export const queryKeys = {
+  site: ['site'],
+  me: ['me'],
+  incidents: ['incidents'],
+  incident: (id: string) => ['incident', id],
+  log: (id: string) => ['log', id],
+  approvals: ['approvals'],
+  killSwitch: ['kill-switch'],
+  setting: (name: string) => ['setting', name],
+  deadLetters: ['dead-letters'],
+  deadLetter: (id: string) => ['dead-letter', id],
+  link: (link: string) => ['link', link],
+} as const;
+
+/** Polls an incident and its related records. */
+export const useIncident = (id: string, pollIntervalMs: number) =>
+  useQuery({
+    queryKey: queryKeys.incident(id),
+    queryFn: async ({ signal }) =>
+      (await fetchJson(IncidentDetails, `/api/v1/incidents/${encodeURIComponent(id)}`, { signal })).value,
+    refetchInterval: pollIntervalMs,
+  });
+
+/** Polls an incident's audit log. The log is append-only, so only new entries are fetched. */
+export function useIncidentLog(id: string, pollIntervalMs: number) {
+  const client = useQueryClient();
+  return useQuery({
+    queryKey: queryKeys.log(id),
+    queryFn: ({ signal }) => fetchLog(client, id, signal),
+    refetchInterval: pollIntervalMs,
+  });
+}
+
+async function fetchLog(client: QueryClient, id: string, signal: AbortSignal): Promise<AuditEntry[]> {
+  const entries = [...(client.getQueryData<AuditEntry[]>(queryKeys.log(id)) ?? [])];
+  for (;;) {
+    const lastSeq = entries.at(-1)?.seq ?? 0;
+    const { value } = await fetchJson(
+      AuditLogPage,
+      `/api/v1/incidents/${encodeURIComponent(id)}/log?after=${lastSeq}&limit=200`,
+      { signal },
+    );
+    const newEntries = value.items.filter((entry) => entry.seq > lastSeq);
+    entries.push(...newEntries);
+    if (value.cursor === null || newEntries.length === 0) return entries;
+  }
+}
+
+/** Polls the pending approval requests, highest risk first. */
+export const useApprovalRequests = (pollIntervalMs: number) =>
+  useQuery({
+    queryKey: queryKeys.approvals,
+    queryFn: async ({ signal }) => (await fetchJson(ApprovalList, '/api/v1/approvals', { signal })).value.items,
+    refetchInterval: pollIntervalMs,
+  });
+
+/** Polls the kill switch state. */
+export const useKillSwitch = (pollIntervalMs: number) =>
+  useQuery({
+    queryKey: queryKeys.killSwitch,
+    queryFn: async ({ signal }) => (await fetchJson(KillSwitchState, '/api/v1/kill-switch', { signal })).value,
+    refetchInterval: pollIntervalMs,
+  });
+
+/** Queries a configuration document and its ETag. */
+export const useSetting = (name: string) =>
+  useQuery({
+    queryKey: queryKeys.setting(name),
+    queryFn: ({ signal }) => fetchJson(Setting, `/api/v1/settings/${encodeURIComponent(name)}`, { signal }),
+    // Do not replace the document while it is being edited.
+    refetchOnWindowFocus: false,
+  });
+
+/** Polls the first 200 dead letters. */
+export const useDeadLetters = (pollIntervalMs: number) =>
+  useQuery({
+    queryKey: queryKeys.deadLetters,
+    queryFn: async ({ signal }) =>
+      (await fetchJson(DeadLetterList, '/api/v1/dead-letters?limit=200', { signal })).value,
+    refetchInterval: pollIntervalMs,
+  });
+
+/** Queries a dead letter and its payload. */
+export const useDeadLetter = (id: string) =>
+  useQuery({
+    queryKey: queryKeys.deadLetter(id),
+    queryFn: async ({ signal }) =>
+      (await fetchJson(DeadLetterDetails, `/api/v1/dead-letters/${encodeURIComponent(id)}`, { signal })).value,
+  });

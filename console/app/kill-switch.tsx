@@ -1,0 +1,73 @@
+import Alert from '@cloudscape-design/components/alert';
+import Box from '@cloudscape-design/components/box';
+import Button from '@cloudscape-design/components/button';
+import Modal from '@cloudscape-design/components/modal';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import { useMutation, useQueryClient } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
+import { KillSwitchState } from '../../src/contracts/api/settings.ts';
+import { fetchJson } from '../api/client.ts';
+import { queryKeys, useKillSwitch } from '../api/queries.ts';
+import { Time } from '../components/time.tsx';
+import { toDisplayLine } from '../view-models/text.ts';
+import { usePollIntervalMs } from './event-stream-provider.tsx';
+import { useNotifications } from './notifications.tsx';
+
+/** Confirmation dialog for stopping or resuming plan execution. */
+export function KillSwitchDialog({ stopped, onClose }: { stopped: boolean; onClose: () => void }): ReactNode {
+  const client = useQueryClient();
+  const { notify, notifyError } = useNotifications();
+  const toggle = useMutation({
+    mutationFn: () => fetchJson(KillSwitchState, '/api/v1/kill-switch', { method: 'PUT', body: { stopped: !stopped } }),
+    onSuccess: ({ value }) => {
+      client.setQueryData(queryKeys.killSwitch, value);
+      if (!value.stopped) notify({ type: 'success', header: 'Execution resumed' });
+      onClose();
+    },
+    onError: (error) => {
+      notifyError('Failed to update the kill switch', error);
+      onClose();
+    },
+  });
+  return (
+    <Modal
+      visible
+      onDismiss={onClose}
+      closeAriaLabel="Close"
+      header={stopped ? 'Resume execution?' : 'Stop all execution?'}
+      footer={
+        <Box float="right">
+          <SpaceBetween direction="horizontal" size="xs">
+            <Button variant="link" onClick={onClose}>
+              Cancel
+            </Button>
+            <Button variant="primary" loading={toggle.isPending} onClick={() => toggle.mutate()}>
+              {stopped ? 'Resume' : 'Stop all'}
+            </Button>
+          </SpaceBetween>
+        </Box>
+      }
+    >
+      {stopped
+        ? 'Newly approved plans will run. Stopped plans do not restart automatically.'
+        : 'No new plans will run, and running plans stop before their next operation. Alert intake, investigation and approval requests continue.'}
+    </Modal>
+  );
+}
+
+/** Warns on every page that approved plans will not run while the kill switch is on. */
+export function KillSwitchBanner(): ReactNode {
+  const killSwitch = useKillSwitch(usePollIntervalMs()).data;
+  if (killSwitch?.stopped !== true) return null;
+  return (
+    <Alert type="warning" header="Execution is stopped">
+      No plans will run until execution is resumed.
+      {killSwitch.by !== undefined && killSwitch.at !== undefined && (
+        <>
+          {' '}
+          Stopped by {toDisplayLine(killSwitch.by, 80)}, <Time at={killSwitch.at} />.
+        </>
+      )}
+    </Alert>
+  );
+}

@@ -1,0 +1,70 @@
+import Alert from '@cloudscape-design/components/alert';
+import Box from '@cloudscape-design/components/box';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import { type ReactNode, useEffect, useState } from 'react';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { canApprove, useCurrentUser } from '../app/session.ts';
+import { RiskLabel } from '../components/labels.tsx';
+import { RouterLink } from '../components/router-link.tsx';
+import { Time } from '../components/time.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
+import { Alternatives } from '../plan/alternatives.tsx';
+import { AnswerQuestion } from '../plan/answer-question.tsx';
+import { DecisionButtons } from '../plan/decision-buttons.tsx';
+
+/** Shows a pending approval request with its risk, open question, expiry and decision buttons. */
+export function ApprovalPanel({ approvalRequest }: { approvalRequest: ApprovalDetails }): ReactNode {
+  const me = useCurrentUser();
+  const hasApproved = approvalRequest.approvals.includes(me.id);
+  return (
+    <section className={`mg-risk mg-risk-${approvalRequest.plan.action.risk}`} aria-label="Pending approval">
+      <SpaceBetween size="s">
+        <SpaceBetween direction="horizontal" size="xs" alignItems="center">
+          <RiskLabel risk={approvalRequest.plan.action.risk} />
+          <RouterLink href={`/incidents/${approvalRequest.incident}/resolution`} fontSize="heading-m">
+            <InlineText text={approvalRequest.plan.title} />
+          </RouterLink>
+        </SpaceBetween>
+        <PlanChangedAlert planHash={approvalRequest.planHash} />
+        {approvalRequest.status === 'info_needed' && <AnswerQuestion approvalRequest={approvalRequest} />}
+        <Box color="text-body-secondary">
+          {approvalRequest.requiredApprovals > 1 &&
+            `${approvalRequest.approvals.length} of ${approvalRequest.requiredApprovals} approvals · `}
+          code <span className="mg-code">{approvalRequest.code}</span> · expires <Time at={approvalRequest.expiresAt} />
+          . Expired plans do not run.
+        </Box>
+        {!canApprove(me) ? (
+          <Box color="text-body-secondary">Only approvers and owners can approve or reject plans.</Box>
+        ) : (
+          <>
+            {hasApproved && (
+              <Box color="text-body-secondary">
+                You approved this plan. While it needs another approval, you can still reject it.
+              </Box>
+            )}
+            <DecisionButtons approvalRequest={approvalRequest} hasApproved={hasApproved} />
+          </>
+        )}
+        <Alternatives approvalRequest={approvalRequest} canSelect={canApprove(me)} />
+      </SpaceBetween>
+    </section>
+  );
+}
+
+/** Warns when the displayed plan is replaced while the page is open. */
+function PlanChangedAlert({ planHash }: { planHash: string }): ReactNode {
+  const [previousHash, setPreviousHash] = useState(planHash);
+  const [changed, setChanged] = useState(false);
+  useEffect(() => {
+    if (previousHash === planHash) return;
+    setPreviousHash(planHash);
+    setChanged(true);
+  }, [previousHash, planHash]);
+  if (!changed) return null;
+  return (
+    <Alert type="warning" header="This is a new plan" dismissible onDismiss={() => setChanged(false)}>
+      The previous plan was replaced because a precondition failed, the incident changed or an alternative was selected.
+      Review this plan before deciding.
+    </Alert>
+  );
+}

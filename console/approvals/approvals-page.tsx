@@ -1,0 +1,89 @@
+import Box from '@cloudscape-design/components/box';
+import Container from '@cloudscape-design/components/container';
+import ExpandableSection from '@cloudscape-design/components/expandable-section';
+import Header from '@cloudscape-design/components/header';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import type { ReactNode } from 'react';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { useApprovalRequests } from '../api/queries.ts';
+import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
+import { canApprove, useCurrentUser } from '../app/session.ts';
+import { ErrorBoundary } from '../components/error-boundary.tsx';
+import { DemoLabel } from '../components/labels.tsx';
+import { RouterLink } from '../components/router-link.tsx';
+import { EmptyState, QueryContent } from '../components/section.tsx';
+import { useNow } from '../components/time.tsx';
+import { PlanView } from '../plan/plan-view.tsx';
+import { formatBlastRadius, formatDuration, formatPercent, formatTarget } from '../view-models/format.ts';
+import { toDisplayLine } from '../view-models/text.ts';
+import { ApprovalPanel } from './approval-panel.tsx';
+import { BulkDecisionButtons } from './bulk-decision.tsx';
+
+/** Lists pending approval requests, highest risk first. */
+export function ApprovalsPage(): ReactNode {
+  const me = useCurrentUser();
+  const requests = useApprovalRequests(usePollIntervalMs());
+  return (
+    <SpaceBetween size="l">
+      <Header
+        variant="h1"
+        counter={requests.data === undefined ? '' : `(${requests.data.length})`}
+        description="Plans pending approval, highest risk first."
+        actions={
+          canApprove(me) &&
+          requests.data !== undefined &&
+          requests.data.length > 1 && <BulkDecisionButtons requests={requests.data} />
+        }
+      >
+        Approvals
+      </Header>
+      <QueryContent query={requests} label="Approval requests" lines={8}>
+        {(pending) =>
+          pending.length === 0 ? (
+            <Container>
+              <EmptyState title="No pending approvals">
+                New requests appear automatically.{' '}
+                <RouterLink href="/incidents?status=active">View active incidents</RouterLink>
+              </EmptyState>
+            </Container>
+          ) : (
+            <SpaceBetween size="l">
+              {pending.map((approvalRequest) => (
+                <ErrorBoundary key={approvalRequest.id} label="The approval request">
+                  <ApprovalCard approvalRequest={approvalRequest} />
+                </ErrorBoundary>
+              ))}
+            </SpaceBetween>
+          )
+        }
+      </QueryContent>
+    </SpaceBetween>
+  );
+}
+
+function ApprovalCard({ approvalRequest }: { approvalRequest: ApprovalDetails }): ReactNode {
+  const pendingSeconds = (useNow() - Date.parse(approvalRequest.openedAt)) / 1000;
+  return (
+    <Container>
+      <SpaceBetween size="s">
+        <ApprovalPanel approvalRequest={approvalRequest} />
+        <Box>
+          {formatTarget(approvalRequest.plan.target)} · {formatPercent(approvalRequest.plan.confidence)} confidence ·{' '}
+          {formatBlastRadius(approvalRequest.plan.blastRadius)} · pending for {formatDuration(pendingSeconds)}{' '}
+          {approvalRequest.cluster === 'demo' && <DemoLabel />}
+        </Box>
+        <Box color="text-body-secondary">
+          {toDisplayLine(approvalRequest.plan.rootCause, 300)} · {toDisplayLine(approvalRequest.plan.basis, 400)}
+        </Box>
+        <ExpandableSection headerText="Plan details">
+          <PlanView
+            plan={approvalRequest.plan}
+            planHash={approvalRequest.planHash}
+            dryRun={approvalRequest.dryRun}
+            policy={approvalRequest.policy}
+          />
+        </ExpandableSection>
+      </SpaceBetween>
+    </Container>
+  );
+}

@@ -1,0 +1,136 @@
+import Alert from '@cloudscape-design/components/alert';
+import Box from '@cloudscape-design/components/box';
+import Container from '@cloudscape-design/components/container';
+import Header from '@cloudscape-design/components/header';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import type { ReactNode } from 'react';
+import type { OpenLinkResponse } from '../../src/contracts/api/links.ts';
+import type { SiteConfig } from '../../src/contracts/api/system.ts';
+import type { CurrentUser } from '../../src/contracts/api/users.ts';
+import { canApprove } from '../app/session.ts';
+import { DemoLabel, RiskLabel } from '../components/labels.tsx';
+import { RouterLink } from '../components/router-link.tsx';
+import { Time } from '../components/time.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
+import { DecisionButtons } from '../plan/decision-buttons.tsx';
+import { PlanView } from '../plan/plan-view.tsx';
+import { SignInPrompt } from '../sign-in/sign-in-prompt.tsx';
+import { formatTarget } from '../view-models/format.ts';
+import { toDisplayLine } from '../view-models/text.ts';
+
+interface EmailApprovalProps {
+  details: OpenLinkResponse;
+  link: string;
+  site: SiteConfig;
+  me: CurrentUser | undefined;
+}
+
+/** Mobile-friendly view of an approval request opened from an email link. */
+export function EmailApproval(props: EmailApprovalProps): ReactNode {
+  const { details, site } = props;
+  const { approvalRequest, incident, finding } = details;
+  return (
+    <SpaceBetween size="m">
+      <Container
+        header={
+          <Header
+            variant="h1"
+            description={
+              <SpaceBetween direction="horizontal" size="xs" alignItems="center">
+                <RiskLabel risk={approvalRequest.plan.action.risk} />
+                {(site.demo || approvalRequest.cluster === 'demo') && <DemoLabel />}
+                <span className="mg-code">{approvalRequest.code}</span>
+              </SpaceBetween>
+            }
+          >
+            <InlineText text={approvalRequest.plan.title} />
+          </Header>
+        }
+      >
+        <SpaceBetween size="s">
+          <RequestStatus details={details} />
+          <div>
+            <Box variant="h4">Incident</Box>
+            <InlineText text={incident.title} /> ·{' '}
+            {toDisplayLine([incident.cluster, incident.namespace, incident.workload].filter(Boolean).join(' / '), 160)}
+            <Box color="text-body-secondary">
+              {incident.severity !== null && `${incident.severity} · `}opened <Time at={incident.openedAt} />
+              {finding !== null && finding.affected.length > 0 && (
+                <> · affected: {finding.affected.map(formatTarget).join('; ')}</>
+              )}
+            </Box>
+          </div>
+        </SpaceBetween>
+      </Container>
+      <Container>
+        <PlanView
+          plan={approvalRequest.plan}
+          planHash={approvalRequest.planHash}
+          dryRun={approvalRequest.dryRun}
+          policy={approvalRequest.policy}
+        />
+      </Container>
+      {details.open && <DecisionBar {...props} />}
+    </SpaceBetween>
+  );
+}
+
+function RequestStatus({ details }: { details: OpenLinkResponse }): ReactNode {
+  const { approvalRequest, open, ended, remediation, sentTo } = details;
+  if (!open)
+    return (
+      <Alert type="info" header={`Already ${ended?.status ?? approvalRequest.status}`}>
+        {ended !== null &&
+          ended.by.length > 0 &&
+          `By ${ended.by.map(({ name }) => toDisplayLine(name, 80)).join(', ')}. `}
+        {ended?.at != null && <Time at={ended.at} />}{' '}
+        {ended?.reason != null && <InlineText text={ended.reason} maxLength={2000} />}
+        <Box>
+          Outcome: {remediation.outcome}. <InlineText text={remediation.reason} />
+        </Box>
+      </Alert>
+    );
+  return (
+    <SpaceBetween size="s">
+      <Box>
+        {toDisplayLine(sentTo.name, 80)} is the requested approver. Expires <Time at={approvalRequest.expiresAt} />.
+        Expired plans do not run.
+        {approvalRequest.requiredApprovals > 1 &&
+          ` ${approvalRequest.approvals.length} of ${approvalRequest.requiredApprovals} approvals received.`}
+      </Box>
+      {approvalRequest.status === 'info_needed' && (
+        <Alert type="info" header="More information requested">
+          <InlineText text={approvalRequest.question ?? ''} maxLength={2000} />
+        </Alert>
+      )}
+    </SpaceBetween>
+  );
+}
+
+function DecisionBar({ details, link, site, me }: EmailApprovalProps): ReactNode {
+  const { approvalRequest, sentTo, usedAt } = details;
+  if (me === undefined) return <SignInPrompt site={site} title="Sign in to decide" />;
+  if (me.id !== sentTo.id)
+    return (
+      <Alert type="info" header={`This link was sent to ${toDisplayLine(sentTo.name, 80)}`}>
+        You are signed in as {toDisplayLine(me.name, 80)}.{' '}
+        <RouterLink href={`/incidents/${approvalRequest.incident}`}>View the incident</RouterLink>
+      </Alert>
+    );
+  if (!canApprove(me)) return <Alert type="info">Only approvers and owners can approve or reject plans.</Alert>;
+  if (approvalRequest.approvals.includes(me.id))
+    return (
+      <Alert type="info">
+        You approved this plan. While it needs another approval, you can still{' '}
+        <RouterLink href={`/incidents/${approvalRequest.incident}`}>reject it</RouterLink>.
+      </Alert>
+    );
+  return (
+    <div className="mg-action-bar">
+      <SpaceBetween size="xs">
+        <Box color="text-body-secondary">Signed in as {toDisplayLine(me.name, 80)}.</Box>
+        <DecisionButtons approvalRequest={approvalRequest} link={usedAt === null ? link : undefined} />
+      </SpaceBetween>
+    </div>
+  );
+}

@@ -1,0 +1,56 @@
+import Badge, { type BadgeProps } from '@cloudscape-design/components/badge';
+import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
+import type { ReactNode } from 'react';
+import type { Severity } from '../../src/contracts/alerts/alert.ts';
+import type { SiteConfig } from '../../src/contracts/api/system.ts';
+import type { IncidentStatus } from '../../src/contracts/incidents/incident.ts';
+import type { Risk } from '../../src/contracts/remediation/plan.ts';
+import { toDisplayLine } from '../view-models/text.ts';
+
+const severityColors = {
+  critical: 'severity-critical',
+  high: 'severity-high',
+  medium: 'severity-medium',
+  low: 'severity-low',
+} as const satisfies Record<Severity & Risk, BadgeProps['color']>;
+
+/** Severity badge, neutral until the incident is triaged. */
+export const SeverityLabel = ({ severity }: { severity: Severity | undefined }): ReactNode =>
+  severity === undefined ? (
+    <Badge color="severity-neutral">not triaged</Badge>
+  ) : (
+    <Badge color={severityColors[severity]}>{severity}</Badge>
+  );
+/** Badge for an action's risk level. */
+export const RiskLabel = ({ risk }: { risk: Risk }): ReactNode => (
+  <Badge color={severityColors[risk]}>{risk} risk</Badge>
+);
+/** Badge for a plan's policy band. */
+export const BandLabel = ({ band }: { band: string }): ReactNode => (
+  <Badge color="blue">{toDisplayLine(band, 40)}</Badge>
+);
+/** Badge that marks data from the demo cluster. */
+export const DemoLabel = (): ReactNode => <Badge color="green">demo cluster</Badge>;
+
+const statuses = {
+  open: ['in-progress', 'investigating'],
+  waiting: ['pending', 'pending approval'],
+  running: ['loading', 'running'],
+  recovered: ['success', 'recovered'],
+  escalated: ['error', 'escalated'],
+  closed: ['stopped', 'closed'],
+} as const satisfies Record<IncidentStatus, readonly [StatusIndicatorProps.Type, string]>;
+/** Returns the display text for an incident status. */
+export const formatStatus = (status: IncidentStatus): string => statuses[status][1];
+/** Icon and text for an incident status. */
+export const StatusLabel = ({ status }: { status: IncidentStatus }): ReactNode => (
+  <StatusIndicator type={statuses[status][0]}>{statuses[status][1]}</StatusIndicator>
+);
+
+/** Banner shown on every page in demo mode, so that simulated outages are not mistaken for real ones. */
+export const DemoBanner = ({ site }: { site: SiteConfig | undefined }): ReactNode =>
+  site?.demo === true && (
+    <div className="mg-demo-banner" role="note">
+      <strong>Demo cluster.</strong> Outages are simulated. No real resources are changed.
+    </div>
+  );

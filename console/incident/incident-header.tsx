@@ -1,0 +1,72 @@
+import Box from '@cloudscape-design/components/box';
+import Container from '@cloudscape-design/components/container';
+import Header from '@cloudscape-design/components/header';
+import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import type { ReactNode } from 'react';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { ApprovalPanel } from '../approvals/approval-panel.tsx';
+import { BandLabel, DemoLabel, SeverityLabel, StatusLabel } from '../components/labels.tsx';
+import { Time, useNowInstant } from '../components/time.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
+import { describeNextStep, listPendingApprovals } from '../view-models/approvals.ts';
+import { formatPercent } from '../view-models/format.ts';
+import { toDisplayLine } from '../view-models/text.ts';
+
+/** Shows an incident's status, severity, confidence, policy band and pending approvals. */
+export function IncidentHeader({ details }: { details: IncidentDetails }): ReactNode {
+  const now = useNowInstant();
+  const { incident, proposals } = details;
+  const approvalRequests = listPendingApprovals(details, now);
+  const finding = incident.diagnosis?.findings[0];
+  const proposal = proposals.find(({ id }) => id === approvalRequests[0]?.proposal) ?? proposals.at(-1);
+  const confidence = finding?.confidence ?? incident.triage?.confidence;
+  return (
+    <Container
+      header={
+        <Header
+          variant="h1"
+          description={
+            // Cloudscape renders the description in a <p>, which cannot contain block elements.
+            <span className="mg-metadata">
+              <StatusLabel status={incident.status} />
+              {proposal?.demo === true && <DemoLabel />}
+              <span className="mg-code">{incident.id}</span>
+            </span>
+          }
+        >
+          <InlineText text={incident.title} maxLength={160} />
+        </Header>
+      }
+    >
+      <SpaceBetween size="m">
+        <KeyValuePairs
+          columns={4}
+          minColumnWidth={150}
+          items={[
+            { label: 'Severity', value: <SeverityLabel severity={incident.triage?.severity} /> },
+            {
+              label: 'Policy band',
+              value: proposal?.policy ? <BandLabel band={proposal.policy.band} /> : 'not evaluated',
+            },
+            { label: 'Confidence', value: confidence === undefined ? 'unknown' : formatPercent(confidence) },
+            {
+              label: 'Location',
+              value: toDisplayLine(
+                [incident.cluster, incident.namespace, incident.workload].filter(Boolean).join(' / '),
+                160,
+              ),
+            },
+            { label: 'Opened', value: <Time at={incident.openedAt} /> },
+            { label: 'Last updated', value: <Time at={incident.updatedAt} /> },
+            { label: 'Alerts', value: `${incident.alerts}` },
+            { label: 'Next step', value: <Box variant="strong">{describeNextStep(details, now)}</Box> },
+          ]}
+        />
+        {approvalRequests.map((approvalRequest) => (
+          <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} />
+        ))}
+      </SpaceBetween>
+    </Container>
+  );
+}

@@ -1,0 +1,66 @@
+import Box from '@cloudscape-design/components/box';
+import ColumnLayout from '@cloudscape-design/components/column-layout';
+import StatusIndicator from '@cloudscape-design/components/status-indicator';
+import type { ReactNode } from 'react';
+import type { DryRunResult } from '../../src/contracts/remediation/plan.ts';
+import { Time } from '../components/time.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
+
+/** Shows the dry-run results for a change and its rollback, with warnings and limitations. */
+export function DryRunView({ dryRun, rollback }: { dryRun: DryRunResult; rollback: string | undefined }): ReactNode {
+  return (
+    <ColumnLayout columns={2} minColumnWidth={260}>
+      <div>
+        <Box variant="h4">Server-side dry run</Box>
+        <CheckResult ok={dryRun.forward.ok} successText="Change accepted" failureText="Change rejected" />
+        <Box color="text-body-secondary">
+          <InlineText text={dryRun.forward.message} maxLength={1000} />
+        </Box>
+        <Box variant="small">
+          <Time at={dryRun.at} />
+        </Box>
+        {dryRun.warnings.map((warning) => (
+          <div key={warning}>
+            <StatusIndicator type="warning">
+              <InlineText text={warning} maxLength={1000} />
+            </StatusIndicator>
+          </div>
+        ))}
+      </div>
+      <div>
+        <Box variant="h4">Rollback</Box>
+        <CheckResult ok={dryRun.rollback.ok} successText="Rollback verified" failureText="No verified rollback" />
+        <Box color="text-body-secondary">
+          <InlineText text={dryRun.rollback.message} maxLength={1000} />
+        </Box>
+        {rollback !== undefined && (
+          <Box color="text-body-secondary">
+            <InlineText text={rollback} maxLength={1000} />
+          </Box>
+        )}
+      </div>
+      {dryRun.limitations.length > 0 && (
+        <div>
+          <Box variant="h4">Not covered by the dry run</Box>
+          <ul>
+            {dryRun.limitations.map((limitation) => (
+              <li key={limitation}>
+                <InlineText text={limitation} maxLength={600} />
+              </li>
+            ))}
+          </ul>
+        </div>
+      )}
+    </ColumnLayout>
+  );
+}
+
+const CheckResult = ({
+  ok,
+  successText,
+  failureText,
+}: {
+  ok: boolean;
+  successText: string;
+  failureText: string;
+}): ReactNode => <StatusIndicator type={ok ? 'success' : 'error'}>{ok ? successText : failureText}</StatusIndicator>;

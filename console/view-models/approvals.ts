@@ -1,0 +1,85 @@
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
+import type { Remediation } from '../../src/contracts/remediation/remediation.ts';
+
+/** The result for one plan in a bulk decision. */
+export type BulkDecisionResult = { title: string; status: string } | { title: string; error: string };
+
+/** Summarizes a bulk decision, listing the plans that were skipped or need another approval. */
+export function summarizeDecisions(
+  results: readonly BulkDecisionResult[],
+  verdict: 'approved' | 'rejected',
+): { type: 'success' | 'warning'; header: string; lines: string[] } {
+  const skipped = results.flatMap((result) =>
+    'error' in result ? [`Skipped: ${result.title} (${result.error})`] : [],
+  );
+  const recorded = results.length - skipped.length;
+  const pending = results.flatMap((result) =>
+    'status' in result && result.status === 'pending' ? [`Needs another approval: ${result.title}`] : [],
+  );
+  return {
+    type: skipped.length > 0 ? 'warning' : 'success',
+    header: `${verdict === 'approved' ? 'Approved' : 'Rejected'}: ${recorded} of ${results.length}`,
+    lines: [...pending, ...skipped],
+  };
+}
+
+/** Returns an incident's unexpired pending approval requests with their plans, highest risk first. */
+export function listPendingApprovals(details: IncidentDetails, now: string): ApprovalDetails[] {
+  return details.approvalRequests
+    .flatMap((request): ApprovalDetails[] => {
+      const proposal = details.proposals.find((item) => item.id === request.proposal);
+      const isPending = (request.status === 'pending' || request.status === 'info_needed') && request.expiresAt > now;
+      if (!isPending || proposal === undefined) return [];
+      return [
+        {
+          ...request,
+          name: `${request.incident}.${request.id}`,
+          cluster: proposal.cluster,
+          plan: proposal.plan,
+          alternatives: proposal.alternatives ?? [],
+          dryRun: proposal.dryRun ?? null,
+          policy: proposal.policy ?? null,
+        },
+      ];
+    })
+    .toSorted(
+      (a, b) => getRiskRank(b.plan.action.risk) - getRiskRank(a.plan.action.risk) || (a.openedAt < b.openedAt ? -1 : 1),
+    );
+}
+
+/** Selects the remediation to show by default: pending approval first, then running, then the newest. */
+export function selectPrimaryRemediation(remediations: readonly Remediation[]): Remediation | undefined {
+  const order: readonly Remediation['status'][] = ['waiting', 'running', 'verifying', 'planning', 'ended'];
+  return remediations.toSorted(
+    (a, b) => order.indexOf(a.status) - order.indexOf(b.status) || (a.openedAt < b.openedAt ? 1 : -1),
+  )[0];
+}
+
+/** Describes an incident's next step for the page header. */
+export function describeNextStep(details: IncidentDetails, now: string): string {
+  const [request] = listPendingApprovals(details, now);
+  if (request !== undefined)
+    return request.status === 'info_needed'
+      ? "Answer the approver's question"
+      : request.requiredApprovals > 1
+        ? `Pending approval: ${request.approvals.length} of ${request.requiredApprovals} received`
+        : 'Approve or reject the plan';
+  switch (details.incident.status) {
+    case 'open':
+      return 'Investigating: no action needed yet';
+    case 'waiting':
+      return 'Processing the decision';
+    case 'running':
+      return selectPrimaryRemediation(details.remediations)?.status === 'verifying'
+        ? 'Verifying recovery'
+        : 'Executing the approved plan';
+    case 'recovered':
+      return 'None: recovered';
+    case 'escalated':
+      return 'Manual intervention required';
+    case 'closed':
+      return 'None: closed';
+  }
+}

@@ -1,0 +1,58 @@
+import { sanitizeLine } from '../../src/contracts/common/text.ts';
+import { type Instant, toMillis } from '../../src/contracts/common/time.ts';
+import type { BlastRadius, Target } from '../../src/contracts/remediation/plan.ts';
+
+/** Formats a resource, for example `Deployment shop/cart, container app`. */
+export function formatTarget(target: Target): string {
+  const path = target.namespace === undefined ? target.name : `${target.namespace}/${target.name}`;
+  return sanitizeLine(
+    `${target.kind} ${path}${target.container === undefined ? '' : `, container ${target.container}`}`,
+  );
+}
+
+const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Formats a plan's impact, for example `1 workload, 2 replicas, service cart`. */
+export function formatBlastRadius(radius: BlastRadius): string {
+  const services = radius.services.length === 0 ? [] : [`service ${radius.services.map(sanitizeLine).join(', ')}`];
+  return [pluralize(radius.workloads, 'workload'), pluralize(radius.replicas, 'replica'), ...services].join(', ');
+}
+
+/** Formats a ratio from 0 to 1 as a whole percentage. */
+export const formatPercent = (ratio: number): string => `${Math.round(ratio * 100)}%`;
+
+const timeUnits: readonly [unit: Intl.RelativeTimeFormatUnit, seconds: number][] = [
+  ['day', 86_400],
+  ['hour', 3600],
+  ['minute', 60],
+  ['second', 1],
+];
+
+/** Formats a time relative to `now`, rounded down to the largest unit: `3 minutes ago`, `in 2 hours`. */
+export function formatRelativeTime(at: Instant, now: number): string {
+  const seconds = (toMillis(at) - now) / 1000;
+  const magnitude = Math.abs(seconds);
+  if (magnitude < 1) return 'now';
+  const [unit, length] = timeUnits.find(([, unitSeconds]) => magnitude >= unitSeconds) ?? ['second', 1];
+  return relativeTimeFormat.format(Math.sign(seconds) * Math.floor(magnitude / length), unit);
+}
+const relativeTimeFormat = new Intl.RelativeTimeFormat('en', { numeric: 'always' });
+
+/** Formats a compact age for table columns: `12 m`, `3 h`, `5 d`. */
+export function formatAge(at: Instant, now: number): string {
+  const seconds = Math.max(0, (now - toMillis(at)) / 1000);
+  const [unit, length] = timeUnits.find(([, unitSeconds]) => seconds >= unitSeconds) ?? ['second', 1];
+  return `${Math.floor(seconds / length)} ${unit[0]}`;
+}
+
+/** Formats an instant in UTC, for example `2026-11-30 00:14:25 UTC`. */
+export const formatTimestamp = (at: Instant): string => `${at.slice(0, 10)} ${at.slice(11, 19)} UTC`;
+
+/** Formats seconds as a duration, for example `1 h 20 min` or `45 s`. */
+export function formatDuration(seconds: number): string {
+  const total = Math.max(0, Math.round(seconds));
+  const [h, m, s] = [Math.floor(total / 3600), Math.floor((total % 3600) / 60), total % 60];
+  if (h > 0) return m > 0 ? `${h} h ${m} min` : `${h} h`;
+  if (m > 0) return s > 0 && m < 10 ? `${m} min ${s} s` : `${m} min`;
+  return `${s} s`;
+}

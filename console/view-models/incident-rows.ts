@@ -1,0 +1,162 @@
+import { Severity } from '../../src/contracts/alerts/alert.ts';
+import { type Incident, IncidentStatus } from '../../src/contracts/incidents/incident.ts';
+import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
+import { toDisplayLine } from './text.ts';
+
+/** The fields that the incident list needs. Kept small so that 10,000 rows fit in a few megabytes. */
+export interface IncidentRow {
+  id: string;
+  title: string;
+  status: IncidentStatus;
+  severity: Severity | undefined;
+  confidence: number | undefined;
+  location: string;
+  cluster: string;
+  cause: string | undefined;
+  reason: string;
+  openedAt: string;
+  updatedAt: string;
+  alerts: number;
+  /** Lowercase text that the search matches against. */
+  searchText: string;
+}
+
+/** Converts an incident to a sanitized list row. */
+export function toIncidentRow(incident: Incident): IncidentRow {
+  const location = toDisplayLine(
+    [incident.namespace, incident.workload].filter(Boolean).join('/') || incident.cluster,
+    120,
+  );
+  const finding = incident.diagnosis?.findings[0];
+  const row = {
+    id: incident.id,
+    title: toDisplayLine(incident.title, 200),
+    status: incident.status,
+    severity: incident.triage?.severity,
+    confidence: finding?.confidence ?? incident.triage?.confidence,
+    location,
+    cluster: toDisplayLine(incident.cluster, 80),
+    cause: finding === undefined ? undefined : toDisplayLine(finding.cause.title, 200),
+    reason: toDisplayLine(incident.reason, 200),
+    openedAt: incident.openedAt,
+    updatedAt: incident.updatedAt,
+    alerts: incident.alerts,
+  };
+  return {
+    ...row,
+    searchText: [
+      row.id,
+      row.title,
+      row.location,
+      row.cluster,
+      row.cause ?? '',
+      row.reason,
+      row.status,
+      row.severity ?? '',
+    ]
+      .join(' ')
+      .toLowerCase(),
+  };
+}
+
+/** The rows loaded so far. `cursor` is undefined before the first page and null after the last. */
+export interface LoadedIncidents {
+  rows: ReadonlyMap<string, IncidentRow>;
+  cursor: string | null | undefined;
+}
+export const emptyIncidentList: LoadedIncidents = { rows: new Map(), cursor: undefined };
+
+/**
+ * Merges a page into the loaded rows, keeping the newest version of each incident.
+ *
+ * @returns The same object if nothing changed, which avoids sorting the list again.
+ */
+export function mergePage(
+  loaded: LoadedIncidents,
+  rows: readonly IncidentRow[],
+  cursor?: string | null,
+): LoadedIncidents {
+  const changed = rows.filter((row) => {
+    const existing = loaded.rows.get(row.id);
+    return (
+      existing === undefined ||
+      existing.updatedAt < row.updatedAt ||
+      (existing.updatedAt === row.updatedAt && hasChanged(existing, row))
+    );
+  });
+  const nextCursor = cursor === undefined ? loaded.cursor : cursor;
+  if (changed.length === 0 && nextCursor === loaded.cursor) return loaded;
+  if (changed.length === 0) return { rows: loaded.rows, cursor: nextCursor };
+  const merged = new Map(loaded.rows);
+  for (const row of changed) merged.set(row.id, row);
+  return { rows: merged, cursor: nextCursor };
+}
+
+const hasChanged = (a: IncidentRow, b: IncidentRow): boolean =>
+  a.searchText !== b.searchText || a.alerts !== b.alerts || a.confidence !== b.confidence;
+
+export const sortOrders = ['newest', 'oldest', 'severity', 'updated', 'confidence'] as const;
+/** A sort order for the incident list. */
+export type SortOrder = (typeof sortOrders)[number];
+/** Criteria for the incident list. `active` matches open, waiting and running incidents. */
+export interface Filter {
+  text: string;
+  status: IncidentStatus | 'all' | 'active';
+  severity: Severity | 'all';
+}
+export const noFilter: Filter = { text: '', status: 'all', severity: 'all' };
+/** Whether any filter criterion is set. */
+export const isFiltering = (filter: Filter): boolean =>
+  filter.text.trim() !== '' || filter.status !== 'all' || filter.severity !== 'all';
+
+const activeStatuses: readonly IncidentStatus[] = ['open', 'waiting', 'running'];
+const compareNewest = (a: IncidentRow, b: IncidentRow): number => (a.id < b.id ? 1 : a.id > b.id ? -1 : 0);
+const getSeverityRank = (row: IncidentRow): number => (row.severity === undefined ? -1 : getRiskRank(row.severity));
+const comparators: Readonly<Record<SortOrder, (a: IncidentRow, b: IncidentRow) => number>> = {
+  newest: compareNewest,
+  oldest: (a, b) => compareNewest(b, a),
+  severity: (a, b) => getSeverityRank(b) - getSeverityRank(a) || compareNewest(a, b),
+  updated: (a, b) => (a.updatedAt < b.updatedAt ? 1 : a.updatedAt > b.updatedAt ? -1 : compareNewest(a, b)),
+  confidence: (a, b) => (b.confidence ?? -1) - (a.confidence ?? -1) || compareNewest(a, b),
+};
+
+/** Filters and sorts rows. A row must contain every search term. */
+export function selectRows(rows: Iterable<IncidentRow>, filter: Filter, sorting: SortOrder): IncidentRow[] {
+  const terms = filter.text.toLowerCase().split(/\s+/).filter(Boolean);
+  const matches: IncidentRow[] = [];
+  for (const row of rows) {
+    if (filter.severity !== 'all' && row.severity !== filter.severity) continue;
+    if (
+      filter.status === 'active'
+        ? !activeStatuses.includes(row.status)
+        : filter.status !== 'all' && row.status !== filter.status
+    )
+      continue;
+    if (terms.every((word) => row.searchText.includes(word))) matches.push(row);
+  }
+  return matches.sort(comparators[sorting]);
+}
+
+/** Parses the filter from URL parameters, ignoring invalid values. */
+export function parseFilter(params: URLSearchParams): Filter {
+  const status = params.get('status');
+  return {
+    text: (params.get('q') ?? '').slice(0, 200),
+    status: status === 'active' ? status : (IncidentStatus.safeParse(status).data ?? noFilter.status),
+    severity: Severity.safeParse(params.get('severity')).data ?? noFilter.severity,
+  };
+}
+
+/** Parses the sort order from URL parameters. Defaults to `newest`. */
+export const parseSortOrder = (params: URLSearchParams): SortOrder =>
+  sortOrders.find((sorting) => sorting === params.get('sort')) ?? 'newest';
+
+/** Converts a filter and sort order to URL parameters, omitting defaults. */
+export function toSearchParams(filter: Filter, sorting: SortOrder): Record<string, string> {
+  return {
+    ...(filter.text !== '' && { q: filter.text }),
+    ...(filter.status !== 'all' && { status: filter.status }),
+    ...(filter.severity !== 'all' && { severity: filter.severity }),
+    ...(sorting !== 'newest' && { sort: sorting }),
+  };
+}

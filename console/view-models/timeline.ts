@@ -1,0 +1,138 @@
+import type { Json } from '../../src/contracts/common/json.ts';
+import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-log.ts';
+import { toDisplayLine } from './text.ts';
+
+/** An audit log entry prepared for display. */
+export interface TimelineEntry {
+  seq: number;
+  at: string;
+  title: string;
+  /** The user or workflow step that wrote the entry. */
+  actor: { kind: AuditEntry['actor']['kind']; name: string };
+  tone: 'info' | 'success' | 'warning' | 'error' | 'pending';
+  details: string[];
+}
+
+/** Event titles. Events not listed here get a title derived from their name. */
+const titles: Readonly<Partial<Record<EventName, string>>> = {
+  incident_opened: 'Incident opened',
+  alert_correlated: 'Alert added',
+  alert_resolved: 'Alert resolved at the source',
+  alert_refired: 'Alert fired again',
+  incident_triaged: 'Triaged',
+  evidence_collected: 'Evidence collected',
+  incident_diagnosed: 'Diagnosed',
+  remediation_opened: 'Remediation opened',
+  remediations_started: 'Remediation started',
+  plan_created: 'Plan created',
+  dry_run_completed: 'Dry run completed',
+  policy_evaluated: 'Policy evaluated',
+  proposals_submitted: 'Approval requested',
+  question_answered: 'Question answered',
+  alternative_selected: 'Alternative selected',
+  approval_expired: 'Approval request expired',
+  approval_resolved: 'Decision processed',
+  plan_withdrawn: 'Plan withdrawn',
+  preconditions_revalidated: 'Preconditions revalidated',
+  plan_invalidated: 'Plan invalidated',
+  execution_started: 'Execution started',
+  operation_started: 'Operation started',
+  operation_completed: 'Operation completed',
+  execution_finished: 'Execution finished',
+  execution_stopped: 'Execution stopped',
+  verification_completed: 'Recovery checked',
+  rolled_back: 'Rolled back',
+  remediation_closed: 'Remediation closed',
+  incident_closed: 'Incident closed',
+  incident_escalated: 'Incident escalated',
+  setting_changed: 'Setting changed',
+};
+const verdicts: Readonly<Record<string, string>> = {
+  approved: 'Approved',
+  rejected: 'Rejected',
+  need_more_info: 'More information requested',
+};
+
+/** Detail fields to display, in order. IDs and hashes appear only in the raw entry. */
+const displayedFields = [
+  'title',
+  'severity',
+  'category',
+  'causes',
+  'object',
+  'cause',
+  'action',
+  'band',
+  'forward',
+  'rollback',
+  'warnings',
+  'reasons',
+  'reason',
+  'outcome',
+  'message',
+  'status',
+  'confidence',
+  'basis',
+  'code',
+  'expiresAt',
+] as const;
+
+/** Converts audit log entries to sanitized timeline entries in the same order. */
+export function buildTimeline(log: readonly AuditEntry[]): TimelineEntry[] {
+  return log.map((entry) => ({
+    seq: entry.seq,
+    at: entry.at,
+    title:
+      entry.event === 'decision_made'
+        ? (verdicts[String(entry.detail.verdict)] ?? 'Decision')
+        : (titles[entry.event] ?? humanizeEventName(entry.event)),
+    actor: { kind: entry.actor.kind, name: toDisplayLine(entry.actor.id, 80) },
+    tone: getTone(entry),
+    details: displayedFields.flatMap((name) => {
+      const value = entry.detail[name];
+      return value === undefined || isEmpty(value) ? [] : [`${name}: ${formatValue(value)}`];
+    }),
+  }));
+}
+
+const humanizeEventName = (event: EventName): string =>
+  event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');
+
+function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
+  switch (event) {
+    case 'decision_made':
+      return detail.verdict === 'approved' ? 'success' : detail.verdict === 'rejected' ? 'error' : 'pending';
+    case 'proposals_submitted':
+      return 'pending';
+    case 'dry_run_completed':
+      return detail.ok === true ? 'success' : 'error';
+    case 'verification_completed':
+      return detail.verdict === 'recovered' ? 'success' : detail.verdict === 'not_recovered' ? 'error' : 'info';
+    case 'incident_closed':
+    case 'execution_finished':
+    case 'alert_resolved':
+      return 'success';
+    case 'incident_escalated':
+    case 'approval_expired':
+    case 'execution_stopped':
+      return 'error';
+    case 'plan_withdrawn':
+    case 'plan_invalidated':
+    case 'rolled_back':
+    case 'alert_refired':
+      return 'warning';
+    default:
+      return 'info';
+  }
+}
+
+const isEmpty = (value: Json): boolean =>
+  value === null || value === '' || (Array.isArray(value) && value.length === 0);
+const formatValue = (value: Json): string =>
+  toDisplayLine(
+    Array.isArray(value)
+      ? value.map((item) => (typeof item === 'string' ? item : JSON.stringify(item))).join(' · ')
+      : typeof value === 'string'
+        ? value
+        : JSON.stringify(value),
+  );

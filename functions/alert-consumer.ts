@@ -1,0 +1,7 @@
+import { openIncident } from '../src/core/steps/open-incident.ts';
+import { createQueueHandler } from '../src/runtime/aws/handlers/queue.ts';
+import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { objects } from '../src/runtime/aws/ports/s3.ts';
+
+/** Opens and updates incidents from the alerts queue. */
+export const handler = createQueueHandler(openIncident, { store, objects, settings });

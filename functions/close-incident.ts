@@ -1,5 +1,0 @@
-import { closeIncident } from '../src/core/steps/close-incident.ts';
-import { records } from '../src/runtime/aws/records.ts';
-import { stepHandler } from '../src/runtime/aws/step-handler.ts';
-
-export const handler = stepHandler(closeIncident, { records });

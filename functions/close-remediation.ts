@@ -1,5 +1,0 @@
-import { closeRemediation } from '../src/core/steps/close-remediation.ts';
-import { records } from '../src/runtime/aws/records.ts';
-import { stepHandler } from '../src/runtime/aws/step-handler.ts';
-
-export const handler = stepHandler(closeRemediation, { records });

@@ -1,0 +1,8 @@
+import { diagnosisHandlers } from '../src/core/routes/diagnoses.ts';
+import { createRouteHandler } from '../src/runtime/aws/handlers/http.ts';
+import { clusters } from '../src/runtime/aws/ports/clusters.ts';
+import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { clock, ids } from '../src/runtime/aws/ports/system.ts';
+
+/** Serves the routes that read from a cluster. */
+export const handler = createRouteHandler([diagnosisHandlers], { clock, ids, store, clusters, settings });

@@ -1,6 +1,0 @@
-import { settleHold } from '../src/core/steps/settle-hold.ts';
-import { records } from '../src/runtime/aws/records.ts';
-import { settings } from '../src/runtime/aws/settings.ts';
-import { stepHandler } from '../src/runtime/aws/step-handler.ts';
-
-export const handler = stepHandler(settleHold, { records, settings });

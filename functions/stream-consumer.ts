@@ -1,0 +1,20 @@
+import { createStreamHandler } from '../src/runtime/aws/handlers/stream.ts';
+import { audit, settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { email, websockets } from '../src/runtime/aws/ports/notifications.ts';
+import { secrets } from '../src/runtime/aws/ports/secrets.ts';
+import { clock, site } from '../src/runtime/aws/ports/system.ts';
+import { encryptor, workflows } from '../src/runtime/aws/ports/workflows.ts';
+
+/** Processes the table's stream: outbox rows, audit log entries and new connections. */
+export const handler = createStreamHandler({
+  clock,
+  store,
+  workflows,
+  encryptor,
+  settings,
+  secrets,
+  site,
+  email,
+  audit,
+  websockets,
+});

@@ -1,0 +1,20 @@
+import { sweep } from '../src/core/steps/sweep.ts';
+import { createScheduleHandler } from '../src/runtime/aws/handlers/steps.ts';
+import { audit, settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { email } from '../src/runtime/aws/ports/notifications.ts';
+import { secrets } from '../src/runtime/aws/ports/secrets.ts';
+import { clock, site } from '../src/runtime/aws/ports/system.ts';
+import { encryptor, workflows } from '../src/runtime/aws/ports/workflows.ts';
+
+/** Retries undelivered outbox rows and runs periodic maintenance. */
+export const handler = createScheduleHandler(sweep, {
+  clock,
+  store,
+  workflows,
+  encryptor,
+  settings,
+  secrets,
+  site,
+  email,
+  audit,
+});

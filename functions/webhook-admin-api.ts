@@ -1,0 +1,8 @@
+import { webhookHandlers } from '../src/core/routes/webhooks.ts';
+import { createRouteHandler } from '../src/runtime/aws/handlers/http.ts';
+import { store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { secretWriter } from '../src/runtime/aws/ports/secrets.ts';
+import { clock, ids } from '../src/runtime/aws/ports/system.ts';
+
+/** Serves the routes that manage webhooks and write their secrets. */
+export const handler = createRouteHandler([webhookHandlers], { clock, ids, store, secretWriter });

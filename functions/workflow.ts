@@ -1,0 +1,29 @@
+import { closeIncident } from '../src/core/steps/close-incident.ts';
+import { closeRemediation } from '../src/core/steps/close-remediation.ts';
+import { diagnoseIncident } from '../src/core/steps/diagnose-incident.ts';
+import { escalateIncident } from '../src/core/steps/escalate-incident.ts';
+import { evaluatePolicyStep } from '../src/core/steps/evaluate-policy.ts';
+import { readDecision } from '../src/core/steps/read-decision.ts';
+import { startRemediations } from '../src/core/steps/start-remediations.ts';
+import { triageIncident } from '../src/core/steps/triage-incident.ts';
+import { waitForApproval } from '../src/core/steps/wait-for-approval.ts';
+import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
+import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { objects } from '../src/runtime/aws/ports/s3.ts';
+import { encryptor } from '../src/runtime/aws/ports/workflows.ts';
+
+/** Runs the workflow steps that need no cluster access. */
+export const handler = createStepHandler(
+  [
+    triageIncident,
+    diagnoseIncident,
+    startRemediations,
+    closeIncident,
+    escalateIncident,
+    evaluatePolicyStep,
+    waitForApproval,
+    readDecision,
+    closeRemediation,
+  ],
+  { store, settings, objects, encryptor },
+);

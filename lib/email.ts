@@ -1,0 +1,54 @@
+import { ArnFormat, Stack } from 'aws-cdk-lib';
+import { CfnConfigurationSet, CfnConfigurationSetEventDestination, EmailIdentity, Identity } from 'aws-cdk-lib/aws-ses';
+import { Construct } from 'constructs';
+import type { OperatorTopic } from './monitoring.ts';
+
+/** Returns the SES ARNs needed to send email. They are built from names because the roles are created first. */
+export function getEmailArns(
+  stack: Stack,
+  { emailFrom, emailIdentity = emailFrom }: { emailFrom?: string | undefined; emailIdentity?: string | undefined },
+): Readonly<Record<'EmailIdentity' | 'EmailConfiguration', readonly string[]>> {
+  if (emailIdentity === undefined) return { EmailIdentity: [], EmailConfiguration: [] };
+  return {
+    EmailIdentity: [formatSesArn(stack, 'identity', emailIdentity)],
+    EmailConfiguration: [formatSesArn(stack, 'configuration-set', configurationSetName(stack))],
+  };
+}
+/** Returns the name of the stack's SES configuration set. */
+export const configurationSetName = (stack: Stack): string => stack.stackName;
+
+const formatSesArn = (stack: Stack, resource: string, resourceName: string): string =>
+  stack.formatArn({ service: 'ses', resource, resourceName, arnFormat: ArnFormat.SLASH_RESOURCE_NAME });
+
+/**
+ * SES resources for approval emails. Unless an identity is provided, SES sends a verification email to the sender
+ * address. Bounces go to the operator topic, because an undelivered approval request would expire unnoticed.
+ */
+export class EmailSender extends Construct {
+  constructor(
+    scope: Construct,
+    id: string,
+    props: { from: string; identity: string | undefined; operator: OperatorTopic },
+  ) {
+    super(scope, id);
+    if (props.identity === undefined) new EmailIdentity(this, 'Identity', { identity: Identity.email(props.from) });
+    const configuration = new CfnConfigurationSet(this, 'Configuration', {
+      name: configurationSetName(Stack.of(this)),
+      // Emails contain approval links, so they are never sent in plaintext.
+      deliveryOptions: { tlsPolicy: 'REQUIRE' },
+      suppressionOptions: { suppressedReasons: ['BOUNCE', 'COMPLAINT'] },
+    });
+    props.operator.allowPublishFrom('ses.amazonaws.com');
+    const bounces = new CfnConfigurationSetEventDestination(this, 'Bounces', {
+      configurationSetName: configuration.ref,
+      eventDestination: {
+        name: 'operator',
+        enabled: true,
+        matchingEventTypes: ['bounce', 'complaint', 'reject', 'renderingFailure'],
+        snsDestination: { topicArn: props.operator.topic.topicArn },
+      },
+    });
+    // SES checks that it can publish to the topic when the destination is created.
+    bounces.node.addDependency(props.operator);
+  }
+}

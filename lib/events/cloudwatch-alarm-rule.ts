@@ -1,0 +1,42 @@
+import { Stack } from 'aws-cdk-lib';
+import { Rule } from 'aws-cdk-lib/aws-events';
+import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
+import type { Queue } from 'aws-cdk-lib/aws-sqs';
+import { Construct } from 'constructs';
+
+/**
+ * Forwards the account's CloudWatch alarm state changes to the alerts queue. EventBridge authenticates these events, so
+ * they need no webhook. Mendgate's own alarms are excluded to avoid a feedback loop.
+ */
+export class CloudWatchAlarmRule extends Construct {
+  readonly rule: Rule;
+
+  constructor(scope: Construct, id: string, props: { alerts: Queue; deadLetterQueue: Queue; tenant: string }) {
+    super(scope, id);
+    this.rule = new Rule(this, 'Rule', {
+      description: 'CloudWatch alarms for Mendgate',
+      eventPattern: {
+        source: ['aws.cloudwatch'],
+        detailType: ['CloudWatch Alarm State Change'],
+        detail: { alarmName: [{ 'anything-but': { prefix: `${Stack.of(this).stackName}-` } }] },
+      },
+    });
+    this.rule.addTarget({
+      // The SqsQueue target would grant wildcard actions on the KMS key.
+      bind: () => ({
+        arn: props.alerts.queueArn,
+        sqsParameters: { messageGroupId: props.tenant },
+        deadLetterConfig: { arn: props.deadLetterQueue.queueArn },
+      }),
+    });
+    for (const queue of [props.alerts, props.deadLetterQueue])
+      queue.addToResourcePolicy(
+        new PolicyStatement({
+          actions: ['sqs:SendMessage'],
+          principals: [new ServicePrincipal('events.amazonaws.com')],
+          resources: [queue.queueArn],
+          conditions: { ArnEquals: { 'aws:SourceArn': this.rule.ruleArn } },
+        }),
+      );
+  }
+}

@@ -1,0 +1,39 @@
+import { tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
+import type { Key } from '../../src/core/ports.ts';
+import { keys } from '../../src/core/store/keys.ts';
+
+/** The kinds of table partition that IAM policies tell apart, each with a builder for one of its keys. */
+const partitions = {
+  /** Includes approval requests and decisions: IAM has no condition on sort keys. */
+  incidents: keys.incident,
+  tenantAuditLog: (tenant) => keys.logHead(tenant, tenantLogId),
+  fingerprints: keys.fingerprint,
+  correlationKeys: keys.correlationKey,
+  deadLetters: keys.deadLetter,
+  reports: keys.report,
+  settings: (tenant, id) => keys.setting(tenant, id, 1),
+  killSwitch: keys.killSwitch,
+  auditAnchor: keys.anchor,
+  retentionCursor: keys.retentionCursor,
+  idempotencyKeys: keys.idempotency,
+  users: keys.user,
+  owners: keys.owners,
+  oidcSubjects: (_, id) => keys.identity(id, id),
+  invitations: (_, id) => keys.invitation(id),
+  webhooks: (_, id) => keys.webhook(id),
+  tickets: (_, id) => keys.ticket(id),
+  sockets: (_, id) => keys.socket(id),
+  connections: (tenant, id) => keys.connection(tenant, id, 0),
+} satisfies Record<string, (tenant: string, id: string) => Key>;
+/** A kind of table partition that a function can be allowed to read or write. */
+export type Partition = keyof typeof partitions;
+
+/** Returns the `dynamodb:LeadingKeys` pattern (for `StringLike`) that matches a tenant's partitions of one kind. */
+export function leadingKeyPattern(partition: Partition, tenant: string): string {
+  const { pk } = partitions[partition](tenant, 'a');
+  const endsWithId = pk !== partitions[partition](tenant, 'b').pk;
+  return endsWithId ? `${escapeWildcards(pk.slice(0, pk.lastIndexOf('#') + 1))}*` : escapeWildcards(pk);
+}
+
+/** Keys without a tenant start with a literal asterisk, which IAM would otherwise treat as a wildcard. */
+const escapeWildcards = (text: string): string => text.replace(/[*?$]/g, (character) => `\${${character}}`);

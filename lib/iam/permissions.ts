@@ -1,0 +1,183 @@
+import { type IamPermission, portPermissions } from '../../src/adapters/aws/permissions.ts';
+import { webhookSecretPrefix } from '../../src/contracts/alerts/webhook.ts';
+import type { ClusterIdentity } from '../../src/contracts/deployment/clusters.ts';
+import { linkSecretName } from '../../src/core/approvals/link.ts';
+import { type FunctionId, functionSpecs, getFunctionPorts } from '../lambda/function-specs.ts';
+import type { Partition } from './partitions.ts';
+
+/** The IAM role or the kubeconfig secrets of a cluster identity. */
+export type ClusterCredential = `${'Reader' | 'DryRun' | 'Executor'}${'Role' | 'Kubeconfigs'}`;
+/** A resource that exists only in some deployments. Permissions on an absent resource are omitted. */
+export type OptionalResource = ClusterCredential | 'EmailIdentity' | 'EmailConfiguration';
+/** The logical name of a resource that a function can access. */
+export type StackResource =
+  | IamPermission['resource']
+  | 'DeploymentKey'
+  | 'OutboxStream'
+  | 'UndeliveredOutbox'
+  | 'UndeliveredEvents'
+  | 'Logs'
+  | ClusterCredential;
+/** IAM actions on one resource, with optional restrictions. */
+export interface FunctionPermission {
+  readonly actions: readonly string[];
+  readonly resource: StackResource;
+  /** Limits access to a table index, a name prefix, a state machine's executions or one secret. */
+  readonly scope?: { index: string } | { under: string } | { executions: true } | { named: string };
+  /** Limits use of the KMS key to one service. `states` is enforced by encryption context. */
+  readonly viaService?: 'dynamodb' | 's3' | 'sqs' | 'states';
+  /** Limits table access to these partitions. */
+  readonly partitions?: readonly Partition[];
+}
+
+/** Permissions required by a function's event source and failure destination. */
+const triggerPermissions: Readonly<Partial<Record<FunctionId, readonly FunctionPermission[]>>> = {
+  'alert-consumer': [
+    {
+      actions: ['sqs:ReceiveMessage', 'sqs:DeleteMessage', 'sqs:GetQueueAttributes'],
+      resource: 'AlertsQueue',
+    },
+  ],
+  'stream-consumer': [
+    {
+      actions: ['dynamodb:DescribeStream', 'dynamodb:GetRecords', 'dynamodb:GetShardIterator', 'dynamodb:ListStreams'],
+      resource: 'OutboxStream',
+    },
+    { actions: ['sqs:SendMessage'], resource: 'UndeliveredOutbox' },
+  ],
+  'workflow-failure': [{ actions: ['sqs:SendMessage'], resource: 'UndeliveredEvents' }],
+  sweeper: [{ actions: ['sqs:SendMessage'], resource: 'UndeliveredEvents' }],
+};
+
+const logPermission: FunctionPermission = { actions: ['logs:CreateLogStream', 'logs:PutLogEvents'], resource: 'Logs' };
+
+const tableReadActions: readonly string[] = ['dynamodb:GetItem', 'dynamodb:Query'];
+const conditionCheckAction = 'dynamodb:ConditionCheckItem';
+
+/** Restricts a permission that a port implies to what the function's spec allows. */
+function restrict(id: FunctionId, permission: FunctionPermission): FunctionPermission[] {
+  const { reads, writes, secrets, taskTokens, unusedActions = [] } = functionSpecs[id];
+  const actions = permission.actions.filter((action) => !unusedActions.includes(action));
+  const missing = (field: string) => new Error(`Function ${id} must set "${field}" in lib/lambda/function-specs.ts.`);
+  switch (permission.resource) {
+    case 'Secrets':
+      if (secrets === undefined) throw missing('secrets');
+      return [
+        {
+          ...permission,
+          actions,
+          scope: secrets === 'webhooks' ? { under: webhookSecretPrefix } : { named: linkSecretName },
+        },
+      ];
+    case 'EncryptionKey':
+      if (taskTokens === undefined) throw missing('taskTokens');
+      return [{ ...permission, actions: [taskTokens === 'encrypt' ? 'kms:Encrypt' : 'kms:Decrypt'] }];
+    case 'IncidentsTable': {
+      // The index exposes items of every partition.
+      if (permission.scope !== undefined) return reads === undefined ? [permission] : [];
+      const read = { ...permission, actions: tableReadActions, ...(reads && { partitions: reads }) };
+      if (writes.length === 0) return [read];
+      // A transaction may check items that it cannot write, such as the kill switch.
+      const nonWriting = [...tableReadActions, conditionCheckAction];
+      return [
+        { ...read, actions: nonWriting },
+        { ...permission, actions: actions.filter((action) => !nonWriting.includes(action)), partitions: writes },
+      ];
+    }
+    default:
+      return actions.length === 0 ? [] : [{ ...permission, actions }];
+  }
+}
+
+function expandPortPermission(grant: IamPermission): FunctionPermission[] {
+  const { actions, resource, indexes = [], prefix, executions } = grant;
+  const scope = prefix !== undefined ? { under: prefix } : executions === true ? { executions } : undefined;
+  return [
+    { actions, resource, ...(scope && { scope }) },
+    // An index only needs Query.
+    ...indexes.map((index): FunctionPermission => ({ actions: ['dynamodb:Query'], resource, scope: { index } })),
+  ];
+}
+
+/** Returns the KMS permission needed to use an encrypted resource, limited to that resource's service. */
+function getKmsPermission({ actions, resource }: FunctionPermission): FunctionPermission | undefined {
+  const service = actions[0]?.split(':')[0];
+  const kmsPermission = (
+    actions: readonly string[],
+    service: FunctionPermission['viaService'],
+  ): FunctionPermission => ({
+    actions: actions.map((action) => `kms:${action}`),
+    resource: 'DeploymentKey',
+    ...(service && { viaService: service }),
+  });
+  switch (service) {
+    case 'dynamodb':
+      // The actions from Amazon DynamoDB, "Encryption at rest usage notes", with wildcards expanded.
+      return resource === 'OutboxStream'
+        ? kmsPermission(['Decrypt'], 'dynamodb')
+        : kmsPermission(
+            ['Decrypt', 'DescribeKey', 'Encrypt', 'GenerateDataKey', 'ReEncryptFrom', 'ReEncryptTo'],
+            'dynamodb',
+          );
+    case 's3': {
+      const kmsActions = [
+        ...(actions.includes('s3:GetObject') || actions.includes('s3:PutObject') ? ['Decrypt'] : []),
+        ...(actions.includes('s3:PutObject') ? ['GenerateDataKey'] : []),
+      ];
+      return kmsActions.length > 0 ? kmsPermission(kmsActions, 's3') : undefined;
+    }
+    case 'sqs':
+      return kmsPermission(actions.includes('sqs:SendMessage') ? ['Decrypt', 'GenerateDataKey'] : ['Decrypt'], 'sqs');
+    case 'states':
+      return kmsPermission(['Decrypt', 'GenerateDataKey'], 'states');
+    default:
+      return undefined;
+  }
+}
+
+/** Returns the permissions for a function's ports, triggers and log group, deduplicated and in a stable order. */
+export function getFunctionPermissions(id: FunctionId): FunctionPermission[] {
+  const direct = [
+    ...getFunctionPorts(id)
+      .flatMap((port) => portPermissions[port].flatMap(expandPortPermission))
+      .flatMap((permission) => restrict(id, permission)),
+    ...(triggerPermissions[id] ?? []),
+    logPermission,
+  ];
+  return mergePermissions([
+    ...direct,
+    ...direct.map(getKmsPermission).filter((permission) => permission !== undefined),
+  ]);
+}
+
+const credentialsByIdentity = {
+  reader: ['ReaderRole', 'ReaderKubeconfigs'],
+  dryRun: ['DryRunRole', 'DryRunKubeconfigs'],
+  executor: ['ExecutorRole', 'ExecutorKubeconfigs'],
+} as const satisfies Record<ClusterIdentity, readonly ClusterCredential[]>;
+
+/**
+ * Returns the permissions to assume the function's cluster role and read its kubeconfig secrets. The secrets use the
+ * AWS managed key, so no KMS permission is needed.
+ */
+export function getClusterPermissions(id: FunctionId): FunctionPermission[] {
+  const identity = functionSpecs[id].clusterIdentity;
+  if (identity === undefined) return [];
+  const [role, kubeconfigs] = credentialsByIdentity[identity];
+  return [
+    { actions: ['sts:AssumeRole', 'sts:SetSourceIdentity'], resource: role },
+    { actions: ['secretsmanager:GetSecretValue'], resource: kubeconfigs },
+  ];
+}
+
+/** Combines the actions of permissions that have the same resource and restrictions. */
+function mergePermissions(permissions: readonly FunctionPermission[]): FunctionPermission[] {
+  const byTarget = new Map<string, FunctionPermission>();
+  for (const permission of permissions) {
+    const { actions, ...target } = permission;
+    const key = JSON.stringify(target);
+    const mergedActions = new Set([...(byTarget.get(key)?.actions ?? []), ...actions]);
+    byTarget.set(key, { ...permission, actions: [...mergedActions].toSorted() });
+  }
+  return [...byTarget.values()];
+}

@@ -1,0 +1,191 @@
+import type { ClusterIdentity } from '../../src/contracts/deployment/clusters.ts';
+import {
+  type PortName,
+  type RouteGroup,
+  routeWiring,
+  type StepId,
+  stepWiring,
+} from '../../src/contracts/deployment/wiring.ts';
+import type { Partition } from '../iam/partitions.ts';
+
+/** A Lambda function: the handlers it runs, and the limits on the permissions that their ports imply. */
+export interface FunctionSpec {
+  readonly routes?: readonly RouteGroup[];
+  readonly steps?: readonly StepId[];
+  /** Must be below the timeout of every state that invokes the function, so that a retry never overlaps an attempt. */
+  readonly timeoutSeconds: number;
+  /** Table partitions it may read. Default: all, and the index. */
+  readonly reads?: readonly Partition[];
+  /** Table partitions it may write. Empty means read-only. */
+  readonly writes: readonly Partition[];
+  readonly clusterIdentity?: ClusterIdentity;
+  /** The secrets that its ports may access. Cluster credentials follow from `clusterIdentity` instead. */
+  readonly secrets?: 'webhooks' | 'link-key';
+  readonly taskTokens?: 'encrypt' | 'decrypt';
+  /** IAM actions that its ports imply but its handlers never call. */
+  readonly unusedActions?: readonly string[];
+}
+
+/** Below API Gateway's limit of 30 seconds. */
+const apiTimeoutSeconds = 25;
+
+/** Written when a user is added, and when an invited user makes their first authenticated request. */
+const userPartitions = ['users', 'owners', 'oidcSubjects', 'invitations', 'tenantAuditLog'] as const;
+
+const specs = {
+  'webhook-receiver': {
+    routes: ['receive-webhook'],
+    timeoutSeconds: apiTimeoutSeconds,
+    reads: ['webhooks', 'tenantAuditLog'],
+    writes: [],
+    secrets: 'webhooks',
+  },
+  'public-api': {
+    routes: ['health', 'openapi', 'config', 'links'],
+    timeoutSeconds: apiTimeoutSeconds,
+    writes: [],
+    secrets: 'link-key',
+  },
+  api: {
+    routes: [
+      'incidents',
+      'approvals',
+      'decisions',
+      'feedback',
+      'proposals',
+      'settings',
+      'kill-switch',
+      'dead-letters',
+      'me',
+      'users',
+      'websocket-tickets',
+    ],
+    timeoutSeconds: apiTimeoutSeconds,
+    writes: [...userPartitions, 'idempotencyKeys', 'incidents', 'settings', 'killSwitch', 'deadLetters', 'tickets'],
+    secrets: 'link-key',
+  },
+  'diagnosis-api': {
+    routes: ['diagnoses'],
+    timeoutSeconds: apiTimeoutSeconds,
+    writes: [...userPartitions, 'idempotencyKeys', 'reports'],
+    clusterIdentity: 'reader',
+  },
+  'webhook-admin-api': {
+    routes: ['webhooks'],
+    timeoutSeconds: apiTimeoutSeconds,
+    writes: [...userPartitions, 'idempotencyKeys', 'webhooks'],
+    secrets: 'webhooks',
+  },
+  websocket: {
+    steps: ['websocket-connect', 'websocket-disconnect', 'websocket-default'],
+    timeoutSeconds: apiTimeoutSeconds,
+    writes: ['tickets', 'sockets', 'connections'],
+  },
+  'alert-consumer': {
+    steps: ['open-incident'],
+    timeoutSeconds: 60,
+    writes: ['incidents', 'fingerprints', 'correlationKeys', 'deadLetters'],
+  },
+  workflow: {
+    steps: [
+      'triage-incident',
+      'diagnose-incident',
+      'start-remediations',
+      'close-incident',
+      'escalate-incident',
+      'evaluate-policy',
+      'wait-for-approval',
+      'read-decision',
+      'close-remediation',
+    ],
+    timeoutSeconds: 110,
+    writes: ['incidents'],
+    taskTokens: 'encrypt',
+    unusedActions: ['s3:PutObject'],
+  },
+  'cluster-reader': {
+    steps: ['collect-evidence', 'plan-remediation', 'replan', 'revalidate-preconditions', 'verify-recovery'],
+    timeoutSeconds: 290,
+    writes: ['incidents'],
+    clusterIdentity: 'reader',
+  },
+  'dry-run': {
+    steps: ['dry-run-plan'],
+    timeoutSeconds: 110,
+    writes: ['incidents'],
+    clusterIdentity: 'dryRun',
+  },
+  executor: {
+    steps: ['execute-plan'],
+    timeoutSeconds: 900,
+    writes: ['incidents'],
+    clusterIdentity: 'executor',
+    unusedActions: ['s3:PutObject'],
+  },
+  // Separate from the executor because its state has a shorter timeout.
+  rollback: {
+    steps: ['roll-back'],
+    timeoutSeconds: 290,
+    writes: ['incidents'],
+    clusterIdentity: 'executor',
+  },
+  'stream-consumer': {
+    steps: ['deliver-outbox', 'publish-event', 'send-hello'],
+    timeoutSeconds: 60,
+    writes: ['incidents', 'sockets', 'connections'],
+    secrets: 'link-key',
+    taskTokens: 'decrypt',
+  },
+  sweeper: {
+    steps: ['sweep'],
+    timeoutSeconds: 300,
+    writes: ['incidents', 'tickets', 'auditAnchor', 'retentionCursor'],
+    secrets: 'link-key',
+    taskTokens: 'decrypt',
+  },
+  'workflow-failure': {
+    steps: ['handle-failed-execution'],
+    timeoutSeconds: 60,
+    writes: ['incidents'],
+    unusedActions: ['states:StartExecution', 'states:SendTaskSuccess'],
+  },
+  // These two have no trigger: an operator runs them with `aws lambda invoke`.
+  'create-user': {
+    steps: ['add-user'],
+    timeoutSeconds: apiTimeoutSeconds,
+    writes: userPartitions,
+  },
+  'create-webhook': {
+    steps: ['add-webhook'],
+    timeoutSeconds: apiTimeoutSeconds,
+    writes: ['webhooks', 'tenantAuditLog'],
+    secrets: 'webhooks',
+  },
+} satisfies Record<string, FunctionSpec>;
+
+/** A function's name without the stack prefix. */
+export type FunctionId = keyof typeof specs;
+/** The Lambda functions, grouped by privilege. Each has an entry point at `functions/<id>.ts`. */
+export const functionSpecs: Readonly<Record<FunctionId, FunctionSpec>> = specs;
+export const functionIds = Object.keys(specs) as FunctionId[];
+
+/** Returns the ports used by any of a function's handlers. */
+export function getFunctionPorts(id: FunctionId): PortName[] {
+  const { routes = [], steps = [] } = functionSpecs[id];
+  return [...new Set([...routes.flatMap((group) => routeWiring[group]), ...steps.flatMap((step) => stepWiring[step])])];
+}
+
+/**
+ * Returns the function that runs a step or route group.
+ *
+ * @throws Error if it is not assigned to one.
+ */
+export function findFunction(handler: StepId | RouteGroup): FunctionId {
+  const found = functionIds.find((id) => {
+    const { routes = [], steps = [] } = functionSpecs[id];
+    return [...routes, ...steps].includes(handler);
+  });
+  if (found === undefined)
+    throw new Error(`No Lambda function runs ${handler}. Add it to lib/lambda/function-specs.ts.`);
+  return found;
+}

@@ -1,0 +1,138 @@
+import { Annotations, Duration, RemovalPolicy, Stack } from 'aws-cdk-lib';
+import { type IRole, PolicyDocument, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
+import { Architecture, Code, Function as Lambda, LayerVersion, Runtime } from 'aws-cdk-lib/aws-lambda';
+import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
+import { Construct } from 'constructs';
+import {
+  type Environment,
+  type EnvironmentName,
+  environmentByPort,
+} from '../../src/contracts/deployment/environment.ts';
+import { getClusterPermissions, getFunctionPermissions } from '../iam/permissions.ts';
+import { acknowledgeWildcards, type ResourceArns, resolveArns, toPolicyStatements } from '../iam/policy-statements.ts';
+import { assetPaths } from '../paths.ts';
+import { type FunctionId, functionIds, functionSpecs, getFunctionPorts } from './function-specs.ts';
+
+/** The bundle directory and the IDs of the functions built into it. */
+export interface FunctionCode {
+  readonly folder: string;
+  readonly built: readonly string[];
+  /** Directory of the console and its uploader, built by `node tools/console/package-for-aws.ts`. */
+  readonly console: string;
+}
+/** Code, configuration and resource ARNs shared by all functions. */
+export interface FunctionsProps {
+  code: FunctionCode;
+  /** `SITE_URL` is added by `setSiteUrl` once the distribution exists. */
+  environment: Omit<Environment, 'SITE_URL'>;
+  arns: ResourceArns;
+  layer: LayerVersion;
+}
+
+const portSpecificVariables = new Set(Object.values(environmentByPort).flat());
+/** Whether a function needs an environment variable. Port-specific variables are set only where the port is used. */
+const needsVariable = (id: FunctionId, name: string): boolean =>
+  !portSpecificVariables.has(name as EnvironmentName) ||
+  getFunctionPorts(id).some((port) => environmentByPort[port]?.includes(name as EnvironmentName));
+
+/** Functions that load cluster state need more memory, and Lambda allocates CPU in proportion to it. */
+const getMemorySize = (id: FunctionId): number =>
+  id === 'workflow' || getFunctionPorts(id).includes('clusters') ? 1024 : 512;
+
+/** The Lambda functions of `functionSpecs`, each with its own least-privilege role and log group. */
+export class Functions extends Construct {
+  private readonly functionsById = new Map<FunctionId, Lambda>();
+
+  constructor(scope: Construct, id: string, props: FunctionsProps) {
+    super(scope, id);
+    const code = Code.fromAsset(props.code.folder);
+    for (const name of functionIds) this.functionsById.set(name, this.createFunction(name, code, props));
+    const missing = functionIds.filter((name) => !props.code.built.includes(name));
+    if (missing.length > 0)
+      Annotations.of(this).addError(
+        `Missing bundles for ${missing.join(', ')}. Export \`handler\` from functions/NAME.ts, then run \`node tools/bundle-functions.ts\` or \`cdk synth\`.`,
+      );
+  }
+
+  get(id: FunctionId): Lambda {
+    const lambda = this.functionsById.get(id);
+    if (lambda === undefined) throw new Error(`Unknown function ${id}. Add it to lib/lambda/function-specs.ts.`);
+    return lambda;
+  }
+
+  getRole(id: FunctionId): IRole {
+    const { role } = this.get(id);
+    if (role === undefined) throw new Error(`Function ${id} has no execution role`);
+    return role;
+  }
+
+  /** Sets `SITE_URL`, except on HTTP API functions, where it would create a circular dependency. */
+  setSiteUrl(url: string): void {
+    for (const [id, lambda] of this.functionsById)
+      if (functionSpecs[id].routes === undefined && needsVariable(id, 'SITE_URL'))
+        lambda.addEnvironment('SITE_URL', url);
+  }
+
+  private createFunction(name: FunctionId, code: Code, props: FunctionsProps): Lambda {
+    const functionName = `${Stack.of(this).stackName}-${name}`;
+    const scope = new Construct(this, name);
+    const permissions = [...getFunctionPermissions(name), ...getClusterPermissions(name)].filter(
+      (permission) => permission.resource === 'Logs' || resolveArns(permission, props.arns).length > 0,
+    );
+    const logGroup = new LogGroup(scope, 'Logs', {
+      logGroupName: `/aws/lambda/${functionName}`,
+      retention: RetentionDays.ONE_MONTH,
+      // A retained log group with a fixed name would block recreating the stack.
+      removalPolicy: RemovalPolicy.DESTROY,
+    });
+    const role = new Role(scope, 'Role', {
+      assumedBy: new ServicePrincipal('lambda.amazonaws.com'),
+      inlinePolicies: {
+        permissions: new PolicyDocument({
+          statements: toPolicyStatements(permissions, props.arns, logGroup.logGroupArn),
+        }),
+      },
+    });
+    acknowledgeWildcards(
+      role,
+      permissions
+        .filter((permission) => permission.resource !== 'Logs')
+        .flatMap((permission) =>
+          resolveArns(permission, props.arns).map((arn) => ({ resource: permission.resource, arn })),
+        ),
+    );
+    return new Lambda(scope, 'Function', {
+      functionName,
+      description: `Mendgate: ${name}`,
+      runtime: Runtime.NODEJS_24_X,
+      architecture: Architecture.ARM_64,
+      code,
+      handler: `${name}.handler`,
+      memorySize: getMemorySize(name),
+      timeout: Duration.seconds(functionSpecs[name].timeoutSeconds),
+      environment: Object.fromEntries(
+        Object.entries(props.environment).flatMap(([variable, value]) =>
+          value !== undefined && needsVariable(name, variable) ? [[variable, value]] : [],
+        ),
+      ),
+      layers: [props.layer],
+      role,
+      logGroup,
+    });
+  }
+}
+
+/** A data-only Lambda layer with the default configuration. A tenant's stored settings override it. */
+export class DefaultConfigLayer extends Construct {
+  readonly layer: LayerVersion;
+
+  constructor(scope: Construct, id: string) {
+    super(scope, id);
+    this.layer = new LayerVersion(this, 'Layer', {
+      code: Code.fromAsset(assetPaths.layers),
+      compatibleArchitectures: [Architecture.ARM_64],
+      compatibleRuntimes: [Runtime.NODEJS_24_X],
+      description: 'Policy, guardrails, triage, diagnosis, recovery and workflow settings',
+    });
+  }
+}

@@ -1,0 +1,65 @@
+import { Duration, RemovalPolicy, Stack, Validations } from 'aws-cdk-lib';
+import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
+import { Key } from 'aws-cdk-lib/aws-kms';
+import { Secret } from 'aws-cdk-lib/aws-secretsmanager';
+import { Construct } from 'constructs';
+import { linkSecretName } from '../../src/core/approvals/link.ts';
+
+/**
+ * The KMS key for the tables, bucket, queues, state machines and task tokens. Roles are restricted with
+ * `kms:ViaService`, so permission to read the table does not allow decrypting a task token.
+ */
+export class DeploymentKey extends Construct {
+  readonly key: Key;
+
+  constructor(scope: Construct, id: string, props: { removalPolicy: RemovalPolicy }) {
+    super(scope, id);
+    this.key = new Key(this, 'Key', {
+      description: `${Stack.of(this).stackName}: encrypts tables, objects, queues, state machines and task tokens`,
+      enableKeyRotation: true,
+      removalPolicy: props.removalPolicy,
+      pendingWindow: Duration.days(props.removalPolicy === RemovalPolicy.DESTROY ? 7 : 30),
+    });
+    // These services publish to the encrypted queues and topic as service principals.
+    for (const service of ['events.amazonaws.com', 'cloudwatch.amazonaws.com', 'ses.amazonaws.com'])
+      this.key.addToResourcePolicy(
+        new PolicyStatement({
+          actions: ['kms:Decrypt', 'kms:GenerateDataKey'],
+          principals: [new ServicePrincipal(service)],
+          // In a key policy, "*" refers only to this key.
+          resources: ['*'],
+          conditions: { StringEquals: { 'aws:SourceAccount': Stack.of(this).account } },
+        }),
+      );
+    // Required to deliver state machine logs, which contain no execution data.
+    this.key.addToResourcePolicy(
+      new PolicyStatement({
+        actions: ['kms:Decrypt'],
+        principals: [new ServicePrincipal('delivery.logs.amazonaws.com')],
+        resources: ['*'],
+        conditions: { StringEquals: { 'aws:SourceAccount': Stack.of(this).account } },
+      }),
+    );
+  }
+}
+
+/**
+ * The secret that signs approval links. To rotate it, store a new value (docs/guides/deploy-aws.md). Links signed with the
+ * `AWSPREVIOUS` version remain valid.
+ */
+export class LinkSigningKey extends Construct {
+  constructor(scope: Construct, id: string, props: { prefix: string }) {
+    super(scope, id);
+    const secret = new Secret(this, 'Secret', {
+      secretName: `${props.prefix}/${linkSecretName}`,
+      description: `${Stack.of(this).stackName}: signs the links in approval emails`,
+      generateSecretString: { passwordLength: 48, excludePunctuation: true },
+      // Links expire within hours, so the secret does not need to be retained.
+      removalPolicy: RemovalPolicy.DESTROY,
+    });
+    Validations.of(secret).acknowledge({
+      id: 'AwsSolutions-SMG4',
+      reason: 'Links expire within hours and cannot approve a plan without sign-in. Manual rotation takes one command.',
+    });
+  }
+}

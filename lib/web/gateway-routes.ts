@@ -1,0 +1,39 @@
+import type { Route } from '../../src/contracts/api/routes/registry.ts';
+import { type FunctionId, findFunction } from '../lambda/function-specs.ts';
+
+/** An API Gateway route. It covers a path prefix; the function matches the individual endpoints. */
+export interface GatewayRoute {
+  readonly path: string;
+  readonly target: FunctionId;
+  readonly requiresJwt: boolean;
+}
+
+const apiRoot = '/api/v1';
+const apiCatchAll: GatewayRoute = { path: `${apiRoot}/{proxy+}`, target: 'api', requiresJwt: true };
+const publicCatchAll: GatewayRoute = { path: '/{proxy+}', target: 'public-api', requiresJwt: false };
+
+/**
+ * Maps the route table to API Gateway routes: two catch-alls, plus a pair for each top-level resource that another
+ * function serves. A new endpoint therefore needs no CloudFormation resource unless it opens a new privilege boundary.
+ *
+ * @throws Error if endpoints of one top-level resource differ in function or authentication.
+ */
+export function planGatewayRoutes(routes: readonly Route[]): GatewayRoute[] {
+  const byPrefix = new Map<string, GatewayRoute>();
+  for (const { path, group, auth } of routes.filter(({ only }) => only === undefined)) {
+    const root = isApiPath(path) ? apiRoot : '';
+    const prefix = `${root}/${path.slice(root.length).split('/')[1]}`;
+    const route = { path: prefix, target: findFunction(group), requiresJwt: auth === 'user' };
+    if (!hasSameTarget(route, byPrefix.get(prefix) ?? route))
+      throw new Error(`Routes under ${prefix} must share one function and authorizer. Move ${path} to another prefix.`);
+    byPrefix.set(prefix, route);
+  }
+  const overrides = [...byPrefix]
+    .filter(([prefix, route]) => !hasSameTarget(route, isApiPath(prefix) ? apiCatchAll : publicCatchAll))
+    .flatMap(([prefix, route]) => [route, { ...route, path: `${prefix}/{proxy+}` }]);
+  return [...overrides, apiCatchAll, publicCatchAll];
+}
+
+const isApiPath = (path: string): boolean => path.startsWith(`${apiRoot}/`);
+const hasSameTarget = (a: GatewayRoute, b: GatewayRoute): boolean =>
+  a.target === b.target && a.requiresJwt === b.requiresJwt;

@@ -1,0 +1,81 @@
+import { RemovalPolicy, Stack, Validations } from 'aws-cdk-lib';
+import {
+  CfnStage,
+  HttpApi,
+  HttpMethod,
+  HttpNoneAuthorizer,
+  HttpRoute,
+  HttpRouteKey,
+  type IHttpRouteAuthorizer,
+} from 'aws-cdk-lib/aws-apigatewayv2';
+import { HttpLambdaIntegration } from 'aws-cdk-lib/aws-apigatewayv2-integrations';
+import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
+import { Construct } from 'constructs';
+import { routes } from '../../src/contracts/api/routes/registry.ts';
+import type { FunctionId } from '../lambda/function-specs.ts';
+import type { Functions } from '../lambda/functions.ts';
+import { planGatewayRoutes } from './gateway-routes.ts';
+
+/**
+ * The HTTP API, generated from the route table. API Gateway only validates JWTs. The functions check webhook secrets,
+ * roles and body sizes, because API Gateway has a fixed 10 MB limit for all routes.
+ */
+export class Api extends Construct {
+  readonly api: HttpApi;
+
+  constructor(scope: Construct, id: string, props: { functions: Functions; authorizer: IHttpRouteAuthorizer }) {
+    super(scope, id);
+    this.api = new HttpApi(this, 'Http', {
+      apiName: Stack.of(this).stackName,
+      description: 'Mendgate API for webhooks, the console and the CLI',
+    });
+    const integrations = new Map<FunctionId, HttpLambdaIntegration>();
+    for (const { path, target, requiresJwt } of planGatewayRoutes(routes)) {
+      const integration =
+        integrations.get(target) ??
+        new HttpLambdaIntegration(target, props.functions.get(target), { scopePermissionToRoute: false });
+      integrations.set(target, integration);
+      const route = new HttpRoute(this, path, {
+        httpApi: this.api,
+        routeKey: HttpRouteKey.with(path, HttpMethod.ANY),
+        integration,
+        authorizer: requiresJwt ? props.authorizer : new HttpNoneAuthorizer(),
+      });
+      if (!requiresJwt)
+        Validations.of(route).acknowledge({
+          id: 'AwsSolutions-APIG4',
+          reason:
+            'The function verifies webhook secrets and link signatures itself. Its other routes return no tenant data.',
+        });
+    }
+    this.configureStage();
+  }
+
+  private configureStage(): void {
+    const logs = new LogGroup(this, 'Logs', {
+      logGroupName: `/aws/vendedlogs/apigateway/${Stack.of(this).stackName}`,
+      retention: RetentionDays.ONE_MONTH,
+      removalPolicy: RemovalPolicy.DESTROY,
+    });
+    const stage = this.api.defaultStage?.node.defaultChild;
+    if (!(stage instanceof CfnStage)) throw new Error('The HTTP API has no default stage');
+    stage.accessLogSettings = {
+      destinationArn: logs.logGroupArn,
+      // Paths and headers are omitted because they can contain identifiers and credentials.
+      format: JSON.stringify({
+        requestId: '$context.requestId',
+        at: '$context.requestTime',
+        method: '$context.httpMethod',
+        route: '$context.routeKey',
+        status: '$context.status',
+        ms: '$context.responseLatency',
+        bytes: '$context.responseLength',
+        from: '$context.identity.sourceIp',
+        gatewayError: '$context.error.message',
+        authorizerError: '$context.authorizer.error',
+      }),
+    };
+    // Sized for an alert storm. Excess requests get a 429 response, which senders retry.
+    stage.defaultRouteSettings = { throttlingBurstLimit: 500, throttlingRateLimit: 200 };
+  }
+}

@@ -1,0 +1,105 @@
+import { MendgateError } from '../../contracts/common/errors.ts';
+
+const THROTTLED = new Set([
+  'ThrottlingException',
+  'Throttling',
+  'ThrottledException',
+  'RequestThrottled',
+  'RequestThrottledException',
+  'TooManyRequestsException',
+  'RequestLimitExceeded',
+  'SlowDown',
+  'OverLimit',
+  'ExecutionLimitExceeded',
+  // API Gateway uses this name for throttling.
+  'LimitExceededException',
+  'KmsThrottled',
+]);
+/** Conflicts with a concurrent request. */
+const CONTENDED = new Set(['ConditionalRequestConflict', 'OperationAborted', 'ConflictException']);
+const DENIED = new Set([
+  'AccessDenied',
+  'AccessDeniedException',
+  'UnrecognizedClientException',
+  'InvalidClientTokenId',
+  'InvalidAccessKeyId',
+  'SignatureDoesNotMatch',
+  'InvalidSignatureException',
+  'ExpiredToken',
+  'ExpiredTokenException',
+  'CredentialsProviderError',
+]);
+const MISSING = new Set([
+  'NoSuchBucket',
+  'QueueDoesNotExist',
+  'NonExistentQueue',
+  'StateMachineDoesNotExist',
+  'NotFoundException',
+  'ResourceNotFoundException',
+]);
+/** Mendgate builds every request, so these indicate a bug. */
+const INVALID_REQUEST = new Set([
+  'ValidationException',
+  'InvalidArn',
+  'InvalidName',
+  'InvalidOutput',
+  'InvalidExecutionInput',
+  'InvalidParameterException',
+  'InvalidMessageContents',
+  'InvalidRequestException',
+]);
+
+/**
+ * Converts an AWS SDK error to a `MendgateError`. Callers handle expected errors, such as a missing key, first. The AWS
+ * message is included because it never contains the request payload.
+ *
+ * @param subject - The resource to name in the message.
+ */
+export function mapAwsError(error: unknown, subject: string): MendgateError {
+  if (error instanceof MendgateError) return error;
+  const sdkError = error as { name?: unknown; message?: unknown; $retryable?: { throttling?: boolean } };
+  const name = getAwsErrorName(error);
+  const message = `${subject}: ${name}: ${typeof sdkError?.message === 'string' ? sdkError.message : getFallbackMessage(error)}`;
+  if (THROTTLED.has(name) || sdkError?.$retryable?.throttling === true) {
+    return new MendgateError(
+      'Throttled',
+      message,
+      'Try again in a moment. If throttling persists, request a quota increase from AWS.',
+    );
+  }
+  if (CONTENDED.has(name)) return new MendgateError('Contended', message, 'Try again in a moment.');
+  if (INVALID_REQUEST.has(name))
+    return new MendgateError(
+      'Internal',
+      message,
+      'This is a bug in Mendgate. Please report it and include the log line.',
+    );
+  if (DENIED.has(name)) {
+    return new MendgateError('Unavailable', message, 'Check the credentials and the IAM policy of the role.');
+  }
+  if (MISSING.has(name))
+    return new MendgateError('Unavailable', message, 'Deploy the stack, or check the resource name and region.');
+  // Network errors, timeouts and internal service errors.
+  return new MendgateError('Unavailable', message, 'Check the connection to AWS and try again.');
+}
+
+const getFallbackMessage = (error: unknown): string => (typeof error === 'string' ? error : 'no message');
+
+/** Returns the name of an AWS SDK error, such as `NoSuchKey`. */
+export const getAwsErrorName = (error: unknown): string => {
+  const name = (error as { name?: unknown } | undefined)?.name;
+  // SQS still prefixes some error names, as in its legacy query protocol.
+  return typeof name === 'string' ? name.replace('AWS.SimpleQueueService.', '') : 'unknown error';
+};
+
+/**
+ * Converts an AWS SDK error to the codes of the `Clusters` port: `Forbidden` for denied access, and `Unavailable` for
+ * throttling so that the caller retries.
+ */
+export function mapClusterAccessError(error: unknown, subject: string, accessDeniedHint: string): MendgateError {
+  const mapped = mapAwsError(error, subject);
+  if (/^AccessDenied(Exception)?$/.test(getAwsErrorName(error)))
+    return new MendgateError('Forbidden', mapped.message, accessDeniedHint);
+  if (mapped.code === 'Throttled') return new MendgateError('Unavailable', mapped.message, mapped.hint);
+  return mapped;
+}

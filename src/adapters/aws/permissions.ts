@@ -1,0 +1,128 @@
+import type { PortName } from '../../contracts/deployment/wiring.ts';
+
+/**
+ * The IAM actions that an adapter needs on one stack resource. `resource` is a logical name, not an ARN. `indexes` adds
+ * table indexes, `prefix` limits access to part of a bucket or stage, and `executions` targets the executions of a
+ * state machine instead of the state machine itself.
+ */
+export interface IamPermission {
+  readonly actions: readonly string[];
+  readonly resource: ResourceName;
+  readonly indexes?: readonly string[];
+  readonly prefix?: string;
+  readonly executions?: true;
+}
+
+/** Logical names of the stack resources that adapters access. */
+export type ResourceName =
+  | 'IncidentsTable'
+  | 'ObjectsBucket'
+  | 'AlertsQueue'
+  | 'InvestigationMachine'
+  | 'RemediationMachine'
+  | 'Secrets'
+  | 'EncryptionKey'
+  | 'WebSocketStage'
+  | 'AuditTable'
+  | 'EmailIdentity'
+  | 'EmailConfiguration';
+
+/** Append only. No function reads the audit table, and its resource policy denies updates and deletes. */
+const auditPermissions: readonly IamPermission[] = [{ actions: ['dynamodb:PutItem'], resource: 'AuditTable' }];
+
+/** API Gateway assigns connection IDs at runtime, so this covers every connection of the stage. */
+const webSocketPermissions: readonly IamPermission[] = ['POST', 'DELETE'].map((method) => ({
+  actions: ['execute-api:ManageConnections'],
+  resource: 'WebSocketStage',
+  prefix: `${method}/@connections/`,
+}));
+
+/** Allows sending email with one SES identity and one configuration set. */
+export const emailPermissions: readonly IamPermission[] = [
+  { actions: ['ses:SendEmail'], resource: 'EmailIdentity' },
+  { actions: ['ses:SendEmail'], resource: 'EmailConfiguration' },
+];
+
+/** Without `ListBucket`, S3 returns 403 instead of 404 for a missing key (Amazon S3 API Reference, "GetObject"). */
+export const objectStorePermissions: readonly IamPermission[] = [
+  { actions: ['s3:GetObject', 's3:PutObject'], resource: 'ObjectsBucket', prefix: 'sha256/' },
+  { actions: ['s3:ListBucket'], resource: 'ObjectsBucket' },
+];
+
+/** Includes S3 access because oversized message bodies are stored in the bucket and sent by reference. */
+export const queuePermissions: readonly IamPermission[] = [
+  { actions: ['sqs:SendMessage'], resource: 'AlertsQueue' },
+  { actions: ['s3:PutObject'], resource: 'ObjectsBucket', prefix: 'sha256/' },
+];
+
+/**
+ * `TransactWriteItems` has no IAM action of its own: it requires the actions of its items (Amazon DynamoDB Developer
+ * Guide, "IAM and transactions").
+ */
+export const storePermissions = {
+  actions: [
+    'dynamodb:GetItem',
+    'dynamodb:Query',
+    'dynamodb:PutItem',
+    'dynamodb:DeleteItem',
+    'dynamodb:ConditionCheckItem',
+  ],
+  resource: 'IncidentsTable',
+  indexes: ['by-list'],
+} as const;
+
+/** Allows encrypting and decrypting task tokens. */
+export const encryptorPermissions: readonly IamPermission[] = [
+  { actions: ['kms:Encrypt', 'kms:Decrypt'], resource: 'EncryptionKey' },
+];
+
+/** The KMS encryption context key that task tokens are encrypted with. IAM policies require it. */
+export const encryptionContextKey = 'mendgate:purpose';
+
+/** Allows reading the secrets under the deployment's prefix. */
+const secretReaderPermissions: readonly IamPermission[] = [
+  { actions: ['secretsmanager:GetSecretValue'], resource: 'Secrets' },
+];
+
+/** Allows creating and rotating secrets, but not reading them. */
+const secretWriterPermissions: readonly IamPermission[] = [
+  { actions: ['secretsmanager:CreateSecret', 'secretsmanager:PutSecretValue'], resource: 'Secrets' },
+];
+
+/** `DescribeExecution` applies to executions. The other actions apply to the state machine. */
+export const workflowPermissions: readonly IamPermission[] = (
+  ['InvestigationMachine', 'RemediationMachine'] as const
+).flatMap((resource): IamPermission[] => [
+  { actions: ['states:StartExecution', 'states:SendTaskSuccess'], resource },
+  { actions: ['states:DescribeExecution'], resource, executions: true },
+]);
+
+/**
+ * The IAM permissions that each port requires. Cluster access uses Kubernetes RBAC instead (see
+ * `../kubernetes/permissions.ts`). Settings are read from the store and from the Lambda layer.
+ */
+export const portPermissions: Readonly<Record<PortName, readonly IamPermission[]>> = {
+  clock: [],
+  ids: [],
+  store: [storePermissions],
+  objects: objectStorePermissions,
+  alerts: queuePermissions,
+  workflows: workflowPermissions,
+  clusters: [],
+  settings: [storePermissions],
+  secrets: secretReaderPermissions,
+  encryptor: encryptorPermissions,
+  site: [],
+  secretWriter: secretWriterPermissions,
+  websockets: webSocketPermissions,
+  audit: auditPermissions,
+  email: emailPermissions,
+  // Uses only public HTTPS endpoints.
+  sns: [],
+};
+
+/**
+ * Additional actions of the EKS reader role. Neither supports resource-level permissions, so both apply to the whole
+ * account (Service Authorization Reference, CloudWatch and CloudTrail).
+ */
+export const signalsActions = ['cloudwatch:GetMetricData', 'cloudtrail:LookupEvents'] as const;

@@ -1,0 +1,27 @@
+import { Readable } from 'node:stream';
+
+/** Position of {@link limitResponseSize} in a client's middleware stack: it must see the body before the deserializer. */
+export const BEFORE_PARSING = { step: 'deserialize', priority: 'low' } as const;
+
+/**
+ * Creates AWS SDK middleware that rejects oversized responses. The SDK itself buffers a body of any size.
+ *
+ * @param maxBytes - Largest accepted body.
+ * @param createError - Creates the error that the call rejects with.
+ */
+export function limitResponseSize(maxBytes: number, createError: () => Error) {
+  return <Args, Result extends { response: unknown }>(next: (args: Args) => Promise<Result>) =>
+    async (args: Args): Promise<Result> => {
+      const result = await next(args);
+      const response = result.response as { body: AsyncIterable<Buffer> };
+      const chunks: Buffer[] = [];
+      let bytes = 0;
+      for await (const chunk of response.body) {
+        bytes += chunk.length;
+        if (bytes > maxBytes) throw createError();
+        chunks.push(chunk);
+      }
+      response.body = Readable.from(chunks);
+      return result;
+    };
+}

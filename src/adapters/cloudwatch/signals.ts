@@ -1,0 +1,79 @@
+import { CloudTrailClient, LookupEventsCommand } from '@aws-sdk/client-cloudtrail';
+import { CloudWatchClient, GetMetricDataCommand } from '@aws-sdk/client-cloudwatch';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { toMillis } from '../../contracts/common/time.ts';
+import {
+  isInNamespace,
+  type MetricSeries,
+  type ObservedChange,
+  type SignalItem,
+} from '../../contracts/diagnosis/signals.ts';
+import type { SignalSource } from '../../core/ports.ts';
+import type { Credentials } from '../aws/assume-role.ts';
+import { mapClusterAccessError } from '../aws/errors.ts';
+import { BEFORE_PARSING, limitResponseSize } from '../aws/response-limit.ts';
+import { listCloudTrailChanges } from './cloudtrail.ts';
+import { listCloudWatchMetrics } from './metrics.ts';
+
+const BUDGET_HINT = 'Raise `signals` in the diagnosis settings.';
+
+/**
+ * Reads the signals of an EKS cluster: metrics from Container Insights and changes from CloudTrail.
+ *
+ * Every request counts against the caller's budget, so the SDK's retries and paginators are not used. If a later page fails,
+ * the items read so far are returned.
+ */
+export function createCloudWatchSignals(options: {
+  /** Cluster name in EKS. */
+  cluster: string;
+  region: string;
+  credentials: () => Promise<Credentials>;
+  /** Overrides the endpoint of both services. */
+  endpoint?: string | undefined;
+}): SignalSource {
+  const { cluster, region, endpoint } = options;
+  return {
+    async read(signal, { at, namespace, budget }) {
+      if (signal !== 'metrics' && signal !== 'changes') return undefined;
+      const subject = `${signal === 'metrics' ? 'GetMetricData' : 'LookupEvents'} in ${region}`;
+      const abortSignal = AbortSignal.timeout(Math.ceil(budget.seconds * 1000));
+      let calls = 0;
+      const reserveCall = () => {
+        if (calls >= budget.calls || abortSignal.aborted)
+          throw new MendgateError('Throttled', `${subject}: request or time limit reached`, BUDGET_HINT);
+        calls += 1;
+        return { abortSignal };
+      };
+      const sizeLimit = limitResponseSize(
+        budget.bytes,
+        () => new MendgateError('TooLarge', `${subject}: response exceeds ${budget.bytes} bytes`, BUDGET_HINT),
+      );
+
+      const credentials = await options.credentials();
+      const config = { region, credentials, maxAttempts: 1, ...(endpoint !== undefined && { endpoint }) };
+      const cloudWatch = new CloudWatchClient(config);
+      const cloudTrail = new CloudTrailClient(config);
+      cloudWatch.middlewareStack.add(sizeLimit, BEFORE_PARSING);
+      cloudTrail.middlewareStack.add(sizeLimit, BEFORE_PARSING);
+
+      const query = { cluster, end: new Date(Math.floor(toMillis(at) / 1000) * 1000) };
+      const source =
+        signal === 'metrics'
+          ? listCloudWatchMetrics((input) => cloudWatch.send(new GetMetricDataCommand(input), reserveCall()), query)
+          : listCloudTrailChanges((input) => cloudTrail.send(new LookupEventsCommand(input), reserveCall()), query);
+      const items: (MetricSeries | ObservedChange)[] = [];
+      try {
+        for await (const item of source) items.push(item);
+      } catch (error) {
+        const hint = 'Deploy the stack again to restore the permissions of the reader role.';
+        if (items.length === 0)
+          throw error instanceof MendgateError ? error : mapClusterAccessError(error, subject, hint);
+      } finally {
+        cloudWatch.destroy();
+        cloudTrail.destroy();
+      }
+      const inScope = namespace === undefined ? items : items.filter((item) => isInNamespace(item, namespace));
+      return inScope as SignalItem<typeof signal>[];
+    },
+  };
+}

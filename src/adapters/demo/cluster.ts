@@ -1,0 +1,141 @@
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
+import { getIdentityName } from '../../contracts/deployment/clusters.ts';
+import { formatObjectRef, Kind, type KubeObject, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
+import type { Cluster, ClusterIdentity } from '../../core/ports.ts';
+import { admitPod, throwNotSimulated } from './admission.ts';
+import { advanceSimulation, isReconcileDue } from './controllers/deployment.ts';
+import type { ControllerContext } from './controllers/replica-sets.ts';
+import { patchObject } from './patch.ts';
+import { renderLog } from './pods/logs.ts';
+import type { DemoState } from './state.ts';
+import type { DemoStore, RecordedCall } from './store.ts';
+import type { Timings } from './timings.ts';
+import { createClusterView, getObject, listObjects } from './views/cluster.ts';
+
+/** The store, clock and timings of a demo cluster. */
+export interface DemoDependencies {
+  store: DemoStore;
+  clock: { now(): Instant };
+  timings: Timings;
+}
+
+/** Advances the simulation to the current time and saves any changes. */
+export function catchUp({ store, clock, timings }: DemoDependencies): { controller: ControllerContext; now: number } {
+  const now = toMillis(clock.now());
+  // Avoid a write if nothing is due.
+  if (isReconcileDue({ clusterState: store.clusterState(), timings }, now))
+    store.update((clusterState) => {
+      advanceSimulation({ clusterState, timings }, now);
+      return undefined;
+    });
+  return { controller: { clusterState: store.clusterState(), timings }, now };
+}
+
+/** Implements the `Cluster` port of the demo cluster for one identity. */
+export function createDemoClient(deps: DemoDependencies, identity: ClusterIdentity): Cluster {
+  return {
+    demo: true,
+    list: async (kind, namespace) => {
+      const { controller, now } = catchUp(deps);
+      return listObjects(createClusterView(controller, now), kind, namespace);
+    },
+    get: async (ref) => {
+      const { controller, now } = catchUp(deps);
+      return getObject(createClusterView(controller, now), ref);
+    },
+    logs: async ({ namespace, pod, ...request }) => {
+      const { controller, now } = catchUp(deps);
+      const { clusterState } = controller;
+      const record = clusterState.pods.get(`Pod/${namespace}/${pod}`);
+      const view = createClusterView(controller, now);
+      if (record === undefined || view.pod(record) === undefined) return undefined;
+      return renderLog(record, request, now, deps.timings, view.unreachable(record));
+    },
+    patch: async (ref, ops, options) =>
+      write(deps, { identity, verb: 'patch', ref, ops: [...ops], ...options }, (controller, now) => {
+        authorize(identity, 'patch', ref, options.dryRun);
+        return patchObject(controller, now, { ref, ops, options });
+      }),
+    dryRunCreate: async (object, { manager }) => {
+      const ref = toObjectRef(object);
+      return write(deps, { identity, verb: 'create', ref, ops: [], dryRun: true, manager }, (controller) => {
+        authorize(identity, 'create', ref, true);
+        return {
+          response: { warnings: dryRunCreatePod(controller.clusterState, object) },
+          message: `${formatObjectRef(ref)} would be created`,
+        };
+      });
+    },
+  };
+}
+
+/** Applies and logs a write in one transaction. A rejected write is logged before its error is thrown. */
+function write<T>(
+  deps: DemoDependencies,
+  call: Pick<RecordedCall, 'identity' | 'verb' | 'ref' | 'ops' | 'dryRun' | 'manager'>,
+  fn: (controller: ControllerContext, now: number) => { response: T; message: string },
+): T {
+  const { controller, now } = catchUp(deps);
+  let result: { response: T } | { fault: MendgateError } | undefined;
+  deps.store.update(() => {
+    const at = toInstant(now);
+    try {
+      const { response, message } = fn(controller, now);
+      result = { response };
+      return { at, ...call, outcome: call.dryRun ? 'dry-run' : 'applied', message };
+    } catch (error) {
+      if (!(error instanceof MendgateError)) throw error;
+      result = { fault: error };
+      return { at, ...call, outcome: 'refused', message: `${error.code}: ${error.message}` };
+    }
+  });
+  if (result === undefined)
+    throw new MendgateError('Internal', 'a write produced no result', 'This is a bug in Mendgate.');
+  if ('fault' in result) throw result.fault;
+  return result.response;
+}
+
+const toObjectRef = ({ kind, metadata: { name, namespace } }: KubeObject): ObjectRef => {
+  const parsed = Kind.safeParse(kind);
+  return { kind: parsed.success ? parsed.data : 'Pod', name, ...(namespace !== undefined && { namespace }) };
+};
+
+/**
+ * Mirrors the RBAC roles: the reader cannot write, the dry-run identity can only dry-run, and the executor can patch.
+ */
+function authorize(identity: ClusterIdentity, verb: RecordedCall['verb'], ref: ObjectRef, dryRun: boolean): void {
+  const patchable = ['Deployment', 'StatefulSet', 'DaemonSet', 'Service'].includes(ref.kind);
+  const granted =
+    identity !== 'reader' &&
+    (verb === 'patch' ? patchable : identity === 'dryRun' && ref.kind === 'Pod') &&
+    (identity === 'executor' || dryRun);
+  if (granted) return;
+  const { plural } = kinds[ref.kind];
+  const action = dryRun ? `${verb} ${plural} as a dry run` : `${verb} ${plural}`;
+  throw new MendgateError(
+    'Forbidden',
+    `${verb} ${formatObjectRef(ref)}: ${plural} "${ref.name}" is forbidden: User "demo-${getIdentityName(identity)}" cannot ${action}`,
+    `The ${getIdentityName(identity)} identity does not have this permission. Use one that does.`,
+  );
+}
+
+function dryRunCreatePod(clusterState: DemoState, object: KubeObject): string[] {
+  if (object.kind !== 'Pod' || object.apiVersion !== 'v1')
+    return throwNotSimulated(`create ${object.apiVersion} ${object.kind}`, 'only Pods can be created, as a dry run');
+  const { namespace = '', name } = object.metadata;
+  if (!clusterState.hasNamespace(namespace))
+    throw new MendgateError(
+      'NotFound',
+      `create pod/${namespace}/${name}: namespaces "${namespace}" not found`,
+      'Check the namespace.',
+    );
+  const warnings = admitPod(object);
+  if (clusterState.pods.has(`Pod/${namespace}/${name}`))
+    throw new MendgateError(
+      'Unprocessable',
+      `create pod/${namespace}/${name}: pods "${name}" already exists`,
+      'Try another name.',
+    );
+  return warnings;
+}

@@ -1,0 +1,173 @@
+import { isDeepStrictEqual } from 'node:util';
+import { applyPatch } from 'rfc6902';
+import { unescapeToken } from 'rfc6902/pointer.js';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { PatchOp } from '../../contracts/common/json.ts';
+import { formatObjectRef, KubeObject, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
+import type { WriteOptions } from '../../core/ports.ts';
+import { admitDeployment, admitService, throwNotSimulated } from './admission.ts';
+import type { ControllerContext } from './controllers/replica-sets.ts';
+import { formatTimestamp } from './identifiers.ts';
+import type { DeploymentRecord, ServiceRecord } from './state.ts';
+import { createClusterView, getObject } from './views/cluster.ts';
+
+/** More than any plan needs. A real API server accepts 10,000. */
+const MAX_OPERATIONS = 1_000;
+
+/**
+ * Returns a patched copy of an object.
+ *
+ * @throws MendgateError `PreconditionFailed` if a `test` fails, `Unprocessable` if another operation fails.
+ */
+function applyJsonPatch(object: KubeObject, ops: readonly PatchOp[], ref: ObjectRef): KubeObject {
+  const prefix = `patch ${formatObjectRef(ref)}`;
+  const hint = 'The plan refers to a path that does not exist in this object. Create a new plan.';
+  if (ops.length > MAX_OPERATIONS)
+    throw new MendgateError('Unprocessable', `${prefix}: ${ops.length} operations`, `Send at most ${MAX_OPERATIONS}.`);
+  const draft = structuredClone(object);
+  for (const op of ops) {
+    let failure: Error | null | undefined;
+    try {
+      [failure] = applyPatch(draft, [structuredClone(op)]);
+    } catch (error) {
+      failure = error instanceof Error ? error : new Error(String(error));
+    }
+    if (!failure || isAbsenceTest(op, failure)) continue;
+    if (op.op === 'test' && failure.name === 'TestError') {
+      const replanHint = 'The object was modified by another client. Create a new plan.';
+      throw new MendgateError(
+        'PreconditionFailed',
+        `${prefix}: ${op.path} does not have the expected value`,
+        replanHint,
+      );
+    }
+    throw new MendgateError('Unprocessable', `${prefix}: cannot ${op.op} ${op.path}`, hint);
+  }
+  const parsed = KubeObject.safeParse(draft);
+  if (!parsed.success)
+    throw new MendgateError('Unprocessable', `${prefix}: the result is not a Kubernetes object`, hint);
+  return parsed.data;
+}
+
+// The API server lets `test` with null match a missing field. RFC 6902 and the library do not.
+const isAbsenceTest = (op: PatchOp, failure: Error): boolean =>
+  op.op === 'test' && op.value === null && 'actual' in failure && failure.actual === undefined;
+
+type Fields = { [key: string]: Fields };
+
+/**
+ * Returns `managedFields` with the entry of `manager` rebuilt from the patched paths. A real API server also removes
+ * the fields from other managers and keys list elements by name.
+ */
+function updateManagedFields(object: KubeObject, manager: string, ops: readonly PatchOp[], time: string): unknown[] {
+  const fields: Fields = {};
+  for (const op of ops) {
+    if (op.op === 'test') continue;
+    let level = fields;
+    for (const key of op.path.split('/').slice(1)) {
+      const name = /^(\d+|-)$/.test(key) ? `i:${key}` : `f:${unescapeToken(key)}`;
+      level[name] ??= {};
+      level = level[name];
+    }
+  }
+  const others = Array.isArray(object.metadata.managedFields) ? object.metadata.managedFields : [];
+  return [
+    ...others.filter((entry) => (entry as { manager?: unknown }).manager !== manager),
+    { manager, operation: 'Update', apiVersion: object.apiVersion, time, fieldsType: 'FieldsV1', fieldsV1: fields },
+  ];
+}
+
+/** Applies and validates a JSON Patch, then stores the result unless it is a dry run or changes nothing. */
+export function patchObject(
+  controller: ControllerContext,
+  now: number,
+  request: { ref: ObjectRef; ops: readonly PatchOp[]; options: WriteOptions },
+): { response: { object: KubeObject; warnings: string[] }; message: string } {
+  const { ref, ops, options } = request;
+  if (ref.kind !== 'Deployment' && ref.kind !== 'Service')
+    return throwNotSimulated(`patch ${ref.kind}`, 'only Deployments and Services can be patched');
+  const key = `${ref.kind}/${ref.namespace ?? ''}/${ref.name}`;
+  const { deployments, services } = controller.clusterState;
+  const record = ref.kind === 'Deployment' ? deployments.get(key) : services.get(key);
+  const before = getObject(createClusterView(controller, now), ref);
+  if (record === undefined || before === undefined) {
+    const { group, plural } = kinds[ref.kind];
+    const resource = group === '' ? plural : `${plural}.${group}`;
+    throw new MendgateError(
+      'NotFound',
+      `patch ${formatObjectRef(ref)}: ${resource} "${ref.name}" not found`,
+      'The object does not exist. Run the diagnosis again.',
+    );
+  }
+  const after = applyJsonPatch(before, ops, ref);
+  if (after.metadata.resourceVersion !== before.metadata.resourceVersion)
+    throw new MendgateError(
+      'PreconditionFailed',
+      `patch ${formatObjectRef(ref)}: the object has been modified`,
+      'The object was modified by another client. Create a new plan.',
+    );
+  const { object, warnings } = admitUpdate(record, after);
+  const stored = record.object;
+  const annotationsChanged =
+    record.is === 'Deployment' && !isDeepStrictEqual(object.metadata.annotations, stored.metadata.annotations);
+  const specChanged = !isDeepStrictEqual(object.spec, stored.spec) || annotationsChanged;
+  const metadataChanged =
+    !isDeepStrictEqual(object.metadata.labels, stored.metadata.labels) ||
+    !isDeepStrictEqual(object.metadata.annotations, stored.metadata.annotations);
+  const message = `${formatObjectRef(ref)} ${specChanged || metadataChanged ? 'changed' : 'unchanged'}`;
+  // As in Kubernetes, a no-op patch does not change the resource version.
+  if (!specChanged && !metadataChanged) return { response: { object: before, warnings }, message };
+  object.metadata.managedFields = updateManagedFields(stored, options.manager, ops, formatTimestamp(now));
+  // Annotation changes also increment a Deployment's generation, because its controller copies them.
+  if (specChanged && record.is === 'Deployment') object.metadata.generation = (stored.metadata.generation ?? 1) + 1;
+  if (options.dryRun)
+    return { response: { object: { ...before, ...buildDryRunResult(object, before) }, warnings }, message };
+  record.object = object as typeof record.object;
+  record.changedAt = now;
+  record.writes += 1;
+  if (record.is === 'Deployment') record.syncAt = Math.max(now, record.reconciledAt) + controller.timings.controller;
+  const current = getObject(createClusterView(controller, now), ref);
+  return { response: { object: current ?? object, warnings }, message };
+}
+
+/** A dry run returns the new content with the existing resource version and revision. */
+const buildDryRunResult = (object: KubeObject, before: KubeObject): KubeObject => ({
+  ...object,
+  metadata: {
+    ...object.metadata,
+    ...(before.metadata.resourceVersion !== undefined && { resourceVersion: before.metadata.resourceVersion }),
+    ...preserveRevision(object, before),
+  },
+});
+
+const REVISION = 'deployment.kubernetes.io/revision';
+const preserveRevision = (object: KubeObject, before: KubeObject) => {
+  const revision = before.metadata.annotations?.[REVISION];
+  return revision === undefined ? {} : { annotations: { ...object.metadata.annotations, [REVISION]: revision } };
+};
+
+function admitUpdate(
+  record: DeploymentRecord | ServiceRecord,
+  after: KubeObject,
+): { object: KubeObject; warnings: string[] } {
+  const { object, warnings } =
+    record.is === 'Deployment'
+      ? admitDeployment(after, record.object)
+      : { object: admitService(after, record.object), warnings: [] };
+  // Ignore changes to the status subresource and to server-managed metadata.
+  const { status: _status, ...content } = object as KubeObject & { status?: unknown };
+  const { annotations, labels } = content.metadata;
+  const { annotations: _annotations, labels: _labels, ...systemMetadata } = record.object.metadata;
+  const { [REVISION]: _revision, ...userAnnotations } = annotations ?? {};
+  return {
+    object: {
+      ...content,
+      metadata: {
+        ...systemMetadata,
+        ...(labels && { labels }),
+        ...(Object.keys(userAnnotations).length > 0 && { annotations: userAnnotations }),
+      },
+    },
+    warnings,
+  };
+}

@@ -1,0 +1,82 @@
+import type { Container } from '../../../contracts/kubernetes/core.ts';
+import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+
+/** What a simulated application needs in order to run. This is not visible through the API. */
+export interface AppRequirements {
+  /** Required memory. With a lower limit, the container is OOMKilled during startup. */
+  memory?: string;
+  /** The application eventually exceeds any memory limit. */
+  leaks?: boolean;
+  /** When `memory` and `leaks` take effect, in epoch milliseconds. */
+  since?: number;
+  /** Required environment variables. */
+  env?: readonly string[];
+  /** If set, other images cannot be pulled, except `crashingImages`. */
+  validImages?: readonly string[];
+  /** Images that can be pulled but crash at startup. */
+  crashingImages?: readonly string[];
+  /** The port that the application listens on. */
+  listensOn?: number;
+}
+/** Requirements by container name. Unlisted containers have none. */
+export type Behavior = Readonly<Record<string, AppRequirements>>;
+
+/** The probe fields of a container. */
+export type ProbeName = 'startupProbe' | 'livenessProbe' | 'readinessProbe';
+/** A probe that targets the wrong port. */
+export interface FailingProbe {
+  probe: ProbeName;
+  handler: 'httpGet' | 'tcpSocket' | 'grpc';
+  /** Undefined if the named port does not exist. */
+  port: number | undefined;
+  configuredPort: number | string;
+}
+/** The ways in which a simulated container can fail. */
+export type ContainerFailure =
+  | { is: 'image' }
+  | { is: 'crash' }
+  | { is: 'variable'; variable: string }
+  | { is: 'memory' }
+  | { is: 'leak' }
+  | { is: 'probes'; probes: FailingProbe[] };
+
+/** Returns the first failure that a container would encounter, or undefined if it meets the requirements. */
+export function findContainerFailure(
+  container: Container,
+  requirements: AppRequirements,
+): ContainerFailure | undefined {
+  const image = container.image ?? '';
+  const crashes = requirements.crashingImages?.includes(image) ?? false;
+  if (requirements.validImages !== undefined && !requirements.validImages.includes(image) && !crashes)
+    return { is: 'image' };
+  if (crashes) return { is: 'crash' };
+  const variable = (requirements.env ?? []).find((name) => !hasEnvVar(container, name));
+  if (variable !== undefined) return { is: 'variable', variable };
+  const limit = parseQuantity(container.resources?.limits?.memory);
+  const memory = parseQuantity(requirements.memory);
+  if (limit !== undefined && memory !== undefined && memory > limit) return { is: 'memory' };
+  if (limit !== undefined && requirements.leaks) return { is: 'leak' };
+  const probes = findFailingProbes(container, requirements.listensOn);
+  return probes.length === 0 ? undefined : { is: 'probes', probes };
+}
+
+const hasEnvVar = (container: Container, name: string): boolean =>
+  (container.env ?? []).some((item) => item.name === name && (item.valueFrom !== undefined || !!item.value));
+
+function findFailingProbes(container: Container, listensOn: number | undefined): FailingProbe[] {
+  if (listensOn === undefined) return [];
+  return (['startupProbe', 'livenessProbe', 'readinessProbe'] as const).flatMap((probe) =>
+    (['httpGet', 'tcpSocket', 'grpc'] as const).flatMap((handler) => {
+      const action = container[probe]?.[handler];
+      if (action === undefined) return [];
+      const port = resolvePort(container, action.port);
+      return port === listensOn ? [] : [{ probe, handler, port, configuredPort: action.port }];
+    }),
+  );
+}
+
+/** Resolves a port to its number. Like the kubelet, looks up names in the same container. */
+export function resolvePort(container: Container, port: number | string): number | undefined {
+  if (typeof port === 'number') return port;
+  return (container.ports ?? []).find((item) => item.name === port)?.containerPort;
+}

@@ -1,0 +1,124 @@
+import { hashParts } from '../identifiers.ts';
+import type { PodRecord } from '../state.ts';
+import type { Timings } from '../timings.ts';
+import { type Attempt, getAttempt } from './restart-schedule.ts';
+import { type ContainerTimeline, getContainerPhase, getPodTimeline } from './timeline.ts';
+
+interface LogRequest {
+  container: string;
+  previous: boolean;
+  lines: number;
+}
+
+/** Simulates log rotation. */
+const MAX_TRAFFIC_LINES = 200;
+const LOG_INTERVAL_MS = 15_000;
+
+/**
+ * Generates a container log.
+ *
+ * @param unreachable - URLs for which to log connection errors.
+ * @returns Undefined if the requested container instance never ran.
+ */
+export function renderLog(
+  pod: PodRecord,
+  request: LogRequest,
+  at: number,
+  timings: Timings,
+  unreachable: readonly string[],
+): string | undefined {
+  const timeline = getPodTimeline(pod, timings).containers.find(
+    ({ container }) => container.name === request.container,
+  );
+  if (timeline === undefined) return undefined;
+  const run = selectAttempt(timeline, request.previous, Math.min(at, pod.deletedAt ?? at), timings);
+  if (run === undefined) return undefined;
+  const until = Math.min(at, run.until, pod.deletedAt ?? at);
+  const lines = [
+    ...buildStartupLines(pod, timeline, run),
+    ...buildTrafficLines(timeline, run, until),
+    ...buildConnectionErrors(unreachable, run, until),
+  ];
+  if (until === run.until) lines.push(...buildExitLines(timeline, run));
+  const tail = request.lines <= 0 ? [] : lines.slice(-request.lines);
+  return tail.map((line) => `${line}\n`).join('');
+}
+
+/** During back-off, both the current and the previous log refer to the attempt that just ended. */
+function selectAttempt(
+  timeline: ContainerTimeline,
+  previous: boolean,
+  at: number,
+  timings: Timings,
+): Attempt | undefined {
+  const phase = getContainerPhase(timeline, at, timings);
+  if (phase.is === 'creating' || phase.is === 'pulling') return undefined;
+  if (!previous || phase.is === 'waiting') return phase.last;
+  return phase.last.index === 0 ? undefined : getAttempt(timeline.schedule, phase.last.index - 1);
+}
+
+const toIsoTime = (at: number): string => new Date(at).toISOString();
+
+function buildStartupLines({ uid }: PodRecord, { container }: ContainerTimeline, run: Attempt): string[] {
+  const build = hashParts('build', container.image ?? '').slice(0, 7);
+  return [
+    `${toIsoTime(run.from)} INFO starting ${container.name} build ${build}`,
+    `${toIsoTime(run.from + 20)} INFO instance ${uid.slice(0, 8)}`,
+  ];
+}
+
+/** Periodic request counts. An application that fails at startup logs none. */
+function buildTrafficLines(timeline: ContainerTimeline, run: Attempt, until: number): string[] {
+  const ready = run.index === 0 ? timeline.readyAfter.first : timeline.readyAfter.later;
+  const receivesTraffic = Number.isFinite(ready);
+  if (!receivesTraffic && timeline.failure?.is !== 'probes') return [];
+  const from = run.from + 200;
+  // A container that never became ready receives no requests.
+  const ticks = receivesTraffic ? Math.floor((until - from) / LOG_INTERVAL_MS) : 0;
+  const first = Math.max(1, ticks - MAX_TRAFFIC_LINES);
+  const lines = until < from ? [] : [`${toIsoTime(from)} INFO accepting requests`];
+  for (let tick = first; tick <= ticks; tick += 1) {
+    // Varied but deterministic.
+    const requests = 20 + ((run.index * 7 + tick * 37) % 60);
+    lines.push(`${toIsoTime(from + tick * LOG_INTERVAL_MS)} INFO ${requests} requests in the last 15 s`);
+  }
+  return lines;
+}
+
+const buildConnectionErrors = (unreachable: readonly string[], run: Attempt, until: number): string[] =>
+  unreachable.map((url) => {
+    const host = url.replace(/^\w+:\/\//, '');
+    return `${toIsoTime(Math.max(run.from, until - 1000))} ERROR call to ${url} failed: dial tcp ${host}: connect: connection refused`;
+  });
+
+/** The final lines of a terminated container. An OOM kill logs no error. */
+function buildExitLines(timeline: ContainerTimeline, run: Attempt): string[] {
+  const at = toIsoTime(run.until - 10);
+  switch (timeline.failure?.is) {
+    case 'variable':
+      return [
+        `${at} FATAL configuration: required environment variable ${timeline.failure.variable} is not set`,
+        `${at} INFO exiting with status 1`,
+      ];
+    case 'crash':
+      return [
+        `${at} FATAL unhandled exception, exiting with status 1`,
+        'TypeError: cannot apply price rule: rule.window is not iterable',
+        '    at applyRules (/app/dist/pricing/rules.js:118:23)',
+        '    at loadCatalogue (/app/dist/pricing/catalogue.js:44:11)',
+        '    at main (/app/dist/main.js:9:3)',
+      ];
+    case 'memory': {
+      const half = toIsoTime(run.from + (run.until - run.from) / 2);
+      return run.index === 0 && Number.isFinite(timeline.readyAfter.first)
+        ? []
+        : [`${half} INFO warming cache: 40% loaded`, `${at} INFO warming cache: 80% loaded`];
+    }
+    case 'leak':
+      return [`${at} INFO index: 3 segments open, merging`];
+    case 'probes':
+      return [`${at} INFO signal received, shutting down`];
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,155 @@
+import type { Container, PodTemplate } from '../../contracts/kubernetes/core.ts';
+import type { AppRequirements } from './pods/behavior.ts';
+
+/** A Deployment and its Service. Times are relative to when the scenario is loaded. */
+export interface WorkloadSeed {
+  name: string;
+  replicas: number;
+  /** Oldest first. The first revision creates the Deployment. */
+  revisions: { secondsAgo: number; template: PodTemplate }[];
+  /** The requirements of the `app` container and when they took effect. */
+  requirements: AppRequirements & { sinceSecondsAgo?: number };
+  /** Additional fields for the Deployment spec. */
+  spec?: object;
+}
+/** The workloads of one namespace and the alert that they trigger. */
+export interface Scenario {
+  namespace: string;
+  workloads: WorkloadSeed[];
+  /** Omitted for a healthy scenario. */
+  alert?: { workload: string; alertname: string; summary: string; description: string; secondsAgo: number };
+}
+
+const DAY = 86_400;
+
+/** Builds a pod template with one container, `app`, that serves HTTP on port 8080. */
+export function buildAppTemplate(
+  name: string,
+  overrides: Partial<Container> = {},
+  env: Record<string, string> = {},
+): PodTemplate {
+  return {
+    metadata: { labels: { app: name } },
+    spec: {
+      containers: [
+        {
+          name: 'app',
+          image: `registry.example/shop/${name}:1.4.2`,
+          ports: [{ name: 'http', containerPort: 8080 }],
+          env: Object.entries(env).map(([key, value]) => ({ name: key, value })),
+          resources: { limits: { cpu: '500m', memory: '256Mi' }, requests: { cpu: '100m', memory: '64Mi' } },
+          readinessProbe: { httpGet: { path: '/healthz', port: 'http' }, periodSeconds: 5 },
+          ...overrides,
+        },
+      ],
+    },
+  };
+}
+
+const healthyWorkload = (name: string, replicas: number, env: Record<string, string> = {}): WorkloadSeed => ({
+  name,
+  replicas,
+  revisions: [{ secondsAgo: 9 * DAY, template: buildAppTemplate(name, {}, env) }],
+  requirements: { listensOn: 8080, validImages: [`registry.example/shop/${name}:1.4.2`] },
+});
+const withMemoryLimit = (limit: string): Partial<Container> => ({
+  resources: { limits: { cpu: '500m', memory: limit }, requests: { cpu: '100m', memory: '32Mi' } },
+});
+
+const cart = healthyWorkload('cart', 2);
+const web = healthyWorkload('web', 2, { CART_URL: 'http://cart', CHECKOUT_URL: 'http://checkout' });
+const checkout = healthyWorkload('checkout', 2, { DATABASE_URL: 'postgres://orders-db:5432/orders' });
+const search = healthyWorkload('search', 2);
+/** Builds the shop namespace with one unhealthy workload. */
+const buildShopScenario = (unhealthy: WorkloadSeed, alert: NonNullable<Scenario['alert']>): Scenario => ({
+  namespace: 'shop',
+  workloads: [cart, web, checkout, search].map((workload) => (workload.name === unhealthy.name ? unhealthy : workload)),
+  alert,
+});
+/** Adds a revision that was deployed 15 minutes ago. */
+const withNewRevision = (
+  workload: WorkloadSeed,
+  template: PodTemplate,
+  requirements: AppRequirements,
+): WorkloadSeed => ({
+  ...workload,
+  revisions: [...workload.revisions, { secondsAgo: 900, template }],
+  requirements: { ...workload.requirements, ...requirements },
+});
+const crashLooping = (workload: string) => ({
+  workload,
+  alertname: 'KubePodCrashLooping',
+  summary: 'Pod is crash looping.',
+  description: 'is in waiting state (reason: "CrashLoopBackOff").',
+  secondsAgo: 120,
+});
+const stuckRollout = (workload: string) => ({
+  workload,
+  alertname: 'KubeDeploymentRolloutStuck',
+  summary: 'Deployment rollout is not progressing.',
+  description: 'is not progressing for longer than 10 minutes.',
+  secondsAgo: 120,
+});
+
+/** The built-in scenarios. */
+export const scenarios = {
+  'demo-healthy': { namespace: 'shop', workloads: [cart, web, checkout, search] },
+  /** `cart` needs 100Mi but is limited to 64Mi. Doubling the limit fixes it. */
+  'demo-memory': buildShopScenario(
+    {
+      ...cart,
+      revisions: [{ secondsAgo: 9 * DAY, template: buildAppTemplate('cart', withMemoryLimit('64Mi')) }],
+      requirements: { ...cart.requirements, memory: '100Mi', sinceSecondsAgo: 240 },
+    },
+    crashLooping('cart'),
+  ),
+  /** `search` leaks memory. Raising the limit does not help, so the change is rolled back. */
+  'demo-leak': buildShopScenario(
+    {
+      ...search,
+      revisions: [{ secondsAgo: 9 * DAY, template: buildAppTemplate('search', withMemoryLimit('128Mi')) }],
+      requirements: { ...search.requirements, leaks: true, sinceSecondsAgo: 300 },
+    },
+    crashLooping('search'),
+  ),
+  'demo-image': buildShopScenario(
+    withNewRevision(
+      checkout,
+      buildAppTemplate(
+        'checkout',
+        { image: 'registry.example/shop/checkout:1.5.0-rc' },
+        { DATABASE_URL: 'postgres://orders-db:5432/orders' },
+      ),
+      {},
+    ),
+    stuckRollout('checkout'),
+  ),
+  'demo-variable': buildShopScenario(
+    withNewRevision(checkout, buildAppTemplate('checkout'), { env: ['DATABASE_URL'] }),
+    crashLooping('checkout'),
+  ),
+  'demo-probe': buildShopScenario(
+    withNewRevision(
+      web,
+      buildAppTemplate(
+        'web',
+        { readinessProbe: { httpGet: { path: '/healthz', port: 9090 }, periodSeconds: 5 } },
+        { CART_URL: 'http://cart', CHECKOUT_URL: 'http://checkout' },
+      ),
+      {},
+    ),
+    stuckRollout('web'),
+  ),
+  'demo-revision': buildShopScenario(
+    withNewRevision(cart, buildAppTemplate('cart', { image: 'registry.example/shop/cart:1.5.0' }), {
+      crashingImages: ['registry.example/shop/cart:1.5.0'],
+    }),
+    crashLooping('cart'),
+  ),
+} as const satisfies Record<string, Scenario>;
+/** The name of a built-in scenario. */
+export type ScenarioName = keyof typeof scenarios;
+
+/** Looks up a built-in scenario by name, or returns a custom one unchanged. */
+export const resolveScenario = (scenario: ScenarioName | Scenario): Scenario =>
+  typeof scenario === 'string' ? scenarios[scenario] : scenario;

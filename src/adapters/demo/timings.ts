@@ -1,0 +1,41 @@
+/** Simulation delays in milliseconds, shortened for demos. A real kubelet backs off from 10 to 300 seconds. */
+export interface Timings {
+  /** From pod creation to container start. */
+  podStart: number;
+  /** From container start to readiness, excluding `initialDelaySeconds`. */
+  ready: number;
+  /** From pod deletion to removal. */
+  podStop: number;
+  /** From a write to its reconciliation. */
+  controller: number;
+  /** Run time of a container that crashes at startup. */
+  crash: number;
+  /** Run time of a container whose memory limit is too low. */
+  outOfMemory: number;
+  /** Run time of a container that leaks memory, regardless of its limit. */
+  leak: number;
+  /** Duration of a failed image pull. */
+  pull: number;
+  /** How long a termination or pull error is reported before the status changes to back-off. */
+  reasonVisible: number;
+  backOffFirst: number;
+  backOffCap: number;
+}
+
+/** Delays that apply unless the caller overrides them. */
+export const defaultTimings: Timings = {
+  podStart: 1_000,
+  ready: 1_000,
+  podStop: 1_000,
+  controller: 100,
+  crash: 500,
+  outOfMemory: 2_000,
+  leak: 20_000,
+  pull: 500,
+  reasonVisible: 500,
+  backOffFirst: 1_000,
+  backOffCap: 10_000,
+};
+
+/** Retention of an event after its last occurrence. Matches the API server default. */
+export const EVENT_TTL_MS = 3_600_000;

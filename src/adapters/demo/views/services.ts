@@ -1,0 +1,114 @@
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { ControllerContext } from '../controllers/replica-sets.ts';
+import { formatResourceVersion, formatTimestamp, generatePodIp, generateSuffix, generateUid } from '../identifiers.ts';
+import { resolvePort } from '../pods/behavior.ts';
+import { isPodRemoved, NODE_NAME } from '../pods/status.ts';
+import { getLastPodReadinessChange, getPodTimeline, isPodReady } from '../pods/timeline.ts';
+import type { PodRecord, ServiceRecord } from '../state.ts';
+
+/** Builds the Service object that the API returns. */
+export function renderService({ object, changedAt, writes }: ServiceRecord): KubeObject {
+  const { apiVersion, kind, metadata, spec } = structuredClone(object);
+  return {
+    apiVersion,
+    kind,
+    metadata: { ...metadata, resourceVersion: formatResourceVersion(changedAt, writes) },
+    spec,
+    status: { loadBalancer: {} },
+  };
+}
+
+/** Lists the existing pods that a Service selects. A Service without a selector has none. */
+function listSelectedPods(
+  { clusterState, timings }: ControllerContext,
+  { object }: ServiceRecord,
+  at: number,
+): PodRecord[] {
+  const selector = Object.entries(object.spec.selector ?? {});
+  if (selector.length === 0) return [];
+  return [...clusterState.pods.values()].filter((pod) => {
+    const set = clusterState.replicaSets.get(`ReplicaSet/${pod.namespace}/${pod.replicaSet}`);
+    const labels: Record<string, string> = { ...pod.template.metadata?.labels, 'pod-template-hash': set?.hash ?? '' };
+    return (
+      pod.namespace === object.metadata.namespace &&
+      !isPodRemoved(pod, at, timings) &&
+      selector.every(([key, value]) => labels[key] === value)
+    );
+  });
+}
+
+/** Whether a Service selects at least one ready pod. */
+export const hasReadyEndpoints = (controller: ControllerContext, service: ServiceRecord, at: number): boolean =>
+  listSelectedPods(controller, service, at).some((pod) => isPodReady(getPodTimeline(pod, controller.timings), at));
+
+/** Builds the EndpointSlice of a Service, including unready pods. Returns undefined if it has no selector. */
+export function renderEndpointSlice(
+  controller: ControllerContext,
+  service: ServiceRecord,
+  at: number,
+): KubeObject | undefined {
+  const { metadata, spec } = service.object;
+  if (Object.keys(spec.selector ?? {}).length === 0) return undefined;
+  const pods = listSelectedPods(controller, service, at).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const timelines = pods.map((pod) => getPodTimeline(pod, controller.timings));
+  const changedAt = Math.max(
+    service.changedAt,
+    ...timelines.map((timeline) => getLastPodReadinessChange(timeline, at)),
+  );
+  const name = `${metadata.name}-${generateSuffix(5, 'slice', metadata.uid ?? '')}`;
+  return {
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: {
+      name,
+      generateName: `${metadata.name}-`,
+      ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
+      uid: generateUid('EndpointSlice', metadata.uid ?? ''),
+      resourceVersion: formatResourceVersion(changedAt, service.writes),
+      generation: 1,
+      creationTimestamp: metadata.creationTimestamp ?? formatTimestamp(service.changedAt),
+      labels: {
+        'kubernetes.io/service-name': metadata.name,
+        'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
+      },
+      ownerReferences: [
+        {
+          apiVersion: 'v1',
+          kind: 'Service',
+          name: metadata.name,
+          uid: metadata.uid ?? '',
+          controller: true,
+          blockOwnerDeletion: true,
+        },
+      ],
+    },
+    addressType: 'IPv4',
+    endpoints: timelines.map((timeline) => {
+      const ready = isPodReady(timeline, at);
+      const { pod } = timeline;
+      return {
+        addresses: [generatePodIp(pod.uid)],
+        conditions: { ready, serving: ready, terminating: pod.deletedAt !== undefined },
+        nodeName: NODE_NAME,
+        targetRef: { kind: 'Pod', namespace: pod.namespace, name: pod.name, uid: pod.uid },
+      };
+    }),
+    ports: (spec.ports ?? []).map((item) => ({
+      name: item.name ?? '',
+      protocol: item.protocol ?? 'TCP',
+      port: resolveTargetPort(item, pods[0]),
+    })),
+  };
+}
+
+function resolveTargetPort(
+  port: { port: number; targetPort?: number | string | undefined },
+  pod: PodRecord | undefined,
+): number {
+  const target = port.targetPort ?? port.port;
+  if (typeof target === 'number') return target;
+  const found = pod?.template.spec.containers
+    .map((container) => resolvePort(container, target))
+    .find((item) => item !== undefined);
+  return found ?? port.port;
+}

@@ -1,0 +1,112 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { resolve } from 'node:path';
+import * as z from 'zod';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import { type DataLayout, getDataLayout, initializeDataDirectory, makeDirectory, mapDirectoryError } from './layout.ts';
+import { writePrivateFile } from './private-file.ts';
+import { acquireLock } from './process-lock.ts';
+
+/** The directory that contains all state in local mode. It stays locked until `close` or until the process exits. */
+export interface DataDirectory {
+  readonly path: string;
+  readonly databasePath: string;
+  readonly secretsPath: string;
+  /** A 32-byte AES key that never changes for this directory. */
+  readonly encryptionKey: Uint8Array;
+  /** Authenticates the local CLI as the owner. Regenerated at every start. */
+  readonly ownerToken: string;
+  /** Publishes the address and owner token for local clients. Call it once the server is listening. */
+  writeServerInfo(server: { address: string; startedAt: Instant }): void;
+  /** Removes the published address and token and releases the lock. */
+  close(): void;
+}
+
+const LockOwner = z.object({ pid: z.int() });
+const ENCRYPTION_KEY_BYTES = 32;
+
+/**
+ * Opens and locks a data directory, creating it if needed.
+ *
+ * @throws MendgateError `Conflict` if it is locked, `InvalidInput` if it is not a data directory, `Unavailable` if it
+ * cannot be used.
+ */
+export function openDataDirectory(dir: string): DataDirectory {
+  const path = resolve(dir);
+  const layout = getDataLayout(path);
+  let lock: ReturnType<typeof acquireLock>;
+  try {
+    initializeDataDirectory(path, layout);
+    lock = acquireLock(layout.lock);
+    if (lock === undefined) throw lockedError(path, layout);
+    const { release } = lock;
+    writePrivateFile(layout.lockOwner, JSON.stringify({ pid: process.pid }));
+    // A killed server may have left stale files.
+    removeServerInfo(layout);
+    makeDirectory(layout.secrets);
+    const ownerToken = randomBytes(32).toString('base64url');
+    return {
+      path,
+      databasePath: layout.database,
+      secretsPath: layout.secrets,
+      encryptionKey: loadEncryptionKey(layout),
+      ownerToken,
+      writeServerInfo({ address, startedAt }) {
+        try {
+          // Write the token first, so that a client that finds the address also finds the matching token.
+          writePrivateFile(layout.ownerToken, ownerToken);
+          writePrivateFile(layout.serverInfo, JSON.stringify({ address, pid: process.pid, startedAt }));
+        } catch (error) {
+          throw mapDirectoryError(error, path);
+        }
+      },
+      close() {
+        removeServerInfo(layout);
+        rmSync(layout.lockOwner, { force: true });
+        release();
+      },
+    };
+  } catch (error) {
+    lock?.release();
+    throw mapDirectoryError(error, path);
+  }
+}
+
+function removeServerInfo(layout: DataLayout): void {
+  rmSync(layout.serverInfo, { force: true });
+  rmSync(layout.ownerToken, { force: true });
+}
+
+function lockedError(path: string, layout: DataLayout): MendgateError {
+  let owner = 'another process';
+  let extra = {};
+  try {
+    const { pid } = LockOwner.parse(JSON.parse(readFileSync(layout.lockOwner, 'utf8')));
+    owner = `process ${pid}`;
+    extra = { pid };
+  } catch {
+    // The other process has not written its PID yet.
+  }
+  return new MendgateError(
+    'Conflict',
+    `${path} is locked by ${owner}`,
+    'Stop that server first, or use another directory.',
+    extra,
+  );
+}
+
+/** Generates the key only for a new directory. Replacing a lost key would silently make encrypted data unreadable. */
+function loadEncryptionKey(layout: DataLayout): Uint8Array {
+  if (!existsSync(layout.encryptionKey)) {
+    if (existsSync(layout.database)) throw encryptionKeyError(layout.encryptionKey, 'is missing');
+    writePrivateFile(layout.encryptionKey, randomBytes(ENCRYPTION_KEY_BYTES));
+  }
+  const key = readFileSync(layout.encryptionKey);
+  if (key.length !== ENCRYPTION_KEY_BYTES)
+    throw encryptionKeyError(layout.encryptionKey, `has ${key.length} bytes, not ${ENCRYPTION_KEY_BYTES}`);
+  return new Uint8Array(key);
+}
+
+const encryptionKeyError = (path: string, problem: string): MendgateError =>
+  new MendgateError('Unavailable', `${path} ${problem}: stored data cannot be decrypted`, 'Restore it from a backup.');

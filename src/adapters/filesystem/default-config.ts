@@ -1,0 +1,93 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { type DefaultConfig, SettingName, settingSchemas } from '../../contracts/config/settings.ts';
+
+/**
+ * Reads the default configuration from a Lambda layer. There is no fallback, because a layer contains every file.
+ *
+ * @throws MendgateError `Unprocessable` if a file is missing or invalid.
+ */
+export function readLayerConfig(folder: string): DefaultConfig {
+  const documents = SettingName.options.map((name) => [name, readLayerDocument(folder, name)]);
+  // Each document was validated against its own schema.
+  return Object.fromEntries(documents) as DefaultConfig;
+}
+
+function readLayerDocument(folder: string, name: SettingName): unknown {
+  const path = join(folder, `${name}.json`);
+  let value: unknown;
+  try {
+    value = JSON.parse(readFileSync(path, 'utf8'));
+  } catch (error) {
+    const message = error instanceof Error ? error.message : String(error);
+    const hint = 'Deploy the layer again, and check that DEFAULT_CONFIG points to its directory.';
+    throw new MendgateError('Unprocessable', `configuration file ${path} cannot be read: ${message}`, hint);
+  }
+  const document = settingSchemas[name].safeParse(value);
+  if (document.success) return document.data;
+  throw new MendgateError(
+    'Unprocessable',
+    `${path}: ${formatIssues(document.error)}`,
+    'Correct these fields and deploy again.',
+  );
+}
+
+/**
+ * Reads the configuration documents in `folder`. Missing files are read from `fallback` and listed in `defaulted`.
+ *
+ * @throws MendgateError `Unprocessable` with the file and field if any document is unreadable or invalid.
+ */
+export function readDefaultConfig(folder: string, fallback: string): { config: DefaultConfig; defaulted: string[] } {
+  const defaulted: string[] = [];
+  const config: { [name: string]: unknown } = {};
+  for (const name of SettingName.options) {
+    const override = readOptionalFile(join(folder, `${name}.json`));
+    if (override === undefined) defaulted.push(name);
+    const text = override ?? readOptionalFile(join(fallback, `${name}.json`));
+    if (text === undefined)
+      throw new MendgateError(
+        'Unprocessable',
+        `default configuration file ${name}.json is missing`,
+        `Restore it in ${fallback}, or reinstall Mendgate.`,
+      );
+    config[name] = parseDocument(name, text);
+  }
+  // Each document was validated against its own schema.
+  return { config: config as DefaultConfig, defaulted };
+}
+
+function readOptionalFile(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR'))
+      return undefined;
+    throw new MendgateError(
+      'Unprocessable',
+      `${path} cannot be read: ${error instanceof Error ? error.message : error}`,
+      'Check its permissions.',
+    );
+  }
+}
+
+function parseDocument(name: SettingName, text: string): unknown {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (error) {
+    throw new MendgateError(
+      'Unprocessable',
+      `${name}.json is not JSON: ${error instanceof Error ? error.message : error}`,
+      'Correct the file and start again.',
+    );
+  }
+  const document = settingSchemas[name].safeParse(value);
+  if (!document.success)
+    throw new MendgateError(
+      'Unprocessable',
+      `${name}.json: ${formatIssues(document.error)}`,
+      'Correct these fields and start again.',
+    );
+  return document.data;
+}

@@ -1,0 +1,122 @@
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { TEMP_SUFFIX, writePrivateFile } from './private-file.ts';
+
+/** Returns the paths of the files in a data directory. */
+export const getDataLayout = (path: string) => ({
+  marker: join(path, 'mendgate.json'),
+  lock: join(path, 'lock'),
+  lockOwner: join(path, 'lock-owner.json'),
+  serverInfo: join(path, 'server.json'),
+  ownerToken: join(path, 'owner.token'),
+  encryptionKey: join(path, 'encryption.key'),
+  database: join(path, 'mendgate.db'),
+  secrets: join(path, 'secrets'),
+});
+/** The paths of the files in a data directory. */
+export type DataLayout = ReturnType<typeof getDataLayout>;
+
+/** The format version in the marker file. */
+const DATA_FORMAT = 'mendgate.data/1';
+
+/**
+ * Writes the marker file to a new or empty directory, or validates an existing marker. Any other directory is rejected,
+ * to avoid overwriting unrelated files or changing their permissions.
+ */
+export function initializeDataDirectory(path: string, layout: DataLayout): void {
+  makeDirectory(path);
+  if (!statSync(path).isDirectory()) throw notADirectoryError(path);
+  const existingFormat = readMarker(layout);
+  if (existingFormat === undefined) {
+    const [unrelatedFile] = readdirSync(path).filter((name) => !isIgnorableEntry(name, layout));
+    if (unrelatedFile !== undefined) {
+      throw new MendgateError(
+        'InvalidInput',
+        `${path} is not a Mendgate data directory: it contains ${unrelatedFile}`,
+        'Use a new or empty directory.',
+      );
+    }
+    writePrivateFile(layout.marker, `${JSON.stringify({ format: DATA_FORMAT })}\n`);
+  } else if (existingFormat !== DATA_FORMAT) {
+    throw new MendgateError(
+      'Unavailable',
+      `${path} has format ${existingFormat}, but this version of Mendgate supports ${DATA_FORMAT}`,
+      'Use the version of Mendgate that created it, or another directory.',
+    );
+  }
+  // The directory contains keys and tokens. Copying it may have loosened its permissions.
+  if ((statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o700);
+}
+
+/**
+ * Creates a directory and its parents. Node's recursive mkdir hangs under parents that reject entries, such as /proc.
+ */
+export function makeDirectory(path: string): void {
+  try {
+    mkdirSync(path, { mode: 0o700 });
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'EEXIST') return;
+    if (code !== 'ENOENT' || dirname(path) === path || existsSync(dirname(path))) throw error;
+    makeDirectory(dirname(path));
+    makeDirectory(path);
+  }
+}
+
+/** Entries allowed in an otherwise empty directory: operating system files and a partially written marker. */
+const isIgnorableEntry = (name: string, layout: DataLayout): boolean =>
+  name === 'lost+found' ||
+  name === '.DS_Store' ||
+  (name.startsWith(basename(layout.marker)) && name.endsWith(TEMP_SUFFIX));
+
+function readMarker(layout: DataLayout): string | undefined {
+  let text: string;
+  try {
+    text = readFileSync(layout.marker, 'utf8');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+  try {
+    return String((JSON.parse(text) as { format?: unknown }).format);
+  } catch {
+    return 'unreadable';
+  }
+}
+
+/** Creates the error for a path that is not a directory. */
+const notADirectoryError = (path: string): MendgateError =>
+  new MendgateError(
+    'InvalidInput',
+    `${path} is not a directory`,
+    'Specify a directory, or a path where one can be created.',
+  );
+
+/** Converts a file system error on the data directory to a `MendgateError` with a hint. */
+export function mapDirectoryError(error: unknown, path: string): MendgateError {
+  if (error instanceof MendgateError) return error;
+  const { code, message } = error as NodeJS.ErrnoException;
+  switch (code) {
+    case 'EEXIST':
+    case 'ENOTDIR':
+      return notADirectoryError(path);
+    case 'EACCES':
+    case 'EPERM':
+    case 'EROFS':
+      return new MendgateError(
+        'Unavailable',
+        `${path} cannot be written (${message})`,
+        'Give this user write permission, or use another directory.',
+      );
+    case 'ENOSPC':
+    case 'EDQUOT':
+      return new MendgateError('Unavailable', `${path}: the disk is full (${message})`, 'Free up disk space.');
+    default:
+      return new MendgateError(
+        'Unavailable',
+        `${path} cannot be used (${message})`,
+        'Check the path and the disk, or use another directory.',
+      );
+  }
+}

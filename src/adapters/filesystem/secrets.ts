@@ -1,0 +1,90 @@
+import { readFileSync, renameSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { LRUCache } from 'lru-cache';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { Secrets, SecretWriter } from '../../core/ports.ts';
+import { writePrivateFile } from './private-file.ts';
+
+/** Reads and writes secrets in local mode. */
+export interface LocalSecrets extends Secrets, SecretWriter {}
+
+/**
+ * Excludes path separators and leading dots to prevent path traversal. Reserved suffixes are excluded so that a name
+ * cannot refer to the previous value of another secret.
+ */
+const SECRET_NAME = /^(?!.*\.(?:previous|unfinished)$)[A-Za-z0-9_-]+(?:\.[A-Za-z0-9_-]+)*$/;
+
+/** Every alert reads a secret, and checking a file's metadata is much cheaper than reading it. */
+interface CachedFile {
+  version: string;
+  content: string[];
+}
+/** Callers can request arbitrary names, so the cache needs a limit. */
+const MAX_CACHED_FILES = 1_000;
+
+/** Stores each secret in `dir` as a file with mode 0600. Rotation keeps the old value in `<name>.previous`. */
+export function createFileSecrets(dir: string): LocalSecrets {
+  const cache = new LRUCache<string, CachedFile>({ max: MAX_CACHED_FILES });
+  const readCached = (file: string): string[] => {
+    const version = getFileVersion(file);
+    const cached = cache.get(file);
+    if (cached !== undefined && cached.version === version) return cached.content;
+    const content = readSecretFile(file);
+    // The version predates the read, so a concurrent change triggers another read.
+    cache.set(file, { version, content });
+    return content;
+  };
+  const getSecretPath = (name: string): string => {
+    if (name.length > 128 || !SECRET_NAME.test(name)) {
+      throw new MendgateError(
+        'InvalidInput',
+        `${JSON.stringify(name.slice(0, 140))} is not a valid secret name`,
+        'Use at most 128 letters, digits, - and _, optionally separated by single dots.',
+      );
+    }
+    return join(dir, name);
+  };
+  const withErrorMapping = <T>(name: string, fn: () => T): T => {
+    try {
+      return fn();
+    } catch (error) {
+      if (error instanceof MendgateError) throw error;
+      const { code } = error as NodeJS.ErrnoException;
+      throw new MendgateError(
+        'Unavailable',
+        `secret ${name}: ${code ?? 'unknown error'}`,
+        `Check ${dir} and its permissions.`,
+      );
+    }
+  };
+  return {
+    async read(name) {
+      const file = getSecretPath(name);
+      return withErrorMapping(name, () => [...readCached(file), ...readCached(`${file}.previous`)]);
+    },
+    async put(name, value) {
+      const file = getSecretPath(name);
+      if (value === '') throw new MendgateError('InvalidInput', `secret ${name} must not be empty`, 'Provide a value.');
+      withErrorMapping(name, () => {
+        // If the process stops between these steps, the old value is still readable.
+        if (readSecretFile(file).length > 0) renameSync(file, `${file}.previous`);
+        writePrivateFile(file, value);
+      });
+    },
+  };
+}
+
+/** Returns a string that changes whenever the file is written, replaced, moved or deleted. */
+function getFileVersion(file: string): string {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  return stats === undefined ? 'none' : `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
+}
+
+function readSecretFile(file: string): string[] {
+  try {
+    return [readFileSync(file, 'utf8')];
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw error;
+  }
+}

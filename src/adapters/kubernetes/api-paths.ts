@@ -1,0 +1,40 @@
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
+
+/** Returns the API path of a collection, object or subresource. */
+export const getApiPath = (kind: Kind, namespace: string | undefined, ...rest: string[]): string =>
+  buildPath(kinds[kind].version, kind, namespace, rest);
+
+/** Fallback versions for Kubernetes 1.24 and earlier. The fields that Mendgate reads are the same. */
+const legacyVersions: Partial<Record<Kind, string>> = {
+  HorizontalPodAutoscaler: 'v2beta2',
+  CronJob: 'v1beta1',
+  PodDisruptionBudget: 'v1beta1',
+  EndpointSlice: 'v1beta1',
+};
+/** Returns the collection path on older clusters, or undefined if the kind has no legacy version. */
+export const getLegacyApiPath = (kind: Kind, namespace: string | undefined): string | undefined =>
+  legacyVersions[kind] === undefined ? undefined : buildPath(legacyVersions[kind], kind, namespace, []);
+
+function buildPath(version: string, kind: Kind, namespace: string | undefined, rest: readonly string[]): string {
+  const { group, plural, namespaced } = kinds[kind];
+  const base = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
+  const scope = namespaced && namespace !== undefined ? `/namespaces/${validateSegment(namespace)}` : '';
+  return [`${base}${scope}/${plural}`, ...rest.map(validateSegment)].join('/');
+}
+
+/** Returns the `apiVersion` of a kind, such as `apps/v1`. */
+export const getApiVersion = (kind: Kind): string => {
+  const { group, version } = kinds[kind];
+  return group === '' ? version : `${group}/${version}`;
+};
+
+// Prevents path traversal to a different object.
+function validateSegment(name: string): string {
+  if (/^[a-zA-Z0-9][a-zA-Z0-9._:-]{0,252}$/.test(name)) return name;
+  throw new MendgateError(
+    'Unprocessable',
+    `${JSON.stringify(name.slice(0, 80))} is not a valid Kubernetes name`,
+    'Use the name of an existing object.',
+  );
+}

@@ -1,0 +1,57 @@
+import { readFile } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type ClusterConfigOf, getIdentityName } from '../../contracts/deployment/clusters.ts';
+import type { ClusterIdentity, Secrets } from '../../core/ports.ts';
+import type { Connection } from './connection.ts';
+
+/** Connects with a local kubeconfig file. As with kubectl, it may reference other files and run credential plugins. */
+export async function connectWithKubeconfigFile(
+  config: ClusterConfigOf<'kubeconfig'>,
+  identity: ClusterIdentity,
+): Promise<Connection> {
+  const { path } = config;
+  const { [identity]: context = '' } = config;
+  if (path === undefined)
+    throw new MendgateError(
+      'InvalidInput',
+      `cluster ${config.id}: local mode supports only kubeconfig files`,
+      'Set `path` in the cluster configuration.',
+    );
+  // Loaded lazily: the client library adds about 300 ms and 100 MB of memory.
+  const { openKubeconfig } = await import('./kubeconfig.ts');
+  const read = async (): Promise<Buffer> => {
+    try {
+      return await readFile(path);
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      throw new MendgateError(
+        'InvalidInput',
+        `kubeconfig ${path}: cannot be read: ${reason}`,
+        'Specify a kubeconfig file with --kubeconfig.',
+      );
+    }
+  };
+  return openKubeconfig({ name: path, read, folder: dirname(resolve(path)) }, context);
+}
+
+/**
+ * Connects with a kubeconfig stored in a secret. Each identity has its own secret, so reader access does not expose the
+ * executor's credentials. The kubeconfig must not reference files or credential plugins.
+ */
+export async function connectWithKubeconfigSecret(
+  config: ClusterConfigOf<'kubeconfig'>,
+  identity: ClusterIdentity,
+  secrets: Secrets,
+): Promise<Connection> {
+  const { [identity]: context = '' } = config;
+  const name = `${config.secret}.${getIdentityName(identity)}`;
+  const { openKubeconfig } = await import('./kubeconfig.ts');
+  const read = async (): Promise<Buffer> => {
+    const [newest] = await secrets.read(name);
+    if (newest !== undefined) return Buffer.from(newest);
+    const hint = `Store a kubeconfig with the context ${context} in that secret, under the deployment's secret prefix.`;
+    throw new MendgateError('InvalidInput', `kubeconfig in secret ${name}: the secret is missing or empty`, hint);
+  };
+  return openKubeconfig({ name: `in secret ${name}`, read }, context);
+}

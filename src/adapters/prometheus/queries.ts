@@ -1,0 +1,226 @@
+import type { SeriesLabels } from './response.ts';
+
+/** A PromQL query for one metric. `$namespace` is replaced with a regular expression. */
+export interface MetricQuery {
+  name: string;
+  query: string;
+  /** The result labels that identify the resource. */
+  owner: SeriesLabels;
+  labels?: Readonly<Record<string, string>>;
+}
+
+const RATE = '[5m]';
+/** Excludes the pause container and the pod-level cgroup, which cAdvisor also reports. */
+const CONTAINERS = 'container!="",container!="POD",namespace=~"$namespace"';
+
+/**
+ * Aggregates pods by workload by removing the generated suffix (template hash and random string, or ordinal) from pod
+ * names. This keeps results small and requires no additional exporter.
+ */
+const byWorkload = (aggregation: 'max' | 'sum', query: string, extraLabels = ''): string => {
+  const withoutSuffix = `label_replace(${query}, "workload", "$1", "pod", "(.+)-(?:[a-z0-9]{5}|[0-9]{1,4})")`;
+  const withoutHash = `label_replace(${withoutSuffix}, "workload", "$1", "workload", "(.+)-[bcdfghjklmnpqrstvwxz2456789]{6,10}")`;
+  return `${aggregation} by (${extraLabels}namespace, workload) (${withoutHash})`;
+};
+const byPod = (query: string): string => `sum by (namespace, pod) (${query})`;
+/** Node exporter labels a host by address. Its hostname is used as the node name. */
+const byNode = (query: string): string =>
+  `max by (node) (label_replace((${query}) * on (instance) group_left (nodename) node_uname_info, "node", "$1", "nodename", "(.+)"))`;
+
+const workloadLabels: SeriesLabels = { namespace: 'namespace', workload: 'workload' };
+const nodeLabels: SeriesLabels = { node: 'node' };
+const pvcLabels: SeriesLabels = { namespace: 'namespace', claim: 'persistentvolumeclaim' };
+
+const buildPacketQuery = (direction: 'receive' | 'transmit'): MetricQuery => ({
+  name: 'network_packets_per_second',
+  query: byWorkload('sum', byPod(`rate(container_network_${direction}_packets_total{namespace=~"$namespace"}${RATE})`)),
+  owner: workloadLabels,
+  labels: { direction },
+});
+const networkErrorCounters = [
+  'receive_errors',
+  'receive_packets_dropped',
+  'transmit_errors',
+  'transmit_packets_dropped',
+];
+
+const resourceQueries: readonly MetricQuery[] = [
+  {
+    name: 'cpu_cores',
+    query: byWorkload('max', byPod(`rate(container_cpu_usage_seconds_total{${CONTAINERS}}${RATE})`)),
+    owner: workloadLabels,
+  },
+  {
+    name: 'cpu_throttled_percent',
+    query: byWorkload(
+      'max',
+      `100 * ${byPod(`rate(container_cpu_cfs_throttled_periods_total{${CONTAINERS}}${RATE})`)} / ${byPod(`rate(container_cpu_cfs_periods_total{${CONTAINERS}}${RATE})`)}`,
+    ),
+    owner: workloadLabels,
+  },
+  {
+    name: 'memory_bytes',
+    query: byWorkload('max', byPod(`container_memory_working_set_bytes{${CONTAINERS}}`)),
+    owner: workloadLabels,
+  },
+  {
+    name: 'memory_percent',
+    query: byWorkload(
+      'max',
+      `100 * max by (namespace, pod, container) (container_memory_working_set_bytes{${CONTAINERS}}) / on (namespace, pod, container) max by (namespace, pod, container) (kube_pod_container_resource_limits{resource="memory",namespace=~"$namespace"})`,
+    ),
+    owner: workloadLabels,
+  },
+  buildPacketQuery('receive'),
+  buildPacketQuery('transmit'),
+  {
+    name: 'network_errors_per_second',
+    query: byWorkload(
+      'sum',
+      byPod(
+        networkErrorCounters
+          .map((counter) => `rate(container_network_${counter}_total{namespace=~"$namespace"}${RATE})`)
+          .join(' + '),
+      ),
+    ),
+    owner: workloadLabels,
+  },
+  // Micrometer's HikariCP metric and its OpenTelemetry equivalent.
+  ...['hikaricp_connections_pending', 'db_client_connection_pending_requests'].map((metric) => ({
+    name: 'connections_waiting',
+    query: byWorkload('max', byPod(`${metric}{namespace=~"$namespace"}`)),
+    owner: workloadLabels,
+  })),
+  {
+    name: 'connections_used_percent',
+    query: byWorkload(
+      'max',
+      `100 * ${byPod('hikaricp_connections_active{namespace=~"$namespace"}')} / ${byPod('hikaricp_connections_max{namespace=~"$namespace"}')}`,
+    ),
+    owner: workloadLabels,
+  },
+  {
+    name: 'volume_used_percent',
+    query:
+      '100 * max by (namespace, persistentvolumeclaim) (kubelet_volume_stats_used_bytes{namespace=~"$namespace"} / kubelet_volume_stats_capacity_bytes)',
+    owner: pvcLabels,
+  },
+  {
+    name: 'volume_inodes_used_percent',
+    query:
+      '100 * max by (namespace, persistentvolumeclaim) (kubelet_volume_stats_inodes_used{namespace=~"$namespace"} / kubelet_volume_stats_inodes)',
+    owner: pvcLabels,
+  },
+  {
+    name: 'cpu_percent',
+    query: byNode(`100 * (1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}${RATE})))`),
+    owner: nodeLabels,
+  },
+  {
+    name: 'memory_percent',
+    query: byNode('100 * (1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)'),
+    owner: nodeLabels,
+  },
+  {
+    name: 'network_retransmissions_per_second',
+    query: byNode(`rate(node_netstat_Tcp_RetransSegs${RATE})`),
+    owner: nodeLabels,
+  },
+];
+
+/** The request duration histogram of a service mesh or instrumentation library. */
+interface RequestMetric {
+  /** Without `_bucket` and `_count`. */
+  duration: string;
+  milliseconds: boolean;
+  selector: string;
+  errorSelector: string;
+  owner: SeriesLabels;
+  /** The metric is labeled by pod instead of by workload. */
+  perPod?: true;
+}
+const podScoped = { owner: workloadLabels, perPod: true, selector: 'namespace=~"$namespace"' } as const;
+const requestMetrics: readonly RequestMetric[] = [
+  {
+    duration: 'istio_request_duration_milliseconds',
+    milliseconds: true,
+    selector: 'reporter="destination",destination_workload_namespace=~"$namespace"',
+    errorSelector: 'response_code=~"5..|0"',
+    owner: { namespace: 'destination_workload_namespace', workload: 'destination_workload' },
+  },
+  {
+    duration: 'http_server_request_duration_seconds',
+    milliseconds: false,
+    errorSelector: 'http_response_status_code=~"5.."',
+    ...podScoped,
+  },
+  {
+    duration: 'http_server_duration_milliseconds',
+    milliseconds: true,
+    errorSelector: 'http_status_code=~"5.."',
+    ...podScoped,
+  },
+  { duration: 'http_request_duration_seconds', milliseconds: false, errorSelector: 'code=~"5.."', ...podScoped },
+];
+
+/** Below this rate, a single slow or failed request distorts the result. */
+const MIN_REQUESTS_PER_SECOND = 0.05;
+
+function buildRequestQueries({
+  duration,
+  milliseconds,
+  selector,
+  errorSelector,
+  owner,
+  perPod,
+}: RequestMetric): MetricQuery[] {
+  const by = perPod ? 'namespace, pod' : Object.values(owner).join(', ');
+  const aggregate = (query: string, extraLabels = '') => (perPod ? byWorkload('sum', query, extraLabels) : query);
+  const count = (extraSelector = '') =>
+    aggregate(`sum by (${by}) (rate(${duration}_count{${selector}${extraSelector}}${RATE}))`);
+  const buckets = aggregate(`sum by (le, ${by}) (rate(${duration}_bucket{${selector}}${RATE}))`, 'le, ');
+  const trafficFilter = `and ${count()} > ${MIN_REQUESTS_PER_SECOND}`;
+  return [
+    {
+      name: 'request_latency_p90_milliseconds',
+      query: `${milliseconds ? 1 : 1000} * histogram_quantile(0.9, ${buckets}) ${trafficFilter}`,
+      owner,
+    },
+    { name: 'requests_per_second', query: count(), owner },
+    {
+      name: 'request_success_percent',
+      // The error series is absent when no request has failed, so it defaults to zero.
+      query: `100 * (1 - (${count(`,${errorSelector}`)} or 0 * ${count()}) / ${count()}) ${trafficFilter}`,
+      owner,
+    },
+  ];
+}
+
+/** Queries for request and resource metrics. A metric that is not exported returns no series. */
+export const metricQueries: readonly MetricQuery[] = [
+  ...requestMetrics.flatMap(buildRequestQueries),
+  ...resourceQueries,
+];
+
+/** Queries for call rates from service meshes and trace collectors. Each returns one series per caller and callee. */
+export const callQueries: readonly { query: string; from: string; to: string; namespace?: string }[] = [
+  {
+    query:
+      'sum by (source_workload, destination_workload, destination_workload_namespace) (rate(istio_requests_total{reporter="source",destination_workload_namespace=~"$namespace"}[30m])) > 0',
+    from: 'source_workload',
+    to: 'destination_workload',
+    namespace: 'destination_workload_namespace',
+  },
+  {
+    query: 'sum by (client, server) (rate(traces_service_graph_request_total[30m])) > 0',
+    from: 'client',
+    to: 'server',
+  },
+  {
+    query:
+      'sum by (namespace, deployment, dst_deployment) (rate(response_total{direction="outbound",namespace=~"$namespace"}[30m])) > 0',
+    from: 'deployment',
+    to: 'dst_deployment',
+    namespace: 'namespace',
+  },
+];

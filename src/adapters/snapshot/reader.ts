@@ -1,0 +1,193 @@
+import { readFile } from 'node:fs/promises';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Instant, toInstant } from '../../contracts/common/time.ts';
+import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { formatObjectRef, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
+import type { Cluster } from '../../core/ports.ts';
+import { createCoverage, parseCollectionErrors } from './coverage.ts';
+import { byCodePoint, describeReadError, listSnapshotFiles, type SnapshotFile } from './files.ts';
+import { createLogIndex, type LogRequest } from './logs.ts';
+import { IN_PROGRESS_FILE, MANIFEST_FILE, SnapshotManifest } from './manifest.ts';
+import { parseSnapshotFile } from './parser.ts';
+import { createSignalIndex } from './signals.ts';
+import { createTimestampTracker } from './timestamps.ts';
+
+const MAX_FILE_BYTES = 64 * 1024 * 1024;
+const MAX_TOTAL_BYTES = 512 * 1024 * 1024;
+
+/** A loaded snapshot directory. */
+export interface Snapshot {
+  cluster: Cluster;
+  /**
+   * The time in the manifest, otherwise the newest timestamp in the objects, otherwise the epoch. Never a file time.
+   */
+  at: Instant;
+  source: string;
+  unreadable: EvidenceGap[];
+  namespaces: string[];
+}
+
+/**
+ * Loads a read-only cluster from the output of `kubectl cluster-info dump` or `mendgate snapshot`, or any tree of JSON
+ * and YAML files. Unreadable files are reported, not thrown. Requests for data that was not collected throw
+ * `Unavailable`.
+ *
+ * @throws MendgateError `InvalidInput` if the directory does not exist.
+ */
+export async function loadSnapshot(dir: string): Promise<Snapshot> {
+  const { files, unreadable } = await listSnapshotFiles(dir);
+  const coverage = createCoverage();
+  const logs = createLogIndex();
+  const signals = createSignalIndex();
+  const objects = new Map<string, KubeObject>();
+  const namespaces = new Set<string>();
+  const noLogs = new Set<string>();
+  const timestamps = createTimestampTracker();
+  let takenAt: Instant | undefined;
+  let total = 0;
+
+  for (const file of files) {
+    const name = file.path.split('/').at(-1) ?? '';
+    if (logs.add(file)) continue;
+    const reject = (reason: string): void => void unreadable.push({ source: `file ${file.path}`, reason });
+    if (/\.(tgz|tar|zip|tar\.\w+|(json|ya?ml)\.\w+)$/i.test(name)) reject('archive: extract it first');
+    if (!/\.(json|ya?ml)$/i.test(name)) continue;
+    total += file.bytes;
+    if (file.bytes > MAX_FILE_BYTES) reject('larger than 64 MB');
+    else if (total > MAX_TOTAL_BYTES) reject('the snapshot is larger than 512 MB: not read');
+    else if (file.path === IN_PROGRESS_FILE)
+      unreadable.push({
+        source: 'the whole snapshot',
+        reason: 'incomplete: run the snapshot again with the same directory',
+      });
+    else if (file.path === MANIFEST_FILE) await readManifest(file, reject);
+    else if (!(await signals.add(file, reject))) await readObjects(file, reject);
+  }
+  for (const name of coverage.namespaces()) if (name !== '') namespaces.add(name);
+  if (!Kind.options.some((kind) => coverage.has(kind, undefined)))
+    unreadable.push({ source: 'the whole snapshot', reason: 'no Kubernetes object or List was found in it' });
+  const unlisted = coverage.findGaps([...namespaces].sort(byCodePoint));
+  // A namespace with no data at all was excluded deliberately.
+  const coveredNamespaces = new Set(coverage.namespaces());
+  for (const { kind, namespace, reason } of unlisted)
+    if (coveredNamespaces.has(namespace) || coverage.getError(kind, namespace) !== undefined)
+      unreadable.push({ source: formatQuery({ verb: 'list', kind, namespace }), reason });
+  const sorted = [...objects].sort(([a], [b]) => byCodePoint(a, b)).map(([, object]) => object);
+
+  return {
+    cluster: createReadOnlyCluster(),
+    at: takenAt ?? timestamps.newest() ?? toInstant(0),
+    source: 'snapshot',
+    unreadable,
+    namespaces: [...namespaces].sort(byCodePoint),
+  };
+
+  async function readObjects(file: SnapshotFile, reject: (reason: string) => void): Promise<void> {
+    let bytes: Buffer;
+    try {
+      bytes = await readFile(file.realPath);
+    } catch (error) {
+      reject(describeReadError(error));
+      return;
+    }
+    const collectionErrors = parseCollectionErrors(file.path, bytes);
+    for (const { kind, namespace, reason } of collectionErrors ?? []) coverage.addError(kind, namespace, reason);
+    if (collectionErrors !== undefined) return;
+    const parsed = parseSnapshotFile(file.path, bytes, timestamps);
+    parsed.problems.forEach(reject);
+    for (const namespace of parsed.namespaces) namespaces.add(namespace);
+    for (const group of parsed.groups) {
+      coverage.addGroup(file.path, group);
+      for (const object of group.objects) {
+        if (object.metadata.namespace !== undefined) namespaces.add(object.metadata.namespace);
+        const key = toObjectKey(group.kind, object.metadata.namespace, object.metadata.name);
+        // Bundles can contain an object both in a List and in its own file. Keep the first by path.
+        if (!objects.has(key)) objects.set(key, object);
+      }
+    }
+  }
+
+  async function readManifest(file: SnapshotFile, reject: (reason: string) => void): Promise<void> {
+    try {
+      const manifest = SnapshotManifest.parse(JSON.parse(await readFile(file.realPath, 'utf8')));
+      takenAt = manifest.at;
+      unreadable.push(...manifest.unreadable);
+      for (const item of manifest.noLogs) noLogs.add(item);
+      for (const [kind, scope] of Object.entries(manifest.asked) as [Kind, string[] | '*'][])
+        if (scope === '*') coverage.addClusterWide(kind);
+        else for (const namespace of scope) coverage.addNamespace(kind, namespace);
+    } catch {
+      reject('invalid snapshot manifest');
+    }
+  }
+
+  function createReadOnlyCluster(): Cluster {
+    const reject = async (): Promise<never> => {
+      const hint = 'Use --context to select a live cluster.';
+      throw new MendgateError('Unprocessable', 'a snapshot cannot be changed', hint);
+    };
+    return {
+      demo: false,
+      hasLocalLogs: true,
+      missingLists: unlisted,
+      ...(signals.hasSignals() && { signals }),
+      async list(kind, namespace) {
+        const scope = kinds[kind].namespaced ? namespace : undefined;
+        if (!coverage.has(kind, scope))
+          throw notCollectedError(
+            formatQuery({ verb: 'list', kind, ...(namespace !== undefined && { namespace }) }),
+            coverage.getError(kind, scope),
+          );
+        return sorted.filter(
+          (item) => item.kind === kind && (scope === undefined || item.metadata.namespace === scope),
+        );
+      },
+      async get(ref) {
+        const scope = kinds[ref.kind].namespaced ? ref.namespace : undefined;
+        const found = objects.get(toObjectKey(ref.kind, scope, ref.name));
+        if (found === undefined && !coverage.has(ref.kind, scope)) throw notCollectedError(formatObjectRef(ref));
+        return found;
+      },
+      logs: readLogs,
+      patch: reject,
+      dryRunCreate: reject,
+    };
+  }
+
+  async function readLogs(request: LogRequest): Promise<string | undefined> {
+    const log = await logs.read(request);
+    if (log !== 'unknown') return log;
+    const { namespace, pod, container, previous } = request;
+    if (noLogs.has(`${namespace}/${pod}/${container}${previous ? '.previous' : ''}`)) return undefined;
+    const found = objects.get(toObjectKey('Pod', namespace, pod));
+    if (found === undefined && coverage.has('Pod', namespace)) return undefined;
+    if (found !== undefined && hasNeverRun(found, container, previous)) return undefined;
+    throw notCollectedError(formatQuery({ verb: 'logs', namespace, pod, container, previous }));
+  }
+}
+
+const toObjectKey = (kind: Kind, namespace: string | undefined, name: string): string =>
+  `${kinds[kind].namespaced ? (namespace ?? '') : ''}/${name}\0${kind}`;
+
+/** Whether the pod status shows that this container instance never ran, and so has no log. */
+function hasNeverRun(object: KubeObject, container: string, previous: boolean): boolean {
+  const status = Pod.safeParse(object).data?.status;
+  const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+  const found = statuses.find((item) => item.name === container);
+  if (found === undefined || found.restartCount > 0 || found.lastState?.terminated !== undefined) return false;
+  return previous || found.state?.waiting !== undefined;
+}
+
+const notCollectedError = (source: string, collectionError?: string): MendgateError =>
+  collectionError === undefined
+    ? new MendgateError(
+        'Unavailable',
+        `${source}: not in the snapshot`,
+        'Use `mendgate snapshot DIR` to collect a complete snapshot.',
+      )
+    : new MendgateError(
+        collectionError === 'forbidden' ? 'Forbidden' : 'Unavailable',
+        `${source}: ${collectionError}`,
+        'The request failed when the snapshot was taken. Take it again with more permissions.',
+      );

@@ -1,0 +1,246 @@
+import { access, mkdir, rename, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import pMap from 'p-map';
+import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { SignalType } from '../../contracts/diagnosis/signals.ts';
+import { highVolumeKinds, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
+import type { Cluster } from '../../core/ports.ts';
+import { getApiVersion, getListFileName } from './kinds.ts';
+import { beginSnapshot, finishSnapshot, MANIFEST_FILE, type SnapshotManifest } from './manifest.ts';
+import { createSnapshotRedactor } from './redaction.ts';
+import { signalFiles } from './signals.ts';
+
+/** The objects of one kind and the namespaces in which they were listed. */
+export interface KindListing {
+  objects: KubeObject[];
+  /** `*` means all namespaces. */
+  namespaces: '*' | string[];
+}
+/** Runs a request. If it fails, records the error and returns undefined. */
+export type Attempt = <T>(source: string, fn: () => Promise<T>) => Promise<T | undefined>;
+
+/** Lists every readable kind. `namespaceFilter` applies only to namespaced kinds. */
+async function listAllKinds(
+  cluster: Cluster,
+  namespaceFilter: readonly string[] | undefined,
+  attempt: Attempt,
+  onListed: (kind: Kind) => void,
+): Promise<Map<Kind, KindListing>> {
+  const listings = new Map<Kind, KindListing>();
+  const listKind = async (kind: Kind): Promise<void> => {
+    const options = { omitManagedFields: highVolumeKinds.has(kind) };
+    if (namespaceFilter === undefined || !kinds[kind].namespaced) {
+      const objects = await attempt(formatQuery({ verb: 'list', kind }), () => cluster.list(kind, undefined, options));
+      if (objects !== undefined) listings.set(kind, { objects, namespaces: '*' });
+      return;
+    }
+    const listedNamespaces: string[] = [];
+    const objects: KubeObject[] = [];
+    for (const namespace of namespaceFilter) {
+      const source = formatQuery({ verb: 'list', kind, namespace });
+      const items = await attempt(source, () => cluster.list(kind, namespace, options));
+      if (items === undefined) continue;
+      listedNamespaces.push(namespace);
+      objects.push(...items);
+    }
+    if (listedNamespaces.length > 0) listings.set(kind, { objects, namespaces: listedNamespaces });
+  };
+  await Promise.all(Kind.options.map((kind) => listKind(kind).then(() => onListed(kind))));
+  return listings;
+}
+
+const LOG_LINES = 1000;
+const MAX_LOGS = 1000;
+const LOG_CONCURRENCY = 8;
+const SIGNAL_BUDGET = { calls: 100, bytes: 64_000_000, seconds: 60 };
+
+/** Progress of one phase of {@link writeSnapshot}. */
+export interface SnapshotProgress {
+  phase: 'lists' | 'logs';
+  done: number;
+  total: number;
+}
+interface SnapshotOptions {
+  namespaces?: readonly string[];
+  at: Instant;
+  onProgress?: (progress: SnapshotProgress) => void;
+  /** Selects additional logs to include. Calls to `list` are served from memory. */
+  selectLogs?: (cluster: Pick<Cluster, 'list' | 'get' | 'logs'>) => Promise<readonly LogRef[]>;
+}
+type LogRef = Omit<Parameters<Cluster['logs']>[0], 'lines'>;
+
+/**
+ * Writes a snapshot for `diagnose --snapshot`: every readable kind, logs of restarted or unready containers, available
+ * signals and failed requests. Secrets are replaced with pseudonyms. Resuming an incomplete snapshot keeps its logs and
+ * fetches everything else again.
+ *
+ * @throws MendgateError `Conflict` if the directory contains anything else.
+ */
+export async function writeSnapshot(
+  cluster: Cluster,
+  dir: string,
+  options: SnapshotOptions,
+): Promise<{ objects: number; logs: number; unreadable: EvidenceGap[] }> {
+  const namespaceFilter = options.namespaces?.filter(isSafeName);
+  const { run } = await beginSnapshot(dir, namespaceFilter);
+  const manifest: SnapshotManifest = {
+    schema: 'mendgate.snapshot/1',
+    at: options.at,
+    asked: {},
+    noLogs: [],
+    unreadable: [],
+  };
+  const attempt: Attempt = async (source, fn) => {
+    try {
+      return await fn();
+    } catch (error) {
+      const failure = toMendgateError(error);
+      if (failure.code === 'Internal') throw failure;
+      manifest.unreadable.push({ source, reason: failure.message });
+      return undefined;
+    }
+  };
+  let listed = 0;
+  const lists = await listAllKinds(cluster, namespaceFilter, attempt, () => {
+    listed += 1;
+    options.onProgress?.({ phase: 'lists', done: listed, total: Kind.options.length });
+  });
+
+  const redactor = createSnapshotRedactor(run);
+  const folders = new Set<string>();
+  // Collect all secrets before writing, so that a password from one Pod is redacted in every log.
+  for (const kind of Kind.options) for (const object of lists.get(kind)?.objects ?? []) redactor.learn(object);
+  const namespaces = namespaceFilter ?? listNamespaces([...lists.values()].flatMap(({ objects }) => objects));
+  let objects = 0;
+  for (const kind of Kind.options) {
+    const found = lists.get(kind);
+    if (found === undefined) continue;
+    manifest.asked[kind] = found.namespaces;
+    if (!kinds[kind].namespaced) await writeList('.', kind, found.objects);
+    else {
+      const byNamespace = Map.groupBy(found.objects, ({ metadata }) => metadata.namespace ?? '');
+      for (const name of namespaces)
+        if (found.namespaces === '*' || found.namespaces.includes(name))
+          await writeList(name, kind, byNamespace.get(name) ?? []);
+    }
+  }
+  const logCache = new Map<string, string | undefined>();
+  const logs = await writeLogs();
+  for (const signal of SignalType.options) await writeSignals(signal);
+  manifest.unreadable.sort((a, b) => (a.source < b.source ? -1 : 1));
+  manifest.noLogs.sort();
+  manifest.at = cluster.toClusterTime?.(options.at) ?? options.at;
+  await writeAtomically(MANIFEST_FILE, `${JSON.stringify(manifest, null, 1)}\n`);
+  await finishSnapshot(dir);
+  return { objects, logs, unreadable: manifest.unreadable };
+
+  /** Writes one object per line, so that snapshots are easy to diff. */
+  async function writeList(folder: string, kind: Kind, items: readonly KubeObject[]): Promise<void> {
+    objects += items.length;
+    const rows = items.map((item) => JSON.stringify(redactor.object(item))).join(',\n');
+    const head = `{"apiVersion":"${getApiVersion(kind)}","kind":"${kind}List","items":[`;
+    await writeAtomically(join(folder, getListFileName(kind)), `${head}\n${rows}\n]}\n`);
+  }
+
+  async function writeLogs(): Promise<number> {
+    const additional =
+      (await options.selectLogs?.({ list: listCached, get: (ref) => cluster.get(ref), logs: fetchAndCacheLog })) ?? [];
+    const unhealthy = (lists.get('Pod')?.objects ?? []).flatMap(selectUnhealthyLogs);
+    const valid = [...unhealthy, ...additional].filter((item) =>
+      [item.namespace, item.pod, item.container].every(isSafeName),
+    );
+    const all = [...new Map(valid.map((item) => [formatQuery({ verb: 'logs', ...item }), item])).values()];
+    const selected = all.slice(0, MAX_LOGS);
+    if (all.length > MAX_LOGS)
+      manifest.unreadable.push({
+        source: `${all.length - MAX_LOGS} more logs`,
+        reason: `a snapshot is limited to ${MAX_LOGS} logs`,
+      });
+    let [done, written] = [0, 0];
+    await pMap(
+      selected,
+      async (request) => {
+        if (await writeLog(request)) written += 1;
+        done += 1;
+        options.onProgress?.({ phase: 'logs', done, total: selected.length });
+      },
+      { concurrency: LOG_CONCURRENCY },
+    );
+    return written;
+  }
+
+  async function listCached(kind: Kind, namespace?: string): Promise<KubeObject[]> {
+    const found = lists.get(kind);
+    if (found === undefined)
+      throw new MendgateError('Forbidden', `${kind} could not be listed`, 'See the snapshot manifest for the reason.');
+    return namespace === undefined
+      ? found.objects
+      : found.objects.filter((item) => item.metadata.namespace === namespace);
+  }
+
+  /** Caches the logs that `selectLogs` reads, to avoid fetching them twice. */
+  async function fetchAndCacheLog(request: LogRef): Promise<string | undefined> {
+    const text = await cluster.logs({ ...request, lines: LOG_LINES });
+    logCache.set(formatQuery({ verb: 'logs', ...request }), text);
+    return text;
+  }
+
+  async function writeLog(request: LogRef): Promise<boolean> {
+    const name = `${request.container}${request.previous ? '.previous' : ''}`;
+    const path = join(request.namespace, request.pod, `${name}.log`);
+    if (run > 1 && (await fileExists(join(dir, path)))) return true;
+    const source = formatQuery({ verb: 'logs', ...request });
+    const found = logCache.has(source)
+      ? { text: logCache.get(source) }
+      : await attempt(source, async () => ({ text: await cluster.logs({ ...request, lines: LOG_LINES }) }));
+    if (found === undefined) return false;
+    if (found.text === undefined) manifest.noLogs.push(`${request.namespace}/${request.pod}/${name}`);
+    else await writeAtomically(path, redactor.text(found.text));
+    return found.text !== undefined;
+  }
+
+  /** Includes all namespaces, because calls cross namespace boundaries. */
+  async function writeSignals(signal: SignalType): Promise<void> {
+    const found = await attempt(formatQuery({ verb: 'signals', of: signal }), async () => ({
+      items: await cluster.signals?.read(signal, { at: options.at, budget: SIGNAL_BUDGET }),
+    }));
+    const rows = found?.items?.map((item) => JSON.stringify(redactor.signal(item))).join(',\n');
+    if (rows !== undefined)
+      await writeAtomically(signalFiles[signal], signal === 'calls' ? `{"edges": [\n${rows}\n]}\n` : `[\n${rows}\n]\n`);
+  }
+
+  /** A resumed snapshot treats every existing file as complete. */
+  async function writeAtomically(path: string, text: string): Promise<void> {
+    const fullPath = join(dir, path);
+    const folder = dirname(fullPath);
+    if (!folders.has(folder)) await mkdir(folder, { recursive: true, mode: 0o700 });
+    folders.add(folder);
+    await writeFile(`${fullPath}.part`, text, { mode: 0o600 });
+    await rename(`${fullPath}.part`, fullPath);
+  }
+}
+
+const fileExists = (fullPath: string): Promise<boolean> =>
+  access(fullPath).then(
+    () => true,
+    () => false,
+  );
+// Names are used in file paths, and a malicious server could return unsafe ones.
+const isSafeName = (name: string): boolean => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(name);
+const listNamespaces = (all: readonly KubeObject[]): string[] =>
+  [...new Set(all.map((item) => item.metadata.namespace ?? ''))].filter(isSafeName).sort();
+
+/** Selects the logs of containers that restarted, or that are not ready and did not exit successfully. */
+function selectUnhealthyLogs(object: KubeObject) {
+  const { namespace = '', name: pod } = object.metadata;
+  const status = Pod.safeParse(object).data?.status;
+  const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  return all
+    .filter((item) => item.restartCount > 0 || (!item.ready && item.state?.terminated?.exitCode !== 0))
+    .flatMap(({ name: container, restartCount }) =>
+      (restartCount > 0 ? [false, true] : [false]).map((previous) => ({ namespace, pod, container, previous })),
+    );
+}

@@ -1,0 +1,47 @@
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ObjectStore } from '../../core/ports.ts';
+
+/** Below the SQS limit of 1 MiB, so that messages in the dead-letter queue stay easy to inspect. */
+const MAX_INLINE_BYTES = 256 * 1024;
+/** JSON never starts with this prefix. A body that does is sent by reference to avoid ambiguity. */
+const REFERENCE_PREFIX = 'mendgate-object:';
+const REFERENCE = /^mendgate-object:([0-9a-f]{64})$/;
+/**
+ * The characters that `SendMessage` allows, minus those above U+FFFF, which some emulators reject. Bodies are mostly
+ * base64 and IDs, so this rarely matters.
+ */
+const ALLOWED_CHARACTERS = /^[\t\n\r\u0020-\ud7ff\ue000-\ufffd]+$/;
+
+/** Returns the body itself if SQS accepts it. Otherwise stores it as an object and returns a reference. */
+export async function encodeSqsMessage(body: string, objects: Pick<ObjectStore, 'put'>): Promise<string> {
+  if (
+    !body.startsWith(REFERENCE_PREFIX) &&
+    ALLOWED_CHARACTERS.test(body) &&
+    Buffer.byteLength(body) <= MAX_INLINE_BYTES
+  )
+    return body;
+  // JSON encoding preserves lone surrogates, which UTF-8 cannot represent.
+  return `${REFERENCE_PREFIX}${await objects.put(Buffer.from(JSON.stringify(body)))}`;
+}
+
+/**
+ * Returns the original body of a message.
+ *
+ * @throws MendgateError `Unprocessable` if the referenced object no longer exists.
+ */
+export async function decodeSqsMessage(message: string, objects: Pick<ObjectStore, 'get'>): Promise<string> {
+  const sha256 = REFERENCE.exec(message)?.[1];
+  if (sha256 === undefined) return message;
+  const bytes = await objects.get(sha256);
+  if (bytes === undefined) {
+    const hint = 'The object was deleted before the message was processed. Resend the alert from its source.';
+    throw new MendgateError('Unprocessable', `a message refers to object ${sha256}, which no longer exists`, hint);
+  }
+  const body: unknown = JSON.parse(Buffer.from(bytes).toString());
+  if (typeof body === 'string') return body;
+  throw new MendgateError(
+    'InvalidInput',
+    `object ${sha256} is not a message body`,
+    'Check that only Mendgate sends messages to this queue.',
+  );
+}

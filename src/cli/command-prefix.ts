@@ -1,0 +1,21 @@
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
+
+/** Returns `$XDG_DATA_HOME/mendgate`, or `~/.local/share/mendgate` if the variable is unset. */
+export const defaultDataDirectory = (): string =>
+  join(process.env.XDG_DATA_HOME ?? join(homedir(), '.local', 'share'), 'mendgate');
+
+/**
+ * Builds the prefix for commands suggested in CLI output. It includes `--server` or `--data` where needed, so that a
+ * copied command reaches the same server from any working directory.
+ */
+export function buildCommandPrefix({ data, server }: { data: string; server: string | undefined }): string {
+  const command = process.env.MENDGATE_COMMAND ?? 'mendgate';
+  if (server !== undefined) return `${command} --server ${shellQuote(server)}`;
+  const directory = resolve(data);
+  return directory === resolve(defaultDataDirectory()) ? command : `${command} --data ${shellQuote(directory)}`;
+}
+
+/** Quotes a value as a single POSIX shell word. */
+const shellQuote = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

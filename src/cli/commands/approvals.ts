@@ -1,0 +1,191 @@
+import { createInterface } from 'node:readline/promises';
+import type { Command } from 'commander';
+import type { AlternativeResponse, AnswerResponse, DecisionResponse } from '../../contracts/api/approvals.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ApiClient, ApprovalDetails, ListResponse } from '../client/api-client.ts';
+import { findApprovalRequest } from '../client/lookup.ts';
+import { formatExamples } from '../options.ts';
+import { formatAlternatives, formatPlan } from '../output/plan.ts';
+import { colorize, printJson, printLine, printTable, riskStyle } from '../output/terminal.ts';
+import { formatAge } from '../output/time.ts';
+import { createSession, type Session } from '../session.ts';
+
+type Verdict = 'approved' | 'rejected' | 'need_more_info';
+
+/** Registers the `approvals` subcommands, `approve` and `reject`. */
+export function registerApprovalCommands(program: Command): void {
+  const approvals = program
+    .command('approvals')
+    .description('Review approval requests')
+    .addHelpText('after', formatExamples('approvals', 'approvals show k7m2q'));
+  approvals
+    .command('list', { isDefault: true })
+    .description('List pending approval requests, highest risk first')
+    .addHelpText('after', formatExamples('approvals list', 'approvals list --format json'))
+    .action(async (_options: object, command: Command) => {
+      const session = createSession(command);
+      const page = await session.client().get<ListResponse<ApprovalDetails>>('/api/v1/approvals');
+      if (session.format === 'json') return printJson(page);
+      if (page.items.length === 0) return printLine('No pending approval requests.');
+      const now = Date.now();
+      printTable(
+        ['CODE', 'RISK', 'AGE', 'EXPIRES', 'INCIDENT', 'PLAN'],
+        page.items.map((request) => [
+          request.code,
+          colorize(riskStyle[request.plan.action.risk] ?? 'reset', request.plan.action.risk),
+          formatAge(request.openedAt, now),
+          request.expiresAt.slice(0, 16).replace('T', ' '),
+          request.incident.slice(0, 12),
+          request.plan.title,
+        ]),
+      );
+    });
+  approvals
+    .command('show <id>')
+    .description('Show an approval request and its plan')
+    .addHelpText('after', formatExamples('approvals show k7m2q'))
+    .action(async (id: string, _options: object, command: Command) => {
+      const session = createSession(command);
+      const request = await findApprovalRequest(session.client(), id);
+      if (session.format === 'json') return printJson(request);
+      printLine(formatRequest(request, session.commandPrefix));
+    });
+  registerDecisionCommand(program, 'approve', 'approved', 'Approve plans for execution').addHelpText(
+    'after',
+    formatExamples('approve k7m2q --reason "Matches the load test"', 'approve --all --yes'),
+  );
+  registerDecisionCommand(program, 'reject', 'rejected', 'Reject plans').addHelpText(
+    'after',
+    formatExamples('reject k7m2q --reason "Will be fixed in the Helm chart"'),
+  );
+  registerDecisionCommand(
+    approvals,
+    'ask',
+    'need_more_info',
+    'Ask a question (--reason) and keep the request pending',
+  ).addHelpText('after', formatExamples('approvals ask k7m2q --reason "Does the node have enough memory?"'));
+  approvals
+    .command('alternative <id> <action>')
+    .description('Replace a plan with an alternative, which gets its own dry run and approval request')
+    .addHelpText('after', formatExamples('approvals alternative k7m2q workload.roll-back'))
+    .action(async (id: string, action: string, _options: object, command: Command) => {
+      const session = createSession(command);
+      const client = session.client();
+      const request = await findApprovalRequest(client, id);
+      const path = `/api/v1/approvals/${encodeURIComponent(request.name)}/alternative`;
+      const { body } = await client.send<AlternativeResponse>('POST', path, { action, planHash: request.planHash });
+      if (session.format === 'json') return printJson(body);
+      printLine(
+        `Planning alternative ${body.action}. To find the new request: ${session.commandPrefix} approvals list`,
+      );
+    });
+  approvals
+    .command('answer <id> <text>')
+    .description('Answer a question about a pending plan')
+    .addHelpText('after', formatExamples('approvals answer k7m2q "The node has 4Gi free"'))
+    .action(async (id: string, text: string, _options: object, command: Command) => {
+      const session = createSession(command);
+      const client = session.client();
+      const request = await findApprovalRequest(client, id);
+      const path = `/api/v1/approvals/${encodeURIComponent(request.name)}/answer`;
+      const { body } = await client.send<AnswerResponse>('POST', path, { message: text });
+      if (session.format === 'json') return printJson(body);
+      printLine(
+        `Answered by ${body.by}. The request is still pending. To approve it: ${session.commandPrefix} approve ${request.code}`,
+      );
+    });
+}
+
+function registerDecisionCommand(parent: Command, name: string, verdict: Verdict, description: string): Command {
+  return parent
+    .command(`${name} [ids...]`)
+    .description(description)
+    .option('--all', 'Select all pending approval requests')
+    .option('--reason <text>', 'Reason or question to record in the audit log')
+    .action(async (ids: string[], options: { all?: boolean; reason?: string }, command: Command) => {
+      const session = createSession(command);
+      const client = session.client();
+      const requests = await selectRequests(client, ids, options.all ?? false);
+      const decisions: DecisionResponse[] = [];
+      for (const request of requests) {
+        if (session.format === 'table') printLine(formatRequest(request, session.commandPrefix));
+        if (!(await confirmDecision(session, verdict))) {
+          printLine('Canceled.');
+          continue;
+        }
+        // Send the hash of the displayed plan. The server rejects the decision if the plan has changed.
+        const body = {
+          verdict,
+          planHash: request.planHash,
+          ...(options.reason !== undefined && { reason: options.reason }),
+        };
+        const response = await client.send<DecisionResponse>(
+          'POST',
+          `/api/v1/approvals/${encodeURIComponent(request.name)}/decision`,
+          body,
+        );
+        decisions.push(response.body);
+        if (session.format === 'table') printLine(formatDecision(response.body, request, session.commandPrefix));
+      }
+      if (session.format === 'json') printJson({ items: decisions, cursor: null });
+    });
+}
+
+function formatRequest(request: ApprovalDetails, commandPrefix: string): string {
+  return [
+    formatPlan(request.plan, request.dryRun, request.policy),
+    formatAlternatives(request, commandPrefix),
+    formatQuestion(request),
+  ].join('\n');
+}
+
+async function selectRequests(client: ApiClient, ids: readonly string[], all: boolean): Promise<ApprovalDetails[]> {
+  if (all && ids.length > 0)
+    throw new MendgateError('InvalidInput', '--all cannot be combined with IDs', 'Specify either IDs or --all.');
+  if (all) return (await client.get<ListResponse<ApprovalDetails>>('/api/v1/approvals')).items;
+  if (ids.length > 0) return Promise.all(ids.map((id) => findApprovalRequest(client, id)));
+  const { items } = await client.get<ListResponse<ApprovalDetails>>('/api/v1/approvals');
+  const [only] = items;
+  if (items.length === 1 && only !== undefined) return [only];
+  if (items.length === 0)
+    throw new MendgateError(
+      'NotFound',
+      'no pending approval requests',
+      `To list incidents: ${client.commandPrefix} incidents list`,
+    );
+  throw new MendgateError(
+    'InvalidInput',
+    `${items.length} approval requests are pending (${items.map((request) => request.code).join(', ')})`,
+    `Specify an ID from \`${client.commandPrefix} approvals list\`, or use --all.`,
+  );
+}
+
+/** Formats the request's question and answer, or returns an empty string if there is no question. */
+function formatQuestion({ question, response }: ApprovalDetails): string {
+  if (question === undefined) return '';
+  const reply = response === undefined ? '(none yet)' : `${response.by}: ${response.message}`;
+  return `Question: ${question}\nAnswer: ${reply}\n\n`.replaceAll(/[^\P{Cc}\n]/gu, ' ');
+}
+
+const confirmationPrompts: Record<Verdict, string> = {
+  approved: 'Approve this plan?',
+  rejected: 'Reject this plan?',
+  need_more_info: 'Send this question?',
+};
+
+/** Prompts for confirmation, unless stdin is not a terminal or `--yes` or `--format json` is set. */
+async function confirmDecision(session: Session, verdict: Verdict): Promise<boolean> {
+  if (session.yes || session.format === 'json' || !process.stdin.isTTY) return true;
+  const prompt = createInterface({ input: process.stdin, output: process.stdout });
+  const answer = await prompt.question(`${confirmationPrompts[verdict]} [y/N] `);
+  prompt.close();
+  return /^y(es)?$/i.test(answer.trim());
+}
+
+function formatDecision(decision: DecisionResponse, request: ApprovalDetails, commandPrefix: string): string {
+  const watchHint = `To follow progress: ${commandPrefix} watch ${request.incident.slice(0, 12)}`;
+  if (decision.status === 'approved') return `${colorize('green', 'Approved')} by ${decision.by}. ${watchHint}`;
+  if (decision.status === 'rejected') return `${colorize('red', 'Rejected')} by ${decision.by}. The plan will not run.`;
+  if (decision.status === 'info_needed') return `Question recorded for ${decision.by}. The request is still pending.`;
+  return `Recorded ${decision.approvals} of ${decision.requiredApprovals} approvals. Waiting for another approver.`;
+}

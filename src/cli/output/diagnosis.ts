@@ -1,0 +1,54 @@
+import { sanitizeLine } from '../../contracts/common/text.ts';
+import type { OfflineDiagnosis } from '../../runtime/local/offline-diagnosis.ts';
+import { formatEvidenceGaps, formatUnexplained, isUnexplained } from './evidence-gaps.ts';
+import { type FormatOptions, formatFinding, formatTarget } from './finding.ts';
+import { colorize, wrap } from './terminal.ts';
+import { formatTimestamp } from './time.ts';
+
+/** Formats a diagnosis as a summary line, ranked findings and evidence gaps. */
+export function formatDiagnosis(diagnosis: OfflineDiagnosis, options: FormatOptions): string {
+  const { findings, evidenceGaps } = diagnosis;
+  const sections = [
+    formatSummary(diagnosis, options),
+    ...findings.map((finding) => formatFinding(finding, options)),
+    formatUnexplained(evidenceGaps, options),
+    formatEvidenceGaps(evidenceGaps, options),
+  ];
+  return sections
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n').trimEnd())
+    .join('\n\n');
+}
+
+function formatSummary(
+  { healthy, findings, evidenceGaps, source, omittedKinds = [], starting = [] }: OfflineDiagnosis,
+  { at, width }: FormatOptions,
+): string[] {
+  const snapshotNote = source === 'snapshot' ? ` Ages are relative to the snapshot, ${formatTimestamp(at)}.` : '';
+  if (healthy && starting.length > 0)
+    return starting.flatMap((workload) => wrap(`Still starting: ${sanitizeLine(workload)}.`, width));
+  if (healthy && omittedKinds.length === 0) return [`${colorize('green', 'Healthy')}: no problems found.`];
+  if (healthy) {
+    const missing = `Not checked (missing from the snapshot): ${omittedKinds.join(', ')}.`;
+    return [`${colorize('green', 'Healthy')}: no problems found in this snapshot.`, ...wrap(missing, width)];
+  }
+  if (findings.length > 0) {
+    const count = findings.length === 1 ? '1 problem.' : `${findings.length} problems, worst first.`;
+    return wrap(`${count}${snapshotNote}`, width);
+  }
+  const text = evidenceGaps.some(isUnexplained)
+    ? `Found unhealthy resources but could not determine the cause.${snapshotNote}`
+    : 'Health unknown: no problems found, but some evidence could not be read.';
+  return wrap(text, width);
+}
+
+/** Formats the closing advice: which finding to address first and how to preview the fix. */
+export function formatNextSteps({ findings }: OfflineDiagnosis, { width }: FormatOptions): string {
+  const [first] = findings;
+  if (first === undefined) return '';
+  const priority =
+    findings.length < 2 ? '' : `Start with 1: ${sanitizeLine(first.cause.title)}, ${formatTarget(first.object)}.`;
+  const hasExecutableAction = findings.some(({ actions }) => actions.some((action) => action.executable));
+  const plan = hasExecutableAction ? 'To preview the changes, run `mendgate plan` with the same options.' : '';
+  return [...wrap(priority, width).map((line) => colorize('bold', line)), ...wrap(plan, width)].join('\n');
+}

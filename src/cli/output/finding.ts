@@ -1,0 +1,188 @@
+import { sanitizeLine } from '../../contracts/common/text.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
+import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { colorize, riskStyle, wrap } from './terminal.ts';
+import { humanizeTimes } from './time.ts';
+
+/** Options for formatting a diagnosis as terminal text. */
+export interface FormatOptions {
+  /** Reference time for ages. */
+  at: Instant;
+  width: number;
+  /** Show all details with full resource names. */
+  verbose: boolean;
+}
+
+interface ResourceEvidence {
+  evidence: readonly { from: string; message: string }[];
+  object: Target;
+}
+
+const LABEL_WIDTH = 12;
+const HANGING_INDENT = 2;
+const MAX_EVIDENCE_LINES = 4;
+const MAX_EVIDENCE_LENGTH = 220;
+const MAX_AFFECTED = 6;
+const MAX_ACTIONS = 3;
+
+/** Formats a finding: cause, resource, evidence, affected workloads and recommended fixes. */
+export function formatFinding(finding: Finding, options: FormatOptions): string[] {
+  const { object, cause, affected } = finding;
+  const number = `${finding.rank}.`.padEnd(3);
+  const title = wrap(sanitizeLine(cause.title), options.width - 3);
+  const confidence = `${Math.round(finding.confidence * 100)}% confidence`;
+  const resource = `${formatTarget(object)}${object.container === undefined ? '' : `, container ${object.container}`}`;
+  const padding = options.width - 3 - resource.length - confidence.length;
+  const lines = [
+    ...title.map((line, index) => colorize('bold', `${index === 0 ? number : '   '}${line}`)),
+    // Never wrap the resource name, so that it can be copied.
+    ...(padding > 1
+      ? [`   ${resource}${' '.repeat(padding)}${colorize('gray', confidence)}`]
+      : [`   ${resource}`, `   ${colorize('gray', confidence)}`]),
+    ...formatSection('Evidence', formatEvidence(finding, options), options),
+  ];
+  const visible = affected
+    .slice(0, options.verbose ? undefined : MAX_AFFECTED)
+    .map((item) => formatTarget(item, object.namespace));
+  const omitted = affected.length - visible.length;
+  if (visible.length > 0)
+    lines.push(
+      ...formatSection('Affected', [`${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`], options),
+    );
+  lines.push(...formatActions(finding, options));
+  if (options.verbose) {
+    const { measured } = finding;
+    const accuracy =
+      measured === undefined
+        ? ''
+        : `; correct in ${measured.total === measured.correct ? 'all' : measured.correct} of ${measured.total} known incidents`;
+    lines.push(colorize('gray', `   ${'Cause'.padEnd(LABEL_WIDTH - 3)}${cause.id}${accuracy}`));
+  }
+  return lines;
+}
+
+/** Formats paragraphs next to a label of up to eight characters, with a hanging indent. */
+export function formatSection(label: string, paragraphs: readonly string[], { width }: FormatOptions): string[] {
+  const lines = paragraphs.flatMap((text) =>
+    wrap(text, width - LABEL_WIDTH - HANGING_INDENT).map((line, index) =>
+      index === 0 ? line : ' '.repeat(HANGING_INDENT) + line,
+    ),
+  );
+  return lines.map(
+    (line, index) => `   ${colorize('cyan', (index === 0 ? label : '').padEnd(LABEL_WIDTH - 3))}${line}`,
+  );
+}
+
+/** Formats a resource as `Kind namespace/name`, omitting the namespace if it equals `currentNamespace`. */
+export const formatTarget = ({ kind, namespace, name }: Target, currentNamespace?: string): string =>
+  sanitizeLine(`${kind} ${namespace === undefined || namespace === currentNamespace ? '' : `${namespace}/`}${name}`);
+
+/** Formats evidence lines. Unless `verbose` is set, drops redundant lines and shortens the rest. */
+export function formatEvidence({ evidence, object }: ResourceEvidence, { at, verbose }: FormatOptions): string[] {
+  if (verbose) return evidence.map(({ from, message }) => `${sanitizeLine(from)}: ${formatMessage(from, message, at)}`);
+  const distinct = evidence.filter(
+    ({ from, message }, index) =>
+      !redundantEventPattern.test(message) &&
+      !(from.startsWith('event/') && evidence.slice(0, index).some((item) => hasOverlap(message, item.message))),
+  );
+  const visible = distinct.slice(0, MAX_EVIDENCE_LINES).map(({ from, message }) => {
+    const source = shortenSource(sanitizeLine(from), object);
+    const text = formatMessage(from, message, at)
+      .replace(revisionDetailsPattern, '$1')
+      .replace(ownerPrefixPattern, (match, name: string) => (source.includes(` ${name}-`) ? '' : match));
+    return `${source === '' ? '' : `${source}: `}${truncateMiddle(text)}`;
+  });
+  const omitted = distinct.length - visible.length;
+  return [...visible, ...(omitted > 0 ? [`(${omitted} more with --verbose)`] : [])];
+}
+
+/** Truncates the middle of long text, because wrapped errors start with the operation and end with the cause. */
+function truncateMiddle(text: string): string {
+  if (text.length <= MAX_EVIDENCE_LENGTH) return text;
+  const head = text.slice(0, MAX_EVIDENCE_LENGTH / 3).replace(/\s\S*$/, '');
+  const tail = text.slice(-(MAX_EVIDENCE_LENGTH * 2) / 3).replace(/^\S*\s/, '');
+  return `${head} … ${tail}`;
+}
+
+const MIN_OVERLAP = 40;
+/** Whether a message shares a long substring with an earlier line. */
+function hasOverlap(message: string, earlier: string): boolean {
+  for (let offset = 0; offset + MIN_OVERLAP <= message.length; offset += MIN_OVERLAP / 2)
+    if (earlier.includes(message.slice(offset, offset + MIN_OVERLAP))) return true;
+  return false;
+}
+
+/** Converts timestamps to ages, except in log lines, which are quoted verbatim. */
+const formatMessage = (from: string, message: string, at: Instant): string =>
+  sanitizeLine(from.includes('logs of ') ? message : humanizeTimes(message, at));
+/** Events that repeat the container status. */
+const redundantEventPattern =
+  /: (?:Back-off restarting failed container|Error: (?:ImagePullBackOff|ErrImagePull|CrashLoopBackOff))/;
+/** Pod failure details after a revision note, which earlier lines already cover. */
+const revisionDetailsPattern = /(began with revision .{1,100}? pods fail), .*$/;
+
+/** The workload prefix of a log message, redundant when the pod name is shown. */
+const ownerPrefixPattern = /^[a-z]{1,63}\/(?:[^/\s]{1,253}\/)?([^/\s:]{1,253}): /;
+
+/** Shortens an evidence source: `pod/shop/cart-7d-x2` becomes `cart-7d-x2`. */
+function shortenSource(from: string, object: Target): string {
+  const log = /^(previous )?logs of pod\/(?:[^/ ]{1,253}\/)?([^/ ]{1,253})/.exec(from);
+  if (log !== null) return `${log[1] ?? ''}log of ${log[2]}`;
+  const [kind = '', ...path] = from.split('/');
+  const name = path.at(-1) ?? '';
+  if (kind === 'event') return 'event';
+  if (kind === 'check' || kind === 'metrics') return '';
+  if (name === '' || kind.includes(' ')) return from;
+  if (kind === object.kind.toLowerCase() && name === object.name) return '';
+  return kind === 'pod' ? name : `${kind} ${name}`;
+}
+
+const commandSeparator = /: (?=kubectl )/;
+
+function formatActions({ actions, object }: Finding, options: FormatOptions): string[] {
+  const visible = actions.slice(0, options.verbose ? undefined : MAX_ACTIONS);
+  return visible.flatMap((action, index) => {
+    const [text = '', command] = describeAction(action, object).split(commandSeparator);
+    const lines = wrap(text, options.width - LABEL_WIDTH - HANGING_INDENT);
+    const execution = action.executable ? `Mendgate ${describeExecution(action, object)}` : 'manual';
+    const risk = `${action.risk} risk`;
+    const note = `(${execution}, ${colorize(riskStyle[action.risk] ?? 'reset', risk)})`;
+    const last = lines.at(-1) ?? '';
+    // Append the note to the last line if it fits.
+    if (LABEL_WIDTH + HANGING_INDENT + last.length + execution.length + risk.length + 5 <= options.width)
+      lines.splice(-1, 1, `${last} ${note}`);
+    else lines.push(note);
+    // Never wrap the command, so that it can be copied.
+    if (command !== undefined) lines.push(command);
+    return lines.map((line, row) => {
+      const label = colorize('cyan', (index + row === 0 ? 'Fix' : '').padEnd(LABEL_WIDTH - 3));
+      return `   ${label}${row === 0 ? '' : ' '.repeat(HANGING_INDENT)}${line}`;
+    });
+  });
+}
+
+/** Returns the action's resource-specific message, or its generic title and parameters. */
+function describeAction({ id, params, message }: SuggestedAction, object: Target): string {
+  if (message !== undefined) return sanitizeLine(message);
+  const title = Object.hasOwn(recommendedActions, id) ? recommendedActions[id as RecommendedActionId].title : id;
+  const values = formatParams(params, object);
+  return sanitizeLine(values.length === 0 ? title : `${title}: ${values.map(({ text }) => text).join(', ')}`);
+}
+
+/** Describes what Mendgate would do, including parameter values if the action's message omits them. */
+function describeExecution({ params, message }: SuggestedAction, object: Target): string {
+  const values = formatParams(params, object);
+  return message === undefined || values.some(({ value }) => message.includes(value))
+    ? 'runs this after approval'
+    : `sets ${sanitizeLine(values.map(({ text }) => text).join(', '))} after approval`;
+}
+
+const formatParams = (params: SuggestedAction['params'], object: Target) =>
+  Object.entries(params)
+    .filter(([name, value]) => !(name === 'container' && value === object.container))
+    .map(([name, raw]) => {
+      const value = typeof raw === 'string' ? raw : JSON.stringify(raw);
+      return { value, text: `${name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)} ${value}` };
+    });

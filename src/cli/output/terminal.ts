@@ -1,0 +1,123 @@
+import { styleText } from 'node:util';
+import { SingleBar } from 'cli-progress';
+import Table from 'cli-table3';
+import wrapAnsi from 'wrap-ansi';
+import type { Json } from '../../contracts/common/json.ts';
+import { controlCharacters } from '../../contracts/common/text.ts';
+
+type Style = Parameters<typeof styleText>[0];
+
+/** Styles text if stdout is a terminal and `NO_COLOR` is unset. */
+export const colorize = (style: Style, text: string): string => styleText(style, text, { stream: process.stdout });
+
+/** The color and weight sequences that `colorize` emits. Excludes sequences that hide text or move the cursor. */
+const allowedStylePattern = new RegExp(`(${String.fromCharCode(0x1b)}\\[(?:0|1|22|3[1-6]|39|90)m)`);
+/** Strips all other control characters, in case a formatter missed untrusted text. */
+const sanitize = (text: string): string =>
+  text
+    .split(allowedStylePattern)
+    .map((part, index) => (index % 2 === 1 ? part : part.replace(controlCharacters, '')))
+    .join('');
+
+/** Writes a sanitized line to stdout. */
+export const printLine = (text = ''): void => void process.stdout.write(`${sanitize(text)}\n`);
+/** Writes progress or a warning to stderr, keeping stdout for results. */
+export const printStderr = (text: string): void => void process.stderr.write(`${sanitize(text)}\n`);
+/** Writes indented JSON to stdout with control characters escaped. */
+export const printJson = (value: Json | object): void =>
+  printLine(JSON.stringify(value, null, 2).replace(unprintablePattern, escapeCharacter));
+/** `JSON.stringify` escapes only C0 controls. The rest are escaped here so that no data is lost. */
+const unprintablePattern = new RegExp(`(?!\\n)${controlCharacters.source}`, 'g');
+const escapeCharacter = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+
+const borderless = {
+  top: '',
+  'top-mid': '',
+  'top-left': '',
+  'top-right': '',
+  bottom: '',
+  'bottom-mid': '',
+  'bottom-left': '',
+  'bottom-right': '',
+  left: '',
+  'left-mid': '',
+  mid: '',
+  'mid-mid': '',
+  right: '',
+  'right-mid': '',
+  middle: '  ',
+};
+
+/** Writes a borderless table to stdout. */
+export function printTable(head: readonly string[], rows: readonly (readonly string[])[]): void {
+  const table = new Table({
+    head: [...head],
+    chars: borderless,
+    style: { head: [], border: [], 'padding-left': 0, 'padding-right': 0 },
+  });
+  for (const row of rows) table.push([...row]);
+  printLine(
+    table
+      .toString()
+      .split('\n')
+      .map((text) => text.trimEnd())
+      .join('\n'),
+  );
+}
+
+export const riskStyle: Record<string, Style> = {
+  low: 'green',
+  medium: 'yellow',
+  high: 'red',
+  critical: ['bold', 'red'],
+};
+export const statusStyle: Record<string, Style> = {
+  open: 'cyan',
+  waiting: 'yellow',
+  running: 'cyan',
+  recovered: 'green',
+  escalated: 'red',
+  closed: 'gray',
+};
+
+/** Indents a unified diff and colors its added and removed lines. */
+export function colorizeDiff(diff: string, indent: string): string {
+  const style = (text: string): string =>
+    text.startsWith('+') ? colorize('green', text) : text.startsWith('-') ? colorize('red', text) : text;
+  return diff
+    .trimEnd()
+    .split('\n')
+    .map((text) => indent + style(text))
+    .join('\n');
+}
+
+/** Creates a progress bar on stderr that is cleared when it ends. It prints nothing unless stderr is a terminal. */
+export function createProgressBar() {
+  // `linewrap: true` leaves the terminal's wrap mode alone, so Ctrl+C cannot leave it switched off.
+  const bar = new SingleBar({
+    format: '{bar} {label} {value} of {total}',
+    barsize: 24,
+    clearOnComplete: true,
+    linewrap: true,
+  });
+  return {
+    show({ phase, done, total }: { phase: string; done: number; total: number }): void {
+      if (!bar.isActive) bar.start(total, done, { label: phase });
+      bar.setTotal(total);
+      bar.update(done, { label: phase });
+    },
+    end: (): void => bar.stop(),
+  };
+}
+
+/** Collapses whitespace and wraps text to `width` columns. A word is split only if it is wider than a line. */
+export function wrap(text: string, width: number): string[] {
+  const paragraph = text.trim().replaceAll(/\s+/g, ' ');
+  return paragraph === '' ? [] : wrapAnsi(paragraph, width, { hard: true }).split('\n');
+}
+
+/** Returns the terminal width clamped to 60-120 columns. For a pipe, uses `COLUMNS` or 80. */
+export function getTerminalWidth(): number {
+  const width = process.stdout.columns ?? Number(process.env.COLUMNS ?? 80);
+  return Number.isFinite(width) ? Math.min(120, Math.max(60, width)) : 80;
+}

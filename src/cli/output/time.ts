@@ -1,0 +1,33 @@
+import type { Instant } from '../../contracts/common/time.ts';
+
+const timestampPattern = /(\d?) (at|since) (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?Z)/g;
+const secondsPattern = /\b(for|after) (\d{3,7}) s\b/g;
+
+/** Replaces timestamps with ages: `at 2026-03-09T08:11:40Z` becomes `4 min ago`, and `since …` becomes `for 4 min`. */
+export const humanizeTimes = (text: string, now: Instant): string =>
+  text
+    .replace(timestampPattern, (_, digit: string, preposition: string, time: string) => {
+      const age = formatAge(time, Date.parse(now));
+      // Without a comma, `exit 1 30 s ago` would look like one number.
+      const comma = digit === '' ? '' : `${digit},`;
+      return `${comma} ${preposition === 'at' ? `${age} ago` : `for ${age}`}`;
+    })
+    .replace(
+      secondsPattern,
+      (_, preposition: string, seconds: string) => `${preposition} ${formatDuration(Number(seconds))}`,
+    );
+
+/** Formats an instant to the minute, for example `2026-03-09 08:12 UTC`. */
+export const formatTimestamp = (at: Instant): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`;
+
+/** Formats the time elapsed between `instant` and `now` (epoch milliseconds). */
+export const formatAge = (instant: string, now: number): string => formatDuration((now - Date.parse(instant)) / 1000);
+
+/** Formats seconds as a rounded duration, such as `45 s`, `4 min` or `3 d`. */
+function formatDuration(totalSeconds: number): string {
+  const seconds = Math.max(0, Math.round(totalSeconds));
+  if (seconds < 90) return `${seconds} s`;
+  if (seconds < 5400) return `${Math.round(seconds / 60)} min`;
+  if (seconds < 172_800) return `${Math.round(seconds / 3600)} h`;
+  return `${Math.round(seconds / 86_400)} d`;
+}

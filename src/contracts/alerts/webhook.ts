@@ -1,0 +1,30 @@
+import * as z from 'zod';
+import { AlertSource } from './alert.ts';
+import { TopicArn } from './sns.ts';
+
+/**
+ * An endpoint that receives alerts at `POST /webhooks/<source>/<id>`. `secret` is the name of its secret, not the
+ * value.
+ */
+export const Webhook = z.strictObject({
+  id: z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/),
+  tenant: z.string(),
+  source: AlertSource,
+  /**
+   * How the sender authenticates: bearer token, basic auth password, custom header, or an Amazon SNS signature from one
+   * of the listed topics. SNS needs no secret.
+   */
+  auth: z.discriminatedUnion('kind', [
+    z.strictObject({ kind: z.literal('bearer') }),
+    z.strictObject({ kind: z.literal('basic'), user: z.string() }),
+    z.strictObject({ kind: z.literal('header'), header: z.string() }),
+    z.strictObject({ kind: z.literal('sns'), topics: z.array(TopicArn).min(1).max(20) }),
+  ]),
+  secret: z.string(),
+  /** The default cluster for alerts that do not specify one. */
+  cluster: z.string(),
+});
+export type Webhook = z.infer<typeof Webhook>;
+
+/** Prefix of every webhook secret's name. IAM policies use it to exclude all other secrets. */
+export const webhookSecretPrefix = 'webhook.';

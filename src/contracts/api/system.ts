@@ -1,0 +1,38 @@
+import * as z from 'zod';
+
+/** The parts of an OpenAPI 3.1 document that Mendgate itself reads. */
+export const OpenApi = z.looseObject({
+  openapi: z.literal('3.1.1'),
+  info: z.looseObject({ title: z.string(), version: z.string() }),
+  paths: z.record(z.string(), z.record(z.string(), z.looseObject({ operationId: z.string() }))),
+  components: z.looseObject({ schemas: z.record(z.string(), z.looseObject({})) }),
+});
+export type OpenApi = z.infer<typeof OpenApi>;
+
+/** The response of the liveness check. */
+export const Liveness = z.strictObject({ ok: z.literal(true) });
+export type Liveness = z.infer<typeof Liveness>;
+
+/** The response of the readiness check: `ok` or an error message for each dependency. */
+export const Readiness = z.strictObject({ ok: z.boolean(), dependencies: z.strictObject({ store: z.string() }) });
+export type Readiness = z.infer<typeof Readiness>;
+
+/** How users sign in: through an OIDC issuer or with single-use links. */
+export const SignInMethod = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('oidc'), issuer: z.url(), client: z.string().min(1) }),
+  z.strictObject({ kind: z.literal('link') }),
+]);
+export type SignInMethod = z.infer<typeof SignInMethod>;
+
+/** The public configuration that the console loads before sign-in. */
+export const SiteConfig = z.strictObject({
+  mode: z.enum(['aws', 'local']),
+  /** The public URL without a trailing slash, if the server knows it. */
+  url: z.url().optional(),
+  /** Whether the server uses the demo cluster. */
+  demo: z.boolean(),
+  signIn: SignInMethod,
+  /** The path of the WebSocket endpoint. */
+  webSocketPath: z.string().startsWith('/'),
+});
+export type SiteConfig = z.infer<typeof SiteConfig>;

@@ -1,0 +1,44 @@
+import * as z from 'zod';
+import { Instant } from '../common/time.ts';
+
+/** Viewers can read, approvers can also decide on plans, and owners can also administer the tenant. */
+export const Role = z.enum(['viewer', 'approver', 'owner']);
+export type Role = z.infer<typeof Role>;
+/** A user of a tenant. A user without roles is removed: the record remains for the audit log but grants no access. */
+export const User = z.strictObject({
+  id: z.string(),
+  tenant: z.string(),
+  roles: z.array(Role),
+  name: z.string(),
+  email: z.string().optional(),
+  /** The user's OIDC identity, once known. Never set when sign-in links are used. */
+  identity: z.strictObject({ issuer: z.string(), subject: z.string() }).optional(),
+  /** Until this time, the first sign-in with the verified `email` is linked to this user. */
+  invitedUntil: Instant.optional(),
+  /** Tokens and sessions created at or before this time are revoked. */
+  tokensValidAfter: Instant.optional(),
+});
+export type User = z.infer<typeof User>;
+
+/** Maps an OIDC subject to a user. The mapping never changes. */
+export const OidcIdentity = z.strictObject({
+  issuer: z.string(),
+  subject: z.string(),
+  tenant: z.string(),
+  user: z.string(),
+  at: Instant,
+});
+export type OidcIdentity = z.infer<typeof OidcIdentity>;
+
+/** Links the first sign-in with a verified email address (lowercase) to a user. */
+export const Invitation = z.strictObject({
+  email: z.string(),
+  tenant: z.string(),
+  user: z.string(),
+  expiresAt: Instant,
+});
+export type Invitation = z.infer<typeof Invitation>;
+
+/** The owners who can sign in. Updated in the same transaction as each user, to prevent removal of the last owner. */
+export const Owners = z.strictObject({ tenant: z.string(), users: z.array(z.string()) });
+export type Owners = z.infer<typeof Owners>;

@@ -1,0 +1,82 @@
+import * as z from 'zod';
+
+/**
+ * Maps each error code to its HTTP status, whether a retry can succeed, and the CLI exit code (1 negative result, 2
+ * usage error, 3 dependency failure). State machines match the same codes in `ErrorEquals`.
+ */
+export const errorCodes = {
+  InvalidInput: { status: 400, retryable: false, exitCode: 2 },
+  Unauthorized: { status: 401, retryable: false, exitCode: 2 },
+  Forbidden: { status: 403, retryable: false, exitCode: 1 },
+  NotFound: { status: 404, retryable: false, exitCode: 1 },
+  Conflict: { status: 409, retryable: false, exitCode: 1 },
+  PreconditionFailed: { status: 412, retryable: false, exitCode: 1 },
+  TooLarge: { status: 413, retryable: false, exitCode: 2 },
+  Unsupported: { status: 415, retryable: false, exitCode: 2 },
+  Unprocessable: { status: 422, retryable: false, exitCode: 1 },
+  Throttled: { status: 429, retryable: true, exitCode: 3 },
+  Internal: { status: 500, retryable: false, exitCode: 3 },
+  Contended: { status: 503, retryable: true, exitCode: 3 },
+  Unavailable: { status: 503, retryable: true, exitCode: 3 },
+} as const;
+
+export type ErrorCode = keyof typeof errorCodes;
+
+/**
+ * The error class for all expected failures. `message` describes what failed and `hint` what to do about it. `extra`
+ * provides extension members for the problem document.
+ */
+export class MendgateError extends Error {
+  readonly code: ErrorCode;
+  readonly hint: string;
+  readonly extra: Record<string, unknown>;
+
+  constructor(code: ErrorCode, message: string, hint: string, extra: Record<string, unknown> = {}) {
+    super(message);
+    // States Language matches `ErrorEquals` against the error's name.
+    this.name = code;
+    this.code = code;
+    this.hint = hint;
+    this.extra = extra;
+  }
+}
+
+/** The body of every HTTP error response (RFC 9457). */
+export const Problem = z.looseObject({
+  type: z.string(),
+  title: z.string(),
+  status: z.int(),
+  detail: z.string(),
+  hint: z.string(),
+});
+export type Problem = z.infer<typeof Problem>;
+
+/** Converts an error to a problem document. Fields of `extra` never replace the standard members. */
+export function toProblem(error: MendgateError): Problem {
+  return {
+    ...error.extra,
+    type: `urn:mendgate:error:${error.code.toLowerCase()}`,
+    title: error.code,
+    status: errorCodes[error.code].status,
+    detail: error.message,
+    hint: error.hint,
+  };
+}
+
+/** Returns a `MendgateError` unchanged and wraps any other thrown value in an `Internal` error. */
+export function toMendgateError(thrown: unknown): MendgateError {
+  if (thrown instanceof MendgateError) return thrown;
+  const message = thrown instanceof Error ? thrown.message : String(thrown);
+  return new MendgateError(
+    'Internal',
+    `unexpected error: ${message}`,
+    'This is a bug in Mendgate. Please report it and include the log line.',
+  );
+}
+
+/** Formats the first five validation issues as `field: message`, followed by the number of remaining issues. */
+export function formatIssues(error: z.ZodError): string {
+  const messages = error.issues.slice(0, 5).map((issue) => `${issue.path.join('.') || '(root)'}: ${issue.message}`);
+  const remaining = error.issues.length - messages.length;
+  return messages.join('; ') + (remaining > 0 ? `; and ${remaining} more` : '');
+}

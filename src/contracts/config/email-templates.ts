@@ -1,0 +1,84 @@
+import * as z from 'zod';
+
+/** The `{variables}` available in each template. Values are sanitized when the email is rendered. */
+const templateVariables = {
+  /** The approval request email. `{evidence}` and `{link}` must be separate paragraphs. */
+  request: [
+    'name',
+    'cluster',
+    'namespace',
+    'object',
+    'alert',
+    'cause',
+    'plan',
+    'risk',
+    'confidence',
+    'expires',
+    'code',
+    'incident',
+    'evidence',
+    'link',
+  ],
+  /**
+   * The follow-up email for a request that closed without the recipient's decision. `{outcome}` comes from
+   * `ended.outcomes`.
+   */
+  ended: ['name', 'cluster', 'namespace', 'object', 'plan', 'risk', 'code', 'incident', 'outcome'],
+  outcome: ['by', 'at'],
+} as const;
+
+/** Placeholders that must be a paragraph by themselves. */
+const blockPlaceholders: readonly string[] = ['{evidence}', '{link}'];
+
+const template = (variables: readonly string[], maxLength: number) =>
+  z
+    .string()
+    .min(1)
+    .max(maxLength)
+    .superRefine((text, context) => {
+      const addIssue = (message: string) => context.addIssue({ code: 'custom', message });
+      for (const [, variable = ''] of text.matchAll(/\{([^{}]*)\}/g))
+        if (!variables.includes(variable))
+          addIssue(`unknown template variable {${variable}}: use ${variables.join(', ')}`);
+      if (/[{}]/.test(text.replace(/\{[^{}]*\}/g, ''))) addIssue('unmatched brace');
+    });
+const line = (variables: readonly string[]) => template(variables, 300).regex(/^[^\r\n]*$/, 'must be a single line');
+const paragraphs = (variables: readonly string[]) =>
+  z
+    .array(
+      template(variables, 2000).refine(
+        (text) => blockPlaceholders.includes(text) || !blockPlaceholders.some((block) => text.includes(block)),
+        `${blockPlaceholders.join(' and ')} must be separate paragraphs`,
+      ),
+    )
+    .min(1)
+    .max(40);
+const filterInlineVariables = (variables: readonly string[]) =>
+  variables.filter((variable) => !blockPlaceholders.includes(`{${variable}}`));
+
+/** Email templates, used for both the plain text and HTML parts. */
+export const EmailTemplates = z.strictObject({
+  /** The language tag for screen readers, such as `en` or `de-CH`. */
+  language: z.string().regex(/^[a-z]{2,3}(-[A-Za-z0-9]{2,8})*$/, 'must be a language tag, such as en or de-CH'),
+  request: z.strictObject({
+    subject: line(filterInlineVariables(templateVariables.request)),
+    paragraphs: paragraphs(templateVariables.request).refine(
+      (texts) => texts.includes('{link}'),
+      'must include a {link} paragraph',
+    ),
+    /** The link label in the HTML part. */
+    link: line([]),
+  }),
+  ended: z.strictObject({
+    subject: line(templateVariables.ended),
+    paragraphs: paragraphs(templateVariables.ended),
+    outcomes: z.strictObject({
+      approved: line(templateVariables.outcome),
+      rejected: line(templateVariables.outcome),
+      expired: line(templateVariables.outcome),
+      superseded: line(templateVariables.outcome),
+      withdrawn: line(templateVariables.outcome),
+    }),
+  }),
+});
+export type EmailTemplates = z.infer<typeof EmailTemplates>;

@@ -1,0 +1,123 @@
+import * as z from 'zod';
+
+const nonEmptyString = z.string().min(1);
+
+/** The name of an EKS cluster. */
+const EksName = z.string().regex(/^[0-9A-Za-z][A-Za-z0-9_-]{0,99}$/, 'must be a valid EKS cluster name');
+/** An AWS Region code. */
+const Region = z.string().regex(/^[a-z]{2,4}(-[a-z]+)+-\d{1,2}$/, 'must be an AWS Region, such as eu-central-1');
+const RoleArn = z.string().regex(/^arn:aws[a-z-]*:iam::\d{12}:role\/[\w+=,.@/-]{1,600}$/, 'must be an IAM role ARN');
+
+/** The Prometheus server for a cluster's metrics and traces. `token` is the path of a bearer token file. */
+export const PrometheusConfig = z.strictObject({
+  url: z.url({ protocol: /^https?$/ }),
+  token: nonEmptyString.optional(),
+});
+export type PrometheusConfig = z.infer<typeof PrometheusConfig>;
+
+/** A cluster and the identities used to access it. An omitted identity is not granted. */
+export const ClusterConfig = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('demo'), id: nonEmptyString }),
+  z
+    .strictObject({
+      kind: z.literal('kubeconfig'),
+      id: nonEmptyString,
+      /** Path of a kubeconfig file. Each identity is the name of a context in it. */
+      path: nonEmptyString.optional(),
+      /**
+       * Alternative to `path`: one kubeconfig per identity, in the secrets `<secret>.reader`, `<secret>.dry-run` and
+       * `<secret>.executor`.
+       */
+      secret: nonEmptyString.optional(),
+      reader: nonEmptyString,
+      dryRun: nonEmptyString.optional(),
+      executor: nonEmptyString.optional(),
+      prometheus: PrometheusConfig.optional(),
+    })
+    .refine(({ path, secret }) => (path === undefined) !== (secret === undefined), {
+      path: ['path'],
+      error: 'specify exactly one of path and secret',
+    }),
+  z.strictObject({
+    kind: z.literal('eks'),
+    id: nonEmptyString,
+    /** The EKS cluster name. */
+    name: EksName,
+    region: Region,
+    /** Each identity is the ARN of a role that has an access entry in the cluster. */
+    reader: RoleArn,
+    dryRun: RoleArn.optional(),
+    executor: RoleArn.optional(),
+  }),
+]);
+export type ClusterConfig = z.infer<typeof ClusterConfig>;
+/** The configuration of one kind of cluster. */
+export type ClusterConfigOf<K extends ClusterConfig['kind']> = Extract<ClusterConfig, { kind: K }>;
+
+const ClusterId = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9.-]{0,99}$/i, 'must be at most 100 letters, digits, dots or hyphens');
+
+/** An EKS cluster, accessed through three roles that the stack creates. */
+const EksCluster = z
+  .strictObject({
+    kind: z.literal('eks'),
+    /** The cluster name that alerts use. */
+    id: ClusterId,
+    /** The EKS cluster name. Defaults to `id`; `region` defaults to the stack's Region. */
+    name: EksName.optional(),
+    region: Region.optional(),
+  })
+  .refine(({ id, name }) => EksName.safeParse(name ?? id).success, {
+    path: ['name'],
+    error: 'the id is not a valid EKS cluster name, so name is required',
+  });
+export type EksCluster = z.infer<typeof EksCluster>;
+
+/**
+ * A cluster accessed through a kubeconfig, with one context name per identity. `secret` selects one secret per
+ * identity, named `<stack>/<secret>.<identity>`. `path` selects a local file and is meant for emulators.
+ */
+const KubeconfigCluster = z
+  .strictObject({
+    kind: z.literal('kubeconfig'),
+    id: ClusterId,
+    path: z.string().startsWith('/', 'must be an absolute path').optional(),
+    secret: z
+      .string()
+      // The prefix prevents collisions with webhook secrets and signing keys.
+      .regex(/^cluster(\.[A-Za-z0-9_-]+)+$/, 'must have the form cluster.<name>, such as cluster.metal')
+      .max(64)
+      .optional(),
+    reader: z.string().min(1),
+    dryRun: z.string().min(1).optional(),
+    executor: z.string().min(1).optional(),
+  })
+  .refine(({ path, secret }) => (path === undefined) !== (secret === undefined), {
+    path: ['path'],
+    error: 'specify exactly one of path and secret',
+  });
+export type KubeconfigCluster = z.infer<typeof KubeconfigCluster>;
+
+/**
+ * A cluster in an AWS deployment. The stack and its functions share this schema, so configuration that passes synthesis
+ * is also valid at run time.
+ */
+export const DeployedCluster = z.discriminatedUnion('kind', [EksCluster, KubeconfigCluster]);
+export type DeployedCluster = z.infer<typeof DeployedCluster>;
+
+/** Lambda limits environment variables to 4 KB in total, and the other variables take up to 1.2 KB. */
+export const maxClusterConfigLength = 2_800;
+
+/** The identities used to read a cluster, dry-run a change and execute it. */
+export const clusterIdentities = ['reader', 'dryRun', 'executor'] as const;
+export type ClusterIdentity = (typeof clusterIdentities)[number];
+
+/** Returns an identity as it is spelled in messages and in the names of IAM roles, RBAC objects and secrets. */
+export const getIdentityName = (identity: ClusterIdentity): string => (identity === 'dryRun' ? 'dry-run' : identity);
+
+/**
+ * Returns the Kubernetes group that RBAC binds for an identity. An access entry, OIDC claim or certificate supplies it.
+ */
+export const getRbacGroup = (identity: ClusterIdentity): string =>
+  identity === 'dryRun' ? 'mendgate:dry-run' : `mendgate:${identity}s`;

@@ -1,0 +1,46 @@
+import * as z from 'zod';
+import type { PortName } from './wiring.ts';
+
+/**
+ * The environment variables of the Lambda functions. The stack and the functions share this schema, so a missing
+ * variable fails at synthesis.
+ */
+export const Environment = z.object({
+  MENDGATE_TENANT: z.string().min(1),
+  INCIDENTS_TABLE: z.string().min(1),
+  OBJECTS_BUCKET: z.string().min(1),
+  ALERTS_QUEUE_URL: z.url(),
+  INVESTIGATION_ARN: z.string().min(1),
+  REMEDIATION_ARN: z.string().min(1),
+  ENCRYPTION_KEY_ID: z.string().min(1),
+  /** Prefix of secret names in Secrets Manager: `<prefix>/<name>`. */
+  SECRETS_PREFIX: z.string().min(1),
+  /** JSON array of `DeployedCluster`. */
+  CLUSTERS: z.string().min(2),
+  /** Common prefix of the ARNs of the EKS access roles. The identity is appended to it. */
+  CLUSTER_ROLES: z.string().min(1),
+  /** The directory of the default configuration. On AWS, this is the path of the layer. */
+  DEFAULT_CONFIG: z.string().min(1),
+  /** The OIDC issuer. `CLIENT_ID` is the console's client. */
+  ISSUER: z.url(),
+  CLIENT_ID: z.string().min(1),
+  /** The console URL. Not set for functions behind API Gateway, because the CloudFront distribution depends on them. */
+  SITE_URL: z.url().optional(),
+  /** The URL of the WebSocket API stage, without a trailing slash. */
+  WEBSOCKET_ENDPOINT: z.url(),
+  AUDIT_TABLE: z.string().min(1),
+  /** The sender address. This and the SES configuration set are unset if email is disabled. */
+  EMAIL_FROM: z.email().optional(),
+  SES_CONFIGURATION_SET: z.string().min(1).optional(),
+});
+export type Environment = z.infer<typeof Environment>;
+export type EnvironmentName = keyof Environment;
+
+/** Variables that are set only for functions that use a given port. All other variables are set for every function. */
+export const environmentByPort: Readonly<Partial<Record<PortName, readonly EnvironmentName[]>>> = {
+  clusters: ['CLUSTERS', 'CLUSTER_ROLES'],
+  site: ['ISSUER', 'CLIENT_ID', 'SITE_URL'],
+  websockets: ['WEBSOCKET_ENDPOINT'],
+  audit: ['AUDIT_TABLE'],
+  email: ['EMAIL_FROM', 'SES_CONFIGURATION_SET'],
+};

@@ -1,0 +1,65 @@
+import * as z from 'zod';
+import { Instant } from '../common/time.ts';
+import { Kind, KubeObject } from '../kubernetes/core.ts';
+import { ExternalCheck, MetricSeries, ObservedChange, SignalType, TraceEdge } from './signals.ts';
+
+/** A read request against a cluster: a list, a single object, container logs or signals. */
+export const EvidenceQuery = z.discriminatedUnion('verb', [
+  z.strictObject({ verb: z.literal('list'), kind: Kind, namespace: z.string().optional() }),
+  z.strictObject({ verb: z.literal('get'), kind: Kind, namespace: z.string().optional(), name: z.string() }),
+  z.strictObject({
+    verb: z.literal('logs'),
+    namespace: z.string(),
+    pod: z.string(),
+    container: z.string(),
+    previous: z.boolean(),
+  }),
+  z.strictObject({ verb: z.literal('signals'), of: SignalType, namespace: z.string().optional() }),
+]);
+export type EvidenceQuery = z.infer<typeof EvidenceQuery>;
+
+/** The result of a query: data, `absent` if the target does not exist, or `unknown` if the read failed. */
+export const QueryResult = z.discriminatedUnion('is', [
+  z.strictObject({ is: z.literal('objects'), objects: z.array(KubeObject) }),
+  z.strictObject({ is: z.literal('object'), object: KubeObject }),
+  z.strictObject({ is: z.literal('text'), text: z.string() }),
+  z.strictObject({ is: z.literal('metrics'), items: z.array(MetricSeries) }),
+  z.strictObject({ is: z.literal('calls'), items: z.array(TraceEdge) }),
+  z.strictObject({ is: z.literal('checks'), items: z.array(ExternalCheck) }),
+  z.strictObject({ is: z.literal('changes'), items: z.array(ObservedChange) }),
+  z.strictObject({ is: z.literal('absent') }),
+  z.strictObject({ is: z.literal('unknown'), reason: z.string() }),
+]);
+export type QueryResult = z.infer<typeof QueryResult>;
+
+/** A query and its result. */
+export const RecordedQuery = z.strictObject({ query: EvidenceQuery, result: QueryResult });
+export type RecordedQuery = z.infer<typeof RecordedQuery>;
+
+/**
+ * All evidence collected for a diagnosis, stored so that it can be replayed exactly.
+ *
+ * `at` is the time collection started. Ages are computed relative to it, never to the current time.
+ */
+export const ClusterStateRecord = z.strictObject({
+  schema: z.literal('mendgate.cluster-state/1'),
+  source: z.string(),
+  at: Instant,
+  reads: z.array(RecordedQuery),
+});
+export type ClusterStateRecord = z.infer<typeof ClusterStateRecord>;
+
+/** Formats a query as one line. Used as its lookup key and as the source shown in evidence and evidence gaps. */
+export function formatQuery(query: EvidenceQuery): string {
+  const prefix = query.namespace === undefined ? '' : `${query.namespace}/`;
+  switch (query.verb) {
+    case 'list':
+      return `list ${query.kind} in ${query.namespace ?? 'all namespaces'}`;
+    case 'get':
+      return `${query.kind.toLowerCase()}/${prefix}${query.name}`;
+    case 'logs':
+      return `${query.previous ? 'previous ' : ''}logs of pod/${prefix}${query.pod} ${query.container}`;
+    case 'signals':
+      return `${query.of} of ${query.namespace ?? 'all namespaces'}`;
+  }
+}

@@ -1,0 +1,81 @@
+import * as z from 'zod';
+import { Json } from '../common/json.ts';
+import { Instant } from '../common/time.ts';
+import { ActionCall, Target } from '../remediation/plan.ts';
+import { EvidenceLine } from './evidence.ts';
+
+/** An action that may fix a finding. */
+export const SuggestedAction = z.strictObject({
+  ...ActionCall.shape,
+  message: z.string().optional(),
+  /** True if Mendgate has every parameter and can run the action. Otherwise the user has to apply it. */
+  executable: z.boolean(),
+});
+export type SuggestedAction = z.infer<typeof SuggestedAction>;
+
+/** How many of the findings with this cause were correct on the incident test corpus. */
+export const MeasuredPrecision = z.strictObject({ correct: z.int().min(0), total: z.int().min(1) });
+export type MeasuredPrecision = z.infer<typeof MeasuredPrecision>;
+
+/** A ranked cause with its evidence, affected objects and suggested actions. */
+export const Finding = z.strictObject({
+  rank: z.int().min(1),
+  object: Target,
+  cause: z.strictObject({ id: z.string(), title: z.string() }),
+  confidence: z.number().min(0).max(1),
+  /** Absent if the cause does not occur in the test corpus. */
+  measured: MeasuredPrecision.optional(),
+  evidence: z.array(EvidenceLine).min(1),
+  affected: z.array(Target),
+  /** In order of preference. */
+  actions: z.array(SuggestedAction),
+});
+export type Finding = z.infer<typeof Finding>;
+
+/** Evidence that could not be collected or analyzed, and the reason. */
+export const EvidenceGap = z.strictObject({
+  source: z.string(),
+  reason: z.string(),
+  /** For an unhealthy workload with no known cause: observed facts to start an investigation from. */
+  observations: z.array(z.strictObject({ from: z.string(), message: z.string() })).optional(),
+});
+export type EvidenceGap = z.infer<typeof EvidenceGap>;
+
+/** The output of `mendgate diagnose --format json`. This is a public interface; changes must be additive. */
+export const Diagnosis = z.strictObject({
+  schema: z.literal('mendgate.diagnosis/1'),
+  source: z.string(),
+  /** True only if there are no findings and no evidence gaps. */
+  healthy: z.boolean(),
+  findings: z.array(Finding),
+  evidenceGaps: z.array(EvidenceGap),
+});
+export type Diagnosis = z.infer<typeof Diagnosis>;
+
+/** An analyzer's result for an unhealthy object. The engine adds the rank and actions to produce a `Finding`. */
+export const AnalysisResult = z.strictObject({
+  analyzer: z.string(),
+  version: z.int(),
+  object: Target,
+  cause: z.strictObject({ id: z.string(), title: z.string() }),
+  confidence: z.number().min(0).max(1),
+  evidence: z.array(z.strictObject({ from: z.string(), message: z.string() })).min(1),
+  /**
+   * Values that identify the problem (see `causeFactSchemas`). Revalidation compares them, so they must be stable while
+   * the problem persists.
+   */
+  facts: z.record(z.string(), Json),
+  /** Object-specific recommendations in order of preference. Defaults to the analyzer's general recommendations. */
+  recommendations: z
+    .array(z.strictObject({ id: z.string(), message: z.string(), params: z.record(z.string(), Json).optional() }))
+    .optional(),
+  /** The latest healthy revision. Set if a later revision introduced the problem and a rollback would fix it. */
+  lastGood: z.strictObject({ number: z.int(), replicaSet: z.string() }).optional(),
+  /** Statistics that change over time. They determine the verification period and are ignored by revalidation. */
+  failureStats: z.strictObject({ restarts: z.int(), longestGapSeconds: z.number(), since: Instant.optional() }),
+});
+export type AnalysisResult = z.infer<typeof AnalysisResult>;
+
+/** The overall result of a diagnosis. `unknown` means that evidence is missing and must not be treated as healthy. */
+export const HealthStatus = z.enum(['healthy', 'unhealthy', 'unknown']);
+export type HealthStatus = z.infer<typeof HealthStatus>;

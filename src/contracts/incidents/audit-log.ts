@@ -1,0 +1,90 @@
+import * as z from 'zod';
+import { Json } from '../common/json.ts';
+import { Instant } from '../common/time.ts';
+
+/** The event names used by the audit log and the event stream. */
+export const EventName = z.enum([
+  'incident_opened',
+  'alert_correlated',
+  'alert_resolved',
+  'alert_refired',
+  'incident_triaged',
+  'evidence_collected',
+  'incident_diagnosed',
+  'remediation_opened',
+  'remediations_started',
+  'plan_created',
+  'dry_run_completed',
+  'policy_evaluated',
+  'proposals_submitted',
+  'approvers_notified',
+  'notification_skipped',
+  'notification_delayed',
+  'notification_failed',
+  'decision_made',
+  'question_answered',
+  'alternative_selected',
+  'batch_approved',
+  'batch_rejected',
+  'approval_expired',
+  'approval_resolved',
+  'plan_withdrawn',
+  'preconditions_revalidated',
+  'plan_invalidated',
+  'execution_started',
+  'operation_started',
+  'operation_completed',
+  'execution_finished',
+  'execution_stopped',
+  'verification_completed',
+  'rolled_back',
+  'remediation_closed',
+  'incident_closed',
+  'incident_escalated',
+  'setting_changed',
+  'logs_anchored',
+  'user_added',
+  'user_updated',
+  'invitation_accepted',
+  'sign_in_link_created',
+  'signed_in',
+  'signed_out',
+  'token_created',
+  'token_revoked',
+  'webhook_added',
+  'webhook_secret_rotated',
+  'webhook_subscribed',
+  'webhook_unsubscribed',
+  'dead_letter_replayed',
+]);
+export type EventName = z.infer<typeof EventName>;
+
+/** Used in place of an incident ID for the log of tenant-wide events, such as changes to settings and users. */
+export const tenantLogId = 'tenant';
+
+/** The step, user or webhook that caused an event. */
+export const Actor = z.strictObject({ kind: z.enum(['system', 'user', 'webhook']), id: z.string() });
+export type Actor = z.infer<typeof Actor>;
+
+/** An audit entry before `commit` assigns its sequence number and hashes. */
+export const AuditEntryDraft = z.strictObject({
+  at: Instant,
+  actor: Actor,
+  event: EventName,
+  subject: z.string(),
+  detail: z.record(z.string(), Json),
+});
+export type AuditEntryDraft = z.infer<typeof AuditEntryDraft>;
+
+/**
+ * An entry in an incident's hash-chained audit log. `hash` is the SHA-256 of the canonical JSON (RFC 8785) of all other
+ * fields. `prev` is the previous entry's hash, or 64 zeros for the first. `seq` starts at 1 and has no gaps.
+ */
+export const AuditEntry = AuditEntryDraft.extend({
+  tenant: z.string(),
+  incident: z.string(),
+  seq: z.int().min(1),
+  prev: z.string(),
+  hash: z.string(),
+});
+export type AuditEntry = z.infer<typeof AuditEntry>;

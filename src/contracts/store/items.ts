@@ -1,0 +1,196 @@
+import * as z from 'zod';
+import { AlertSource } from '../alerts/alert.ts';
+import { Json } from '../common/json.ts';
+import { Instant } from '../common/time.ts';
+
+/**
+ * Deduplication state for an alert: its incident, the end of the deduplication window and the most recent delivery IDs.
+ */
+export const Fingerprint = z.strictObject({
+  hash: z.string(),
+  tenant: z.string(),
+  incident: z.string(),
+  alert: z.string(),
+  until: Instant,
+  count: z.int(),
+  deliveries: z.array(z.string()).max(64),
+});
+export type Fingerprint = z.infer<typeof Fingerprint>;
+
+/** Routes alerts with the same correlation key to one incident until it expires. */
+export const CorrelationKey = z.strictObject({
+  hash: z.string(),
+  tenant: z.string(),
+  key: z.string(),
+  incident: z.string(),
+  until: Instant,
+});
+export type CorrelationKey = z.infer<typeof CorrelationKey>;
+
+/**
+ * Follow-up work that is written in the same transaction as its cause and processed by `deliver-outbox`. A row is
+ * complete when:
+ *
+ * - `start`: the workflow execution exists.
+ * - `callback`: the workflow has read the decision.
+ * - `notify`: all emails about the approval request are sent.
+ * - `copy`: the entry is in the audit trail.
+ */
+export const OutboxRow = z.discriminatedUnion('kind', [
+  z.strictObject({
+    kind: z.literal('start'),
+    id: z.string(),
+    tenant: z.string(),
+    incident: z.string(),
+    at: Instant,
+    machine: z.enum(['investigation', 'remediation']),
+    name: z.string(),
+    input: z.record(z.string(), Json),
+  }),
+  z.strictObject({
+    kind: z.literal('callback'),
+    id: z.string(),
+    tenant: z.string(),
+    incident: z.string(),
+    at: Instant,
+    approvalRequest: z.string(),
+  }),
+  // An entry that could not be copied to the audit trail when it was published.
+  z.strictObject({
+    kind: z.literal('copy'),
+    id: z.string(),
+    tenant: z.string(),
+    incident: z.string(),
+    at: Instant,
+    seq: z.int().min(1),
+  }),
+  z.strictObject({
+    kind: z.literal('notify'),
+    id: z.string(),
+    tenant: z.string(),
+    incident: z.string(),
+    at: Instant,
+    approvalRequest: z.string(),
+    /** Backoff state for failed emails: attempts so far, and the earliest time of the next one. */
+    attempts: z.int().min(1).optional(),
+    notBefore: Instant.optional(),
+  }),
+]);
+export type OutboxRow = z.infer<typeof OutboxRow>;
+
+/**
+ * Records the emails sent to one user about one approval request, and whether their link was used. It is written after
+ * sending (or on first use of the link), so an email can be duplicated but not lost.
+ */
+export const NotificationRecord = z.strictObject({
+  tenant: z.string(),
+  incident: z.string(),
+  approvalRequest: z.string(),
+  user: z.string(),
+  /** The plan hash and single-use nonce in the link. */
+  planHash: z.string(),
+  nonce: z.string(),
+  requestSentAt: Instant.optional(),
+  /** When the email was permanently rejected. */
+  failedAt: Instant.optional(),
+  usedAt: Instant.optional(),
+  /** When the follow-up email with the outcome was sent. */
+  outcomeSentAt: Instant.optional(),
+});
+export type NotificationRecord = z.infer<typeof NotificationRecord>;
+
+/** The stored output of a step. A retry returns it instead of repeating the work. */
+export const Receipt = z.strictObject({ id: z.string(), tenant: z.string(), incident: z.string(), output: Json });
+export type Receipt = z.infer<typeof Receipt>;
+
+/** Points to the last entry of an audit log. It is updated with every append, so that truncation can be detected. */
+export const AuditLogHead = z.strictObject({
+  tenant: z.string(),
+  incident: z.string(),
+  seq: z.int().min(1),
+  hash: z.string().regex(/^[0-9a-f]{64}$/),
+  /** The timestamp of the last entry. */
+  at: Instant.optional(),
+});
+export type AuditLogHead = z.infer<typeof AuditLogHead>;
+
+/**
+ * Tracks a POST request with an `Idempotency-Key`. `request` is the request digest. `response` is omitted while the
+ * request is in progress or if it contains a secret. The key can be reused after `until`.
+ */
+export const IdempotencyRecord = z.strictObject({
+  id: z.string(),
+  tenant: z.string(),
+  request: z.string(),
+  state: z.enum(['in_progress', 'done']),
+  at: Instant,
+  until: Instant,
+  response: z
+    .strictObject({ status: z.int(), body: Json, headers: z.record(z.string(), z.string()).optional() })
+    .optional(),
+});
+export type IdempotencyRecord = z.infer<typeof IdempotencyRecord>;
+
+/** Marks an incident that has not ended. */
+export const ActiveIncident = z.strictObject({ tenant: z.string(), incident: z.string(), since: Instant });
+export type ActiveIncident = z.infer<typeof ActiveIncident>;
+
+/** The kill switch. While `stopped` is true, no new operation starts in the tenant. */
+export const KillSwitch = z.strictObject({ tenant: z.string(), stopped: z.boolean(), by: z.string(), at: Instant });
+export type KillSwitch = z.infer<typeof KillSwitch>;
+
+/** One saved version of a setting. */
+export const SettingVersion = z.strictObject({
+  tenant: z.string(),
+  name: z.string(),
+  version: z.int().min(1),
+  document: z.record(z.string(), Json),
+  sha256: z.string(),
+  by: z.string(),
+  at: Instant,
+});
+export type SettingVersion = z.infer<typeof SettingVersion>;
+
+/** A delivery that could not be processed. Its body is in the object store under `raw`. */
+export const DeadLetter = z.strictObject({
+  id: z.string(),
+  tenant: z.string(),
+  webhook: z.string(),
+  source: AlertSource,
+  at: Instant,
+  contentType: z.string(),
+  reason: z.string(),
+  raw: z.string(),
+  replayedAt: Instant.optional(),
+});
+export type DeadLetter = z.infer<typeof DeadLetter>;
+
+/**
+ * A WebSocket connection in one of the user's connection slots. It expires at `until` even if the socket is still open.
+ */
+export const Connection = z.strictObject({
+  connection: z.string(),
+  tenant: z.string(),
+  user: z.string(),
+  slot: z.int().min(0),
+  since: Instant,
+  until: Instant,
+});
+export type Connection = z.infer<typeof Connection>;
+
+/** Maps a connection ID to its `Connection` item, because a disconnect event contains only the ID. */
+export const ConnectionLookup = z.strictObject({
+  connection: z.string(),
+  tenant: z.string(),
+  user: z.string(),
+  slot: z.int().min(0),
+});
+export type ConnectionLookup = z.infer<typeof ConnectionLookup>;
+
+/** The UTC day on which a tenant's audit logs were last anchored, and the time from which the next run continues. */
+export const AuditAnchor = z.strictObject({ tenant: z.string(), day: z.string(), at: Instant });
+export type AuditAnchor = z.infer<typeof AuditAnchor>;
+
+/** The position that pruning has reached in a tenant's incidents, oldest first. */
+export const RetentionCursor = z.strictObject({ tenant: z.string(), cursor: z.string().max(8192) });
+export type RetentionCursor = z.infer<typeof RetentionCursor>;

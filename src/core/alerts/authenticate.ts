@@ -1,0 +1,93 @@
+import { timingSafeEqual } from 'node:crypto';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { utf8ToBytes } from '@noble/hashes/utils.js';
+import { SnsMessage } from '../../contracts/alerts/sns.ts';
+import type { Webhook } from '../../contracts/alerts/webhook.ts';
+import { toMillis } from '../../contracts/common/time.ts';
+import { alertLimits } from './normalize.ts';
+import { parseUntrustedJson } from './parse-json.ts';
+
+/**
+ * Whether a request contains one of the webhook's valid secrets. To resist timing attacks, it compares fixed-length
+ * digests in constant time and always checks every secret.
+ *
+ * @param headers - Request headers with lowercase names.
+ */
+export function isWebhookAuthenticated(
+  webhook: Webhook,
+  headers: Record<string, string | undefined>,
+  validSecrets: readonly string[],
+): boolean {
+  // A missing credential goes through the same comparison and never matches.
+  const digest = sha256(extractCredential(webhook, headers) ?? new Uint8Array());
+  let matches = 0;
+  for (const secret of validSecrets) {
+    const expected = webhook.auth.kind === 'basic' ? `${webhook.auth.user}:${secret}` : secret;
+    const isMatch = timingSafeEqual(digest, sha256(utf8ToBytes(expected)));
+    // An empty secret is a configuration error and never authenticates.
+    matches += isMatch && secret !== '' ? 1 : 0;
+  }
+  return matches > 0;
+}
+
+/** Returns the credential, or undefined if the header is missing or malformed. */
+function extractCredential(webhook: Webhook, headers: Record<string, string | undefined>): Uint8Array | undefined {
+  const getHeader = (name: string) => (Object.hasOwn(headers, name) ? headers[name] : undefined);
+  const { auth } = webhook;
+  switch (auth.kind) {
+    case 'header': {
+      const value = getHeader(auth.header.toLowerCase());
+      return value === undefined || value === '' ? undefined : utf8ToBytes(value);
+    }
+    case 'bearer': {
+      const token = /^bearer +(\S.*)$/i.exec(getHeader('authorization') ?? '')?.[1];
+      return token === undefined ? undefined : utf8ToBytes(token);
+    }
+    // SNS signatures are verified by the `sns` port.
+    case 'sns':
+      return undefined;
+    case 'basic': {
+      const pair = /^basic +(\S+)$/i.exec(getHeader('authorization') ?? '')?.[1];
+      return pair === undefined ? undefined : fromBase64(pair);
+    }
+  }
+}
+
+function fromBase64(text: string): Uint8Array | undefined {
+  try {
+    // atob rejects invalid characters; Buffer's base64 decoder would skip them.
+    return Buffer.from(atob(text), 'latin1');
+  } catch {
+    return undefined;
+  }
+}
+
+/** SNS stops retrying after an hour, so an older message is a replay. */
+const maxSnsMessageAgeMs = 3600_000;
+const maxClockSkewMs = 300_000;
+
+/**
+ * Parses an SNS message and checks its topic, type header and age, but not its signature. These checks run first so
+ * that arbitrary requests cannot trigger certificate downloads.
+ *
+ * @returns Undefined if any check fails.
+ */
+export function parseSnsMessage(
+  request: { headers: Readonly<Record<string, string | undefined>>; body: Uint8Array },
+  topics: readonly string[],
+  now: string,
+): SnsMessage | undefined {
+  let payload: unknown;
+  try {
+    payload = parseUntrustedJson(request.body, alertLimits);
+  } catch {
+    return undefined;
+  }
+  const parsed = SnsMessage.safeParse(payload);
+  if (!parsed.success) return undefined;
+  const message = parsed.data;
+  if (!topics.includes(message.TopicArn)) return undefined;
+  if (request.headers['x-amz-sns-message-type'] !== message.Type) return undefined;
+  const age = toMillis(now) - Date.parse(message.Timestamp);
+  return age <= maxSnsMessageAgeMs && age >= -maxClockSkewMs ? message : undefined;
+}

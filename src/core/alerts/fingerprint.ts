@@ -1,0 +1,39 @@
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex, concatBytes, utf8ToBytes } from '@noble/hashes/utils.js';
+import canonicalize from 'canonicalize';
+import type { Alert } from '../../contracts/alerts/alert.ts';
+
+/**
+ * Hashes the tenant, webhook, source and source ID of an alert. Times, text and status are excluded, so the fingerprint
+ * stays the same when the alert repeats, is reworded or resolves.
+ */
+export function computeFingerprint(tenant: string, webhook: string, alert: Alert): string {
+  return hashFields({ tenant, webhook, source: alert.source, senderId: alert.senderId });
+}
+
+/** Derives an ID from the labels, in any order, for alerts that have no ID. */
+export const deriveIdFromLabels = (labels: Record<string, string>): string => `labels:${hashFields(labels)}`;
+
+/** Derives a delivery ID from the webhook and body, for sources that do not provide one. */
+export function deriveDeliveryId(webhook: string, bytes: Uint8Array): string {
+  // Hashing the webhook ID gives it a fixed length, so the concatenation is unambiguous.
+  return bytesToHex(sha256(concatBytes(sha256(utf8ToBytes(webhook)), bytes)));
+}
+
+function hashFields(fields: Record<string, string>): string {
+  const entries = Object.entries(fields).map(([name, text]) => [name.toWellFormed(), text.toWellFormed()]);
+  // An object of well-formed strings can always be canonicalized.
+  return bytesToHex(sha256(utf8ToBytes(canonicalize(Object.fromEntries(entries)) ?? '')));
+}
+
+/**
+ * Returns the key that groups related alerts into one incident: `cluster/namespace/name`. The name is the workload,
+ * service or title, in that order, so a workload and a service with the same name share a key.
+ */
+export function getCorrelationKey(cluster: string, alert: Alert): string {
+  const name = alert.workload ?? alert.service ?? alert.title;
+  return [cluster, alert.namespace ?? '', name].map(escapeSegment).join('/');
+}
+
+/** Escapes the separator, so that different segments never produce the same key. */
+const escapeSegment = (part: string): string => part.toWellFormed().replaceAll('%', '%25').replaceAll('/', '%2F');

@@ -1,0 +1,61 @@
+import type { AlertSource, ParsedDelivery } from '../../contracts/alerts/alert.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Instant, toMillis } from '../../contracts/common/time.ts';
+import { deriveDeliveryId } from './fingerprint.ts';
+import { alertLimits } from './normalize.ts';
+import { parseUntrustedJson } from './parse-json.ts';
+import { sourceParsers } from './sources/registry.ts';
+
+/**
+ * Parses a webhook body into alerts. One invalid alert rejects the whole delivery, so that it can be inspected and
+ * replayed as a unit.
+ *
+ * @throws MendgateError `InvalidInput`, `TooLarge` or `Unsupported`, with the field or limit concerned.
+ */
+export function parseDelivery(delivery: RawDelivery & { receivedAt: Instant }): ParsedDelivery {
+  return parsePayload(delivery, deriveFallbackId(delivery.source, delivery.bytes, delivery.receivedAt));
+}
+
+/** Like `parseDelivery`, but skips the delivery ID, which may require hashing the whole body. */
+export function validateDelivery(delivery: RawDelivery): Omit<ParsedDelivery, 'deliveryId'> {
+  const { alerts, ignored } = parsePayload(delivery, '');
+  return { alerts, ignored };
+}
+
+interface RawDelivery {
+  source: AlertSource;
+  bytes: Uint8Array;
+  contentType: string;
+}
+function parsePayload({ source, bytes, contentType }: RawDelivery, fallbackId: string): ParsedDelivery {
+  const parser = sourceParsers[source];
+  checkContentType(contentType, parser.contentTypes);
+  return parser.parse(parseUntrustedJson(bytes, alertLimits), fallbackId);
+}
+
+/**
+ * Derives a delivery ID from the body and a five-minute window. Alertmanager sends identical bytes both for retries
+ * (within minutes) and for `repeat_interval` (hours later), and only retries are duplicates. A retry that crosses a
+ * window boundary is counted twice, which is harmless.
+ */
+function deriveFallbackId(source: AlertSource, bytes: Uint8Array, receivedAt: Instant): string {
+  const window = Math.floor(toMillis(receivedAt) / 300_000);
+  return deriveDeliveryId(`${source}/${window}`, bytes);
+}
+
+function checkContentType(contentType: string, accepted: readonly RegExp[]): void {
+  const [essence = '', ...parameters] = contentType.toLowerCase().split(';');
+  const type = essence.trim();
+  const charset = parameters
+    .map((parameter) => /^\s*charset\s*=\s*"?([^"\s]+)"?\s*$/.exec(parameter)?.[1])
+    .find(Boolean);
+  const hint = 'Send JSON in UTF-8 with content-type: application/json.';
+  if (!accepted.some((pattern) => pattern.test(type)))
+    throw new MendgateError('Unsupported', `content-type: ${JSON.stringify(type.slice(0, 80))} is not supported`, hint);
+  if (charset !== undefined && !['utf-8', 'utf8', 'us-ascii'].includes(charset))
+    throw new MendgateError(
+      'Unsupported',
+      `content-type: charset ${JSON.stringify(charset.slice(0, 80))} is not supported`,
+      hint,
+    );
+}

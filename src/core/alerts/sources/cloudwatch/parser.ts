@@ -1,0 +1,165 @@
+import * as z from 'zod';
+import type { Alert, ParsedDelivery } from '../../../../contracts/alerts/alert.ts';
+import { MendgateError } from '../../../../contracts/common/errors.ts';
+import { normalizeLine, normalizeText } from '../../../../contracts/common/text.ts';
+import { alertLimits, normalizeLabels, parseAlertTime } from '../../normalize.ts';
+import { formatFieldPath, toValidationError } from '../../parse-json.ts';
+import type { SourceParser } from '../types.ts';
+import { AlarmMetrics, extractAlarmContext, mergeDimensions } from './dimensions.ts';
+import { unwrapSnsMessage } from './sns.ts';
+
+const StringMap = z.record(z.string(), z.string());
+
+/** The EventBridge event envelope. */
+const Envelope = z.object({
+  id: z.string().min(1).max(alertLimits.deliveryId).nullish(),
+  source: z.literal('aws.cloudwatch'),
+  'detail-type': z.string(),
+  account: z.string().nullish(),
+  region: z.string().nullish(),
+  resources: z.array(z.string()).nullish(),
+});
+
+/**
+ * A state change of a metric, metric math or composite alarm.
+ *
+ * @see CloudWatch User Guide, "Alarm events and EventBridge".
+ */
+const StateChange = z.object({
+  detail: z.object({
+    alarmName: z.string().min(1),
+    state: z.object({
+      value: z.enum(['ALARM', 'OK', 'INSUFFICIENT_DATA']),
+      reason: z.string().nullish(),
+      timestamp: z.string().nullish(),
+      actionsSuppressedBy: z.string().nullish(),
+    }),
+    previousState: z.object({ value: z.string().nullish(), timestamp: z.string().nullish() }).nullish(),
+    configuration: z
+      .object({ description: z.string().nullish(), alarmRule: z.string().nullish(), metrics: AlarmMetrics.nullish() })
+      .nullish(),
+    alarmTags: StringMap.nullish(),
+  }),
+});
+type Envelope = z.infer<typeof Envelope>;
+type StateChange = z.infer<typeof StateChange>['detail'];
+
+/**
+ * Event types that are ignored, with reasons. Unknown types are rejected, so that they become visible as dead letters.
+ */
+const ignoredEventTypes: Readonly<Record<string, string>> = {
+  'CloudWatch Alarm Configuration Change': 'the alarm was created, edited or deleted; its state did not change',
+  'CloudWatch Alarm Contributor State Change':
+    'one contributor changed state; the alarm state is reported in a separate event',
+};
+
+const hint =
+  'Send an unmodified EventBridge event (source aws.cloudwatch, no input transformer) or an SNS message. Correct the listed fields and retry.';
+
+/** Parses CloudWatch alarms delivered by EventBridge or SNS. */
+export const cloudwatch: SourceParser = {
+  // SNS sends JSON as text/plain.
+  contentTypes: [/^application\/json$/, /^application\/x-amz-json(-\d\.\d)?$/, /^text\/plain$/],
+  parse(payload, fallbackId): ParsedDelivery {
+    const snsMessage = unwrapSnsMessage(payload);
+    if (snsMessage === undefined) return parseEvent(payload, fallbackId);
+    const { deliveryId, event, type, reason } = snsMessage;
+    if (event === undefined) return { deliveryId, alerts: [], ignored: [{ item: normalizeLine(type, 120), reason }] };
+    return parseEvent(event, deliveryId);
+  },
+};
+
+function parseEvent(payload: unknown, fallbackId: string): ParsedDelivery {
+  const envelope = Envelope.safeParse(payload);
+  if (!envelope.success) throw toValidationError(envelope.error, hint);
+  const event = envelope.data;
+  const deliveryId = event.id?.toWellFormed() ?? fallbackId;
+  const type = event['detail-type'];
+  const item = normalizeLine(type, 120);
+  if (Object.hasOwn(ignoredEventTypes, type))
+    return { deliveryId, alerts: [], ignored: [{ item, reason: ignoredEventTypes[type] ?? '' }] };
+  if (type !== 'CloudWatch Alarm State Change')
+    throw new MendgateError('InvalidInput', `detail-type: ${JSON.stringify(item)} is not supported`, hint, {
+      fields: ['detail-type'],
+    });
+  const change = StateChange.safeParse(payload);
+  if (!change.success) throw toValidationError(change.error, hint);
+  const { detail } = change.data;
+  if (detail.state.value === 'INSUFFICIENT_DATA') {
+    const reason = 'INSUFFICIENT_DATA: the alarm is neither firing nor resolved';
+    return { deliveryId, alerts: [], ignored: [{ item: normalizeLine(detail.alarmName, 256), reason }] };
+  }
+  const { alert, dropped } = toAlert(event, detail);
+  const note = {
+    item: 'detail.configuration',
+    reason: `dropped ${dropped} labels over the limit of ${alertLimits.labels}`,
+  };
+  return { deliveryId, alerts: [alert], ignored: dropped > 0 ? [note] : [] };
+}
+
+function toAlert(event: Envelope, detail: StateChange): { alert: Alert; dropped: number } {
+  const { configuration, state } = detail;
+  const title = normalizeLine(detail.alarmName, alertLimits.title);
+  if (title === '')
+    throw new MendgateError(
+      'InvalidInput',
+      `${formatFieldPath(['detail', 'alarmName'])}: must contain a visible character`,
+      hint,
+      {
+        fields: ['detail.alarmName'],
+      },
+    );
+  const metrics = configuration?.metrics ?? [];
+  const dimensions = mergeDimensions(metrics);
+  const { labels, dropped } = normalizeLabels({
+    ...tagLabels(detail.alarmTags ?? {}),
+    ...dimensions,
+    ...optionalLabel('account', event.account),
+    ...optionalLabel('region', event.region),
+    ...optionalLabel('alarmRule', configuration?.alarmRule),
+    ...optionalLabel('actionsSuppressedBy', state.actionsSuppressedBy),
+    ...optionalLabel('metric', metrics.map((metric) => metric.metricStat?.metric.name).find(Boolean)),
+    ...optionalLabel('metricNamespace', metrics.map((metric) => metric.metricStat?.metric.namespace).find(Boolean)),
+  });
+  const texts = [configuration?.description ?? '', state.reason ?? ''].filter((text) => text.trim() !== '');
+  const description = normalizeText(texts.join('\n'), alertLimits.description);
+  // The timestamp of an OK state is the end of the alarm. The start is in the previous state.
+  const alarmState =
+    state.value === 'ALARM' ? state : detail.previousState?.value === 'ALARM' ? detail.previousState : undefined;
+  const startedAt = parseAlertTime(alarmState?.timestamp);
+  const arn = event.resources?.find((resource) => resource.includes(':alarm:'));
+  const syntheticId = `${event.account ?? ''}:${event.region ?? ''}:alarm:${detail.alarmName}`;
+  const link = buildConsoleLink(event.region, arn, detail.alarmName);
+  return {
+    alert: {
+      source: 'cloudwatch',
+      senderId: normalizeLine(arn ?? syntheticId, alertLimits.senderId),
+      status: state.value === 'ALARM' ? 'firing' : 'resolved',
+      title,
+      ...(description !== '' && { description }),
+      ...extractAlarmContext(dimensions, detail.alarmTags ?? {}),
+      ...(startedAt !== undefined && { startedAt }),
+      labels,
+      ...(link !== undefined && { link }),
+    },
+    dropped,
+  };
+}
+
+const optionalLabel = (name: string, value: string | null | undefined): Record<string, string> =>
+  typeof value === 'string' ? { [name]: value } : {};
+
+const tagLabels = (tags: Record<string, string>): Record<string, string> =>
+  Object.fromEntries(Object.entries(tags).map(([name, value]) => [`tag:${name}`, value]));
+
+/** Returns the alarm's AWS console URL. Only the commercial partition is supported. */
+function buildConsoleLink(
+  region: string | null | undefined,
+  arn: string | undefined,
+  alarm: string,
+): string | undefined {
+  if (typeof region !== 'string' || !/^[a-z]{2}(-[a-z]+)+-\d$/.test(region) || !arn?.startsWith('arn:aws:'))
+    return undefined;
+  const link = `https://${region}.console.aws.amazon.com/cloudwatch/home?region=${region}#alarmsV2:alarm/${encodeURIComponent(alarm.toWellFormed())}`;
+  return link.length <= alertLimits.link ? link : undefined;
+}

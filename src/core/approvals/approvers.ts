@@ -1,0 +1,67 @@
+import type { User } from '../../contracts/auth/user.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Attribution, Store } from '../ports.ts';
+import { indexes, keys } from '../store/keys.ts';
+import { iterateIndex, loadItem } from '../store/read.ts';
+import { parseItem, type Stored, schemas } from '../store/schemas.ts';
+import { deriveApprovalId } from './requests.ts';
+
+/** Whether the user has a role that can approve or reject plans. */
+export const canApprove = ({ roles }: User): boolean => roles.includes('approver') || roles.includes('owner');
+
+/**
+ * Reloads a user so that the decision's transaction can check their current role, which may have changed since sign-in.
+ *
+ * @throws MendgateError `Forbidden` if the user can no longer approve.
+ */
+export async function requireApprover(store: Pick<Store, 'get'>, { tenant, id }: User): Promise<Stored<User>> {
+  const stored = await loadItem(store, schemas.user, keys.user(tenant, id));
+  if (stored !== undefined && canApprove(stored.value)) return stored;
+  throw new MendgateError(
+    'Forbidden',
+    `${id} no longer has permission to approve or reject plans`,
+    'Ask an owner for the approver role.',
+  );
+}
+
+/** Lists the users who approved a request and still have permission to approve. Other approvals no longer count. */
+export async function listValidApprovers(
+  store: Pick<Store, 'get'>,
+  approvalRequest: ApprovalRequest,
+): Promise<Stored<User>[]> {
+  const users = await Promise.all(
+    approvalRequest.approvals.map((id) => loadItem(store, schemas.user, keys.user(approvalRequest.tenant, id))),
+  );
+  return users.filter((user) => user !== undefined).filter((user) => canApprove(user.value));
+}
+
+/**
+ * Lists a tenant's approvers for notifications. Uses an eventually consistent index, so it must not be used for
+ * authorization.
+ */
+export async function listApprovers(store: Pick<Store, 'queryIndex' | 'get'>, tenant: string): Promise<User[]> {
+  const approvers: User[] = [];
+  for await (const item of iterateIndex(store, { list: indexes.users(tenant), limit: 200 })) {
+    if (!canApprove(parseItem(schemas.user, item).value)) continue;
+    // The index may still list a user whose role was just revoked.
+    const current = (await loadItem(store, schemas.user, { pk: item.pk, sk: item.sk }))?.value;
+    if (current !== undefined && current.tenant === tenant && canApprove(current)) approvers.push(current);
+  }
+  return approvers;
+}
+
+/**
+ * Returns the session and approver that an execution or rollback is attributed to. The approver is the last user who
+ * approved, and is absent for auto-approved plans. The audit log lists all approvers.
+ */
+export async function getExecutionAttribution(store: Pick<Store, 'get'>, proposal: Proposal): Promise<Attribution> {
+  const { tenant, incident, id: session } = proposal;
+  const approvalRequest = await loadItem(
+    store,
+    schemas.approvalRequest,
+    keys.approvalRequest(tenant, incident, deriveApprovalId(session)),
+  );
+  const approver = approvalRequest?.value.status === 'approved' ? approvalRequest.value.approvals.at(-1) : undefined;
+  return { session, ...(approver !== undefined && { approver }) };
+}

@@ -1,0 +1,186 @@
+import type { DecisionRequest } from '../../contracts/api/approvals.ts';
+import type { User } from '../../contracts/auth/user.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ApprovalRequest, Decision, Proposal } from '../../contracts/remediation/remediation.ts';
+
+/**
+ * Answers an approver's question and returns the request to `pending`.
+ *
+ * @throws MendgateError `Conflict` if there is no open question or the request has expired.
+ */
+export function applyAnswer(options: {
+  approvalRequest: ApprovalRequest;
+  message: string;
+  by: string;
+  now: string;
+}): ApprovalRequest & { question: string } {
+  const { approvalRequest, message, by, now } = options;
+  const { question } = approvalRequest;
+  if (approvalRequest.status !== 'info_needed' || question === undefined)
+    throw new MendgateError(
+      'Conflict',
+      approvalRequest.status === 'pending'
+        ? 'there is no open question about this plan'
+        : `this approval request is ${approvalRequest.status}`,
+      'Nothing was changed. Run `mendgate incidents show` to see the current status.',
+      { approvalStatus: approvalRequest.status },
+    );
+  if (approvalRequest.expiresAt <= now)
+    throw new MendgateError(
+      'Conflict',
+      `this approval request expired at ${approvalRequest.expiresAt}`,
+      'Nothing was changed.',
+      {
+        approvalStatus: 'expired',
+      },
+    );
+  return { ...approvalRequest, question, status: 'pending', response: { by, message, at: now } };
+}
+
+/**
+ * Asserts that a request is open and matches the plan that the user reviewed.
+ *
+ * @throws MendgateError `Conflict` if it is closed or expired, or `PreconditionFailed` if the plan changed.
+ */
+function assertDecidable(options: {
+  approvalRequest: ApprovalRequest;
+  proposal: Proposal;
+  /** The hash of the plan that the user reviewed. */
+  planHash: string;
+  now: string;
+}): void {
+  const { approvalRequest, proposal, planHash, now } = options;
+  if (approvalRequest.status !== 'pending' && approvalRequest.status !== 'info_needed')
+    throw new MendgateError(
+      'Conflict',
+      `already decided: this approval request is ${approvalRequest.status}`,
+      'Nothing was changed. Run `mendgate incidents show` to see the outcome.',
+      { approvalStatus: approvalRequest.status },
+    );
+  if (approvalRequest.expiresAt <= now)
+    throw new MendgateError(
+      'Conflict',
+      `this approval request expired at ${approvalRequest.expiresAt}`,
+      'Nothing was changed. An expired request cannot be approved, and the incident is escalated.',
+      { approvalStatus: 'expired' },
+    );
+  if (planHash !== approvalRequest.planHash || planHash !== proposal.planHash)
+    throw new MendgateError(
+      'PreconditionFailed',
+      'the plan has changed since you reviewed it',
+      'Review the current plan and decide again.',
+      {
+        planHash: approvalRequest.planHash,
+      },
+    );
+}
+
+/**
+ * Marks a request as superseded by an alternative action, which gets its own dry run and approval request.
+ *
+ * @throws MendgateError `InvalidInput` if the action is not one of the proposal's alternatives.
+ * @see assertDecidable for the other errors.
+ */
+export function selectAlternative(options: {
+  approvalRequest: ApprovalRequest;
+  proposal: Proposal;
+  planHash: string;
+  action: string;
+  by: string;
+  now: string;
+}): ApprovalRequest {
+  const { approvalRequest, proposal, action, by, now } = options;
+  assertDecidable(options);
+  const alternatives = (proposal.alternatives ?? []).map((item) => item.action.id);
+  if (!alternatives.includes(action))
+    throw new MendgateError(
+      'InvalidInput',
+      `${action} is not an alternative to this plan`,
+      alternatives.length === 0
+        ? 'This plan has no alternatives. Approve it, reject it or ask a question.'
+        : `Choose one of these: ${alternatives.join(', ')}.`,
+    );
+  return { ...approvalRequest, status: 'superseded', selectedAlternative: { action, by, at: now } };
+}
+
+/**
+ * Applies a user's decision to an approval request. A user who has approved can still reject or ask a question while
+ * the request is open.
+ *
+ * @throws MendgateError `Forbidden` if the decision names another user; `Conflict` for a second approval by the same
+ * user, or an approval while the kill switch is on.
+ * @see assertDecidable for the other errors.
+ */
+export function applyDecision(options: {
+  approvalRequest: ApprovalRequest;
+  proposal: Proposal;
+  request: DecisionRequest;
+  user: User;
+  id: string;
+  now: string;
+  /** Whether the kill switch is on. */
+  stopped: boolean;
+}): { approvalRequest: ApprovalRequest; decision: Decision } {
+  const { approvalRequest, proposal, request, user, now, stopped } = options;
+  if (request.by !== undefined && request.by !== user.id)
+    throw new MendgateError(
+      'Forbidden',
+      `you are signed in as ${user.id}, but the request specifies ${request.by}`,
+      'Decisions are recorded for the signed-in user. Omit the user name.',
+    );
+  assertDecidable({ approvalRequest, proposal, planHash: request.planHash, now });
+  if (stopped && request.verdict === 'approved')
+    throw new MendgateError(
+      'Conflict',
+      'the kill switch is on, so plans cannot be approved',
+      'The request is still pending. Run `mendgate resume` first, or reject the plan.',
+    );
+  if (request.verdict === 'approved' && approvalRequest.approvals.includes(user.id))
+    throw new MendgateError(
+      'Conflict',
+      'you have already approved this plan',
+      'A different user must give the remaining approval.',
+    );
+  const approvals =
+    request.verdict === 'approved' ? [...approvalRequest.approvals, user.id] : approvalRequest.approvals;
+  const decision: Decision = {
+    id: options.id,
+    approvalRequest: approvalRequest.id,
+    by: user.id,
+    verdict: request.verdict,
+    planHash: request.planHash,
+    ...(request.reason !== undefined && { reason: request.reason }),
+    at: now,
+  };
+  return {
+    approvalRequest: {
+      ...clearPreviousAnswer(approvalRequest, request),
+      approvals,
+      ...getNextStatus(request, approvals.length, approvalRequest),
+    },
+    decision,
+  };
+}
+
+/** Removes the previous answer when a new question is asked. */
+function clearPreviousAnswer(approvalRequest: ApprovalRequest, request: DecisionRequest): ApprovalRequest {
+  if (request.verdict !== 'need_more_info') return approvalRequest;
+  const { response: _answer, ...rest } = approvalRequest;
+  return rest;
+}
+
+/** A question keeps the request open and does not block a later approval or rejection. */
+function getNextStatus(
+  request: DecisionRequest,
+  approvals: number,
+  approvalRequest: ApprovalRequest,
+): Pick<ApprovalRequest, 'status' | 'question'> {
+  switch (request.verdict) {
+    case 'rejected':
+      return { status: 'rejected' };
+    case 'need_more_info':
+      return { status: 'info_needed', question: request.reason };
+    case 'approved':
+      return { status: approvals >= approvalRequest.requiredApprovals ? 'approved' : 'pending' };
+  }
+}

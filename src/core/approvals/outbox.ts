@@ -1,0 +1,116 @@
+import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { OutboxRow } from '../../contracts/store/items.ts';
+import type { Store, Write } from '../ports.ts';
+import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { loadItem, loadItems } from '../store/read.ts';
+import { createItem, deleteItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { deriveCallbackId, deriveNotificationId } from './requests.ts';
+
+type ApprovalRef = Pick<ApprovalRequest, 'tenant' | 'incident' | 'id'>;
+
+const buildNotificationRow = ({ tenant, incident, id }: ApprovalRef, now: string): OutboxRow => ({
+  kind: 'notify',
+  id: deriveNotificationId(id),
+  tenant,
+  incident,
+  at: now,
+  approvalRequest: id,
+});
+
+/** Builds the outbox write that emails approvers. Include it in the transaction that opens the request. */
+export const queueApprovalEmails = (approvalRequest: ApprovalRef, now: string): Write =>
+  createItem(
+    schemas.outbox,
+    keys.outbox(approvalRequest.tenant, approvalRequest.incident, deriveNotificationId(approvalRequest.id)),
+    buildNotificationRow(approvalRequest, now),
+  );
+
+/**
+ * Builds the outbox writes for a request that has ended or been renewed. Earlier recipients get the outcome, and new
+ * approvers get a renewed request.
+ *
+ * @returns No writes if no email was ever sent, such as when email is not configured.
+ */
+export async function queueFollowUpEmails(
+  store: Pick<Store, 'get' | 'query'>,
+  approvalRequest: ApprovalRef,
+  now: string,
+  reason: 'ended' | 'renewed',
+): Promise<Write[]> {
+  const { tenant, incident, id } = approvalRequest;
+  const key = keys.outbox(tenant, incident, deriveNotificationId(id));
+  const row = await loadItem(store, schemas.outbox, key);
+  // The existing row is for a request that has now ended. Replacing it resets the backoff.
+  if (row !== undefined)
+    return reason === 'ended' ? [updateItem(schemas.outbox, row, buildNotificationRow(approvalRequest, now))] : [];
+  const notifications = await store.query({
+    pk: incidentPartition(tenant, incident),
+    prefix: prefixes.notification(id),
+    limit: 1,
+  });
+  return notifications.items.length > 0
+    ? [createItem(schemas.outbox, key, buildNotificationRow(approvalRequest, now))]
+    : [];
+}
+
+/**
+ * Builds callbacks that make waiting workflows revalidate their plans after an incident's last alert resolves.
+ *
+ * @returns No writes while any alert other than `except` is firing.
+ */
+export async function queueRecheckCallbacks(
+  store: Store,
+  options: { tenant: string; incident: string; except: string; now: string },
+): Promise<Write[]> {
+  const { tenant, incident, except, now } = options;
+  const pk = incidentPartition(tenant, incident);
+  const alerts = await loadItems(store, schemas.alert, pk, prefixes.alert);
+  if (alerts.some(({ value }) => value.id !== except && value.resolvedAt === undefined)) return [];
+  const approvalRequests = await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest);
+  return Promise.all(
+    approvalRequests
+      .filter(({ value }) => value.status === 'pending' || value.status === 'info_needed')
+      .map(async ({ value }) => {
+        const id = deriveCallbackId(value.id);
+        const key = keys.outbox(tenant, incident, id);
+        const row: OutboxRow = { kind: 'callback', id, tenant, incident, at: now, approvalRequest: value.id };
+        return upsertItem(schemas.outbox, key, await loadItem(store, schemas.outbox, key), row);
+      }),
+  );
+}
+
+/**
+ * Builds the writes that withdraw open approval requests and delete their callbacks after the workflow has ended, so
+ * that a plan that cannot run cannot be approved. Covers the whole incident unless `remediation` is set.
+ */
+export async function withdrawApprovalRequests(
+  store: Store,
+  { tenant, incident, remediation, now }: { tenant: string; incident: string; remediation?: string; now: string },
+): Promise<Write[]> {
+  const approvalRequests = await loadItems(
+    store,
+    schemas.approvalRequest,
+    incidentPartition(tenant, incident),
+    prefixes.approvalRequest,
+  );
+  const open = approvalRequests.filter(
+    ({ value }) => !value.acknowledged && (remediation === undefined || value.remediation === remediation),
+  );
+  const writes = await Promise.all(
+    open.map(async (approvalRequest) => {
+      const isOpen = approvalRequest.value.status === 'pending' || approvalRequest.value.status === 'info_needed';
+      const status = isOpen ? ('withdrawn' as const) : approvalRequest.value.status;
+      const callback = await loadItem(
+        store,
+        schemas.outbox,
+        keys.outbox(tenant, incident, deriveCallbackId(approvalRequest.value.id)),
+      );
+      return [
+        updateItem(schemas.approvalRequest, approvalRequest, { ...approvalRequest.value, status, acknowledged: true }),
+        ...(callback ? [deleteItem(callback)] : []),
+        ...(isOpen ? await queueFollowUpEmails(store, approvalRequest.value, now, 'ended') : []),
+      ];
+    }),
+  );
+  return writes.flat();
+}

@@ -1,0 +1,62 @@
+import { sha256 } from '@noble/hashes/sha2.js';
+import { utf8ToBytes } from '@noble/hashes/utils.js';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { Store } from '../ports.ts';
+import { deriveId } from '../store/hash.ts';
+import { indexes, keys } from '../store/keys.ts';
+import { iterateIndex, requireItem } from '../store/read.ts';
+import { parseItem, type Stored, schemas } from '../store/schemas.ts';
+
+/** Excludes vowels and similar-looking characters, so codes are easy to read and do not spell words. */
+const alphabet = 'bcdfghjkmnpqrstvwxz23456789';
+
+/** Derives a five-character code for referring to an approval request. It is not a credential. */
+export function deriveShortCode(id: string): string {
+  return [...sha256(utf8ToBytes(id)).slice(0, 5)].map((byte) => alphabet[byte % alphabet.length]).join('');
+}
+
+/**
+ * Lists a tenant's open approval requests. Uses an eventually consistent index, so reload a request before deciding on
+ * it.
+ */
+export async function listPendingApprovals(store: Store, tenant: string): Promise<ApprovalRequest[]> {
+  const approvalRequests: ApprovalRequest[] = [];
+  for await (const item of iterateIndex(store, { list: indexes.approvalRequests(tenant), limit: 200 }))
+    approvalRequests.push(parseItem(schemas.approvalRequest, item).value);
+  return approvalRequests;
+}
+
+/** Returns the public name of an approval request. It includes the incident id, so a lookup needs no index. */
+export const formatApprovalName = (approvalRequest: Pick<ApprovalRequest, 'incident' | 'id'>): string =>
+  `${approvalRequest.incident}.${approvalRequest.id}`;
+
+/**
+ * Loads an approval request by its public name.
+ *
+ * @throws MendgateError `NotFound` if the name is invalid or unknown.
+ */
+export async function getApprovalRequest(store: Store, tenant: string, name: string): Promise<Stored<ApprovalRequest>> {
+  const [incident, id, extra] = name.split('.');
+  if (incident === undefined || id === undefined || extra !== undefined)
+    throw new MendgateError(
+      'NotFound',
+      `${name} is not a valid approval request name`,
+      'Use the format INCIDENT.REQUEST. Run `mendgate approvals list` to see pending requests.',
+    );
+  return requireItem(
+    store,
+    schemas.approvalRequest,
+    keys.approvalRequest(tenant, incident, id),
+    `approval request ${name}`,
+  );
+}
+
+/** Derives the id of a proposal's only approval request. */
+export const deriveApprovalId = (proposal: string): string => deriveId(proposal, 'approvalRequest');
+/** Derives the id of the outbox row that sends an approval request's emails. */
+export const deriveNotificationId = (approvalId: string): string => deriveId(approvalId, 'notify');
+/**
+ * Derives the id of the outbox row that resumes an approval request's workflow. The row is rewritten to redeliver it.
+ */
+export const deriveCallbackId = (approvalId: string): string => deriveId(approvalId, 'callback');

@@ -1,0 +1,255 @@
+import {
+  type AlternativeRequest,
+  type AlternativeResponse,
+  type BatchDecisionRequest,
+  type BatchDecisionResponse,
+  type DecisionRequest,
+  type DecisionResponse,
+  SkippableErrorCode,
+} from '../../contracts/api/approvals.ts';
+import type { User } from '../../contracts/auth/user.ts';
+import { toMendgateError } from '../../contracts/common/errors.ts';
+import type { Json } from '../../contracts/common/json.ts';
+import type { OutboxRow } from '../../contracts/store/items.ts';
+import { isKillSwitchOn } from '../policy/kill-switch.ts';
+import type { Ports } from '../ports.ts';
+import { commit } from '../store/commit.ts';
+import { deriveId, hashJson } from '../store/hash.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem, requireItem } from '../store/read.ts';
+import { checkUnchanged, createItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { listValidApprovers, requireApprover } from './approvers.ts';
+import { applyDecision, selectAlternative } from './decisions.ts';
+import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
+import { buildNotificationUpdate, getNotificationKey } from './notification-records.ts';
+import { queueFollowUpEmails } from './outbox.ts';
+import { deriveCallbackId, formatApprovalName, getApprovalRequest } from './requests.ts';
+
+/**
+ * Submits a user's decision on an approval request.
+ *
+ * One transaction checks the request and the user's role, stores the decision and audit entry, queues the workflow
+ * callback and marks any email link as used. If two users decide concurrently, the second gets a conflict.
+ *
+ * @param options - `key` is an optional idempotency key.
+ */
+export async function submitDecision(
+  { store, clock, secrets }: Pick<Ports, 'store' | 'clock' | 'secrets'>,
+  options: { user: User; name: string; request: DecisionRequest; key: string | undefined },
+): Promise<DecisionResponse> {
+  const { user, name, request, key } = options;
+  const { tenant } = user;
+  const { incident } = (await getApprovalRequest(store, tenant, name)).value;
+  const signingKeys = request.link === undefined ? [] : await secrets.read(linkSecretName);
+  // Include the request body, so that a rejection that reuses an approval's key does not get the cached response.
+  const receipt =
+    key === undefined
+      ? {}
+      : { receipt: deriveId('decide', user.id, name, key, hashJson(JSON.parse(JSON.stringify(request)) as Json)) };
+  return commit<DecisionResponse>(store, { tenant, incident, ...receipt }, async () => {
+    const now = clock.now();
+    const storedUser = await requireApprover(store, user);
+    const approvalRequest = await getApprovalRequest(store, tenant, name);
+    const proposal = await requireItem(
+      store,
+      schemas.proposal,
+      keys.proposal(tenant, incident, approvalRequest.value.proposal),
+      `proposal ${approvalRequest.value.proposal}`,
+    );
+    const notification =
+      request.link === undefined
+        ? undefined
+        : await loadItem(store, schemas.notification, getNotificationKey(approvalRequest.value, user.id));
+    if (request.link !== undefined)
+      validateApprovalLink(parseApprovalLink(request.link, signingKeys, now), {
+        approvalRequest: approvalRequest.value,
+        user,
+        notification: notification?.value,
+      });
+    // A user can approve or reject once per request, but can ask several questions.
+    const id = deriveId(
+      approvalRequest.value.id,
+      user.id,
+      request.verdict === 'need_more_info' ? `question ${approvalRequest.rev}` : request.verdict,
+    );
+    const killSwitchOn = await isKillSwitchOn(store, tenant);
+    const approvers = await listValidApprovers(store, approvalRequest.value);
+    const decided = applyDecision({
+      approvalRequest: { ...approvalRequest.value, approvals: approvers.map((approver) => approver.value.id) },
+      proposal: proposal.value,
+      request,
+      user,
+      id,
+      now,
+      stopped: killSwitchOn,
+    });
+    const ended = decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected';
+    const callback: OutboxRow = {
+      kind: 'callback',
+      id: deriveCallbackId(approvalRequest.value.id),
+      tenant,
+      incident,
+      at: now,
+      approvalRequest: approvalRequest.value.id,
+    };
+    const outboxKey = keys.outbox(tenant, incident, callback.id);
+    const status =
+      decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected'
+        ? decided.approvalRequest.status
+        : proposal.value.status;
+    return {
+      output: {
+        approvalRequest: formatApprovalName(approvalRequest.value),
+        status: decided.approvalRequest.status,
+        approvals: decided.approvalRequest.approvals.length,
+        requiredApprovals: decided.approvalRequest.requiredApprovals,
+        by: user.id,
+      },
+      writes: [
+        checkUnchanged(storedUser),
+        // The current user may have approved earlier, and a transaction cannot include an item twice.
+        ...approvers.filter((approver) => approver.value.id !== user.id).map(checkUnchanged),
+        updateItem(schemas.approvalRequest, approvalRequest, decided.approvalRequest),
+        createItem(schemas.decision, keys.decision(tenant, incident, id), decided.decision),
+        ...(status === proposal.value.status
+          ? []
+          : [updateItem(schemas.proposal, proposal, { ...proposal.value, status })]),
+        ...(ended
+          ? [upsertItem(schemas.outbox, outboxKey, await loadItem(store, schemas.outbox, outboxKey), callback)]
+          : []),
+        ...(ended ? await queueFollowUpEmails(store, approvalRequest.value, now, 'ended') : []),
+        ...(request.link === undefined
+          ? []
+          : [buildNotificationUpdate(approvalRequest.value, user.id, notification, { usedAt: now })]),
+      ],
+      log: [
+        {
+          at: now,
+          actor: { kind: 'user', id: user.id },
+          event: 'decision_made',
+          subject: approvalRequest.value.id,
+          detail: {
+            proposal: proposal.value.id,
+            verdict: request.verdict,
+            planHash: request.planHash,
+            reason: request.reason ?? '',
+            status: decided.approvalRequest.status,
+            ...(request.link !== undefined && { by: 'link' }),
+          },
+        },
+      ],
+    };
+  });
+}
+
+/**
+ * Submits one user's decision on several approval requests, each in its own transaction. Requests that were already
+ * decided or whose plan changed are skipped and reported. Requests that need more approvals stay pending.
+ *
+ * @throws MendgateError `NotFound` if the incident does not exist.
+ */
+export async function submitBatchDecision(
+  ports: Pick<Ports, 'store' | 'clock' | 'secrets'>,
+  { user, incident, request }: { user: User; incident: string; request: BatchDecisionRequest },
+): Promise<BatchDecisionResponse> {
+  const { store, clock } = ports;
+  const { tenant } = user;
+  await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
+  const { verdict, reason } = request;
+  const decided: BatchDecisionResponse['decided'] = [];
+  const skipped: BatchDecisionResponse['skipped'] = [];
+  for (const { approvalRequest, planHash } of request.approvalRequests) {
+    if (!approvalRequest.startsWith(`${incident}.`)) {
+      skipped.push({
+        approvalRequest,
+        code: 'NotFound',
+        reason: `the approval request does not belong to incident ${incident}`,
+      });
+      continue;
+    }
+    try {
+      const decision = { verdict, planHash, ...(reason !== undefined && { reason }) };
+      decided.push(await submitDecision(ports, { user, name: approvalRequest, request: decision, key: undefined }));
+    } catch (thrown) {
+      const error = toMendgateError(thrown);
+      const code = SkippableErrorCode.safeParse(error.code);
+      // Any other error aborts the batch. Earlier decisions are kept, so the request can be retried.
+      if (!code.success) throw thrown;
+      skipped.push({ approvalRequest, code: code.data, reason: error.message });
+    }
+  }
+  if (decided.length === 0) return { decided, skipped };
+  return commit<BatchDecisionResponse>(store, { tenant, incident }, async () => ({
+    output: { decided, skipped },
+    writes: [],
+    log: [
+      {
+        at: clock.now(),
+        actor: { kind: 'user', id: user.id },
+        event: verdict === 'approved' ? 'batch_approved' : 'batch_rejected',
+        subject: incident,
+        detail: {
+          count: decided.length,
+          approvalRequests: decided.map(({ approvalRequest }) => approvalRequest),
+          reason: reason ?? '',
+        },
+      },
+    ],
+  }));
+}
+
+/**
+ * Supersedes an approval request and resumes the workflow to plan the selected alternative.
+ *
+ * @param options - `key` is an optional idempotency key.
+ */
+export async function submitAlternative(
+  { store, clock }: Pick<Ports, 'store' | 'clock'>,
+  options: { user: User; name: string; request: AlternativeRequest; key: string | undefined },
+): Promise<AlternativeResponse> {
+  const { user, name, request, key } = options;
+  const { tenant } = user;
+  const { incident } = (await getApprovalRequest(store, tenant, name)).value;
+  const receipt = key === undefined ? {} : { receipt: deriveId('fix', user.id, name, key, hashJson(request)) };
+  return commit<AlternativeResponse>(store, { tenant, incident, ...receipt }, async () => {
+    const now = clock.now();
+    const storedUser = await requireApprover(store, user);
+    const approvalRequest = await getApprovalRequest(store, tenant, name);
+    const { proposal: id } = approvalRequest.value;
+    const proposal = await requireItem(store, schemas.proposal, keys.proposal(tenant, incident, id), `proposal ${id}`);
+    const next = selectAlternative({
+      approvalRequest: approvalRequest.value,
+      proposal: proposal.value,
+      ...request,
+      by: user.id,
+      now,
+    });
+    const callback: OutboxRow = {
+      kind: 'callback',
+      id: deriveCallbackId(next.id),
+      tenant,
+      incident,
+      at: now,
+      approvalRequest: next.id,
+    };
+    const outboxKey = keys.outbox(tenant, incident, callback.id);
+    return {
+      output: { approvalRequest: formatApprovalName(next), action: request.action, by: user.id },
+      writes: [
+        checkUnchanged(storedUser),
+        updateItem(schemas.approvalRequest, approvalRequest, next),
+        upsertItem(schemas.outbox, outboxKey, await loadItem(store, schemas.outbox, outboxKey), callback),
+        ...(await queueFollowUpEmails(store, approvalRequest.value, now, 'ended')),
+      ],
+      log: [
+        {
+          at: now,
+          actor: { kind: 'user', id: user.id },
+          event: 'alternative_selected',
+          subject: next.id,
+          detail: { proposal: id, planHash: request.planHash, action: request.action },
+        },
+      ],
+    };
+  });
+}

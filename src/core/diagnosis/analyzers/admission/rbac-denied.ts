@@ -1,0 +1,70 @@
+import { createFinding } from '../../model/finding.ts';
+import { findLineInUnhealthyPods, findLogLine, type MatchedLogLine } from '../../model/logs/search.ts';
+import { getLogSignals } from '../../model/logs/workload-signals.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+
+/** The API server's RBAC error. Client libraries log it verbatim. */
+const RBAC_ERROR =
+  /system:serviceaccount:(?<namespace>[a-z0-9-]{1,63}):(?<account>[a-z0-9.-]{1,253})"? cannot (?<verb>[a-z*]{2,20}) (?:resource )?"?(?<resource>[\w./-]{1,100})"?(?: in API group "(?<group>[\w.-]{0,100})")?(?<where> in the namespace "(?<in>[\w-]{1,63})"| at the cluster scope)?/;
+
+const SERVICE_ACCOUNT_PREFIX = 'system:serviceaccount:';
+
+/** Detects RBAC errors for a ServiceAccount in a workload's logs. */
+export const rbacDenied: Analyzer & { id: 'workload.rbac-denied' } = {
+  id: 'workload.rbac-denied',
+  title: 'Forbidden: ServiceAccount lacks an RBAC permission',
+  version: 1,
+  failureModes: [64],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod'],
+  recommendations: ['role.grant'],
+  analyze: forWorkload((cluster, view) => {
+    const match =
+      findLineInUnhealthyPods(cluster, view, SERVICE_ACCOUNT_PREFIX, RBAC_ERROR) ?? findInReadyPods(cluster, view);
+    if (match === undefined) return { is: 'healthy' };
+    const { account, verb, resource, group } = match.groups;
+    const scope = match.groups.in === undefined ? 'cluster-wide' : `in namespace ${match.groups.in}`;
+    const qualifiedResource = `${resource}${group ? `.${group}` : ''}`;
+    return createFinding(rbacDenied, cluster, {
+      view,
+      container: match.query.container,
+      confidence: view.problems.length > 0 ? 0.92 : 0.74,
+      evidence: [{ from: match.from, message: match.line }],
+      facts: { account: account ?? '', verb: verb ?? '', resource: qualifiedResource },
+      recommendations: [
+        {
+          id: 'role.grant',
+          message: `Allow ServiceAccount ${account} to ${verb} ${qualifiedResource} ${scope}: add a minimal Role or restore its previous binding`,
+        },
+      ],
+      pods: view.pods.filter((pod) => pod.metadata.name === match.query.pod),
+    });
+  }),
+};
+
+const RECENT_SECONDS = 1800;
+const MIN_COUNT_AT_LOG_END = 2;
+const MIN_COUNT_WITHOUT_TIMESTAMPS = 10;
+/** Controllers that lack a permission often stay ready and retry indefinitely. */
+function findInReadyPods(cluster: ClusterState, view: WorkloadView): MatchedLogLine | undefined {
+  if (view.problems.length > 0) return undefined;
+  const denial = getLogSignals(cluster, view, { kinds: ['access-denied'], healthy: true }).signals.find(
+    ({ persistent, finalLevel, lastSeen, count, user }) =>
+      (persistent || (finalLevel === 'error' && count >= MIN_COUNT_AT_LOG_END && lastSeen !== undefined)) &&
+      user?.startsWith(SERVICE_ACCOUNT_PREFIX) &&
+      (lastSeen === undefined
+        ? count >= MIN_COUNT_WITHOUT_TIMESTAMPS
+        : (ageSeconds(lastSeen, cluster.at) ?? 0) < RECENT_SECONDS),
+  );
+  if (denial === undefined) return undefined;
+  const { pod, container } = denial;
+  return findLogLine(
+    cluster,
+    [{ namespace: view.namespace ?? '', pod, container, previous: false }],
+    SERVICE_ACCOUNT_PREFIX,
+    RBAC_ERROR,
+  );
+}

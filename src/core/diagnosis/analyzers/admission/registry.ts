@@ -1,0 +1,32 @@
+import type { Analyzer } from '../../model/types.ts';
+import { apiBackendScaledToZero } from './api-backend-scaled-to-zero.ts';
+import { apiMissing } from './api-missing.ts';
+import { deniedByPolicy, podSecurityViolation, podsRejected } from './pods-rejected.ts';
+import { quotaExceeded } from './quota-exceeded.ts';
+import { quotaNearlyFull } from './quota-nearly-full.ts';
+import { quotaObjectCount } from './quota-object-count.ts';
+import { quotaTooSmall } from './quota-too-small.ts';
+import { rbacDenied } from './rbac-denied.ts';
+import { outsideLimitRange, resourcesRequired } from './resource-requirements.ts';
+import { serviceAccountMissing, tokenNotMounted } from './service-account.ts';
+import { webhookCallFailed, webhookUnreachable } from './webhooks.ts';
+
+/** Analyzers for requests that the API server rejects: quotas, policies, webhooks, RBAC and missing APIs. */
+export const admissionAnalyzers: readonly Analyzer[] = [
+  tokenNotMounted,
+  apiBackendScaledToZero,
+  apiMissing,
+  quotaObjectCount,
+  rbacDenied,
+  quotaExceeded,
+  quotaTooSmall,
+  quotaNearlyFull,
+  resourcesRequired,
+  outsideLimitRange,
+  serviceAccountMissing,
+  podSecurityViolation,
+  deniedByPolicy,
+  webhookUnreachable,
+  webhookCallFailed,
+  podsRejected,
+];

@@ -1,0 +1,92 @@
+import { findContainer } from '../../model/configuration/environment.ts';
+import { createFinding, type Evidence, formatPodRef, type Recommendation } from '../../model/finding.ts';
+import { findLastLoggedError } from '../../model/pods/log-tail.ts';
+import { findLoggedFailure, type LoggedFailure } from '../../model/pods/logged-failure.ts';
+import { getRecentTermination } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { type ApplicationErrorRule, applicationErrorRules, buildErrorContext } from './application-error-rules.ts';
+import { isHealthyOnOtherNodes } from './failing-on-some-nodes.ts';
+import { findReadyPodFailure } from './ready-pod-errors.ts';
+
+/** Analyzers for errors in application logs. Only the most specific error of a workload is reported. */
+export const applicationErrorAnalyzers: readonly Analyzer[] = applicationErrorRules.map(createAnalyzer);
+
+function createAnalyzer(rule: ApplicationErrorRule): Analyzer {
+  const analyzer: Analyzer = {
+    id: rule.id,
+    title: rule.title,
+    version: 1,
+    ...(rule.category === undefined ? {} : { category: rule.category }),
+    failureModes: rule.failureModes,
+    kinds: workloadKinds,
+    requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    recommendations: rule.recommendations,
+    analyze: (cluster, candidate) =>
+      forWorkload((cluster, view) => {
+        const isHealthy = view.problems.length === 0;
+        // The same template works on other nodes, so it is not the cause.
+        if (isHealthyOnOtherNodes(view)) return { is: 'healthy' };
+        const { failure: recognized, unknown } = isHealthy
+          ? findReadyPodFailure(cluster, candidate, view)
+          : findLoggedFailure(cluster, view);
+        const failure =
+          recognized ?? (rule.signal === 'crashed' && !isHealthy ? findLastLoggedError(cluster, view) : undefined);
+        if (failure === undefined) return unknown ?? { is: 'healthy' };
+        const lastGood = findLastGoodRevision(view.earlier);
+        // If an earlier revision worked, `badRevision` is more useful than a generic crash finding.
+        const applies =
+          rule.signal === failure.signal.kind || (lastGood === undefined && isUnnamedVariableError(rule, failure));
+        if (!applies || (rule.category === 'symptom' && lastGood !== undefined)) return { is: 'healthy' };
+        const { podContainer, signal, exited } = failure;
+        const context = buildErrorContext(
+          failure,
+          view,
+          findContainer(view.template, podContainer.spec.name) ?? podContainer.spec,
+        );
+        const isCorroborated = rule.isCorroborated?.(context) === true;
+        const termination = getRecentTermination(podContainer.status, cluster.at);
+        const state: Evidence = {
+          from: formatPodRef(podContainer.pod),
+          message: `container ${podContainer.spec.name}: ${isHealthy ? 'ready' : termination === undefined ? 'running, not ready' : `exit ${termination.exitCode}`}, ${podContainer.status.restartCount} restarts`,
+        };
+        const rollback: Recommendation[] =
+          lastGood === undefined || !rule.recommendations.includes('workload.roll-back')
+            ? []
+            : [
+                {
+                  id: 'workload.roll-back',
+                  message: `Or roll back to revision ${lastGood.number}, the last working revision`,
+                },
+              ];
+        return createFinding(analyzer, cluster, {
+          view,
+          container: podContainer.spec.name,
+          confidence:
+            (rule.category === 'symptom' ? 0.55 : exited ? 0.84 : isHealthy ? 0.62 : 0.7) + (isCorroborated ? 0.07 : 0),
+          evidence: [state, { from: signal.from, message: signal.line }],
+          facts: { container: podContainer.spec.name, ...pickStableFacts(signal) },
+          recommendations: [...rule.recommend(context), ...rollback],
+          pods: isHealthy ? [podContainer.pod] : view.problems.map(({ pod }) => pod),
+          ...(rule.findRootCauses !== undefined && { causedBy: rule.findRootCauses(context, cluster) }),
+        });
+      })(cluster, candidate),
+  };
+  return analyzer;
+}
+
+/** A missing variable that cannot be identified is reported as invalid configuration. */
+const isUnnamedVariableError = (rule: ApplicationErrorRule, { signal }: LoggedFailure): boolean =>
+  rule.signal === 'configuration-invalid' && signal.kind === 'variable-missing' && signal.name === undefined;
+
+/** Omits values that change on every start, such as temporary paths, addresses and process IDs. */
+function pickStableFacts({ path, name, port }: LoggedFailure['signal']): Record<string, string | number> {
+  const isVolatile = (text: string) => /\d{5}|[0-9a-f]{8}|^\/tmp\//i.test(text);
+  return {
+    ...(path === undefined || isVolatile(path) ? {} : { path }),
+    ...(name === undefined || isVolatile(name) ? {} : { name }),
+    ...(port === undefined ? {} : { port }),
+  };
+}

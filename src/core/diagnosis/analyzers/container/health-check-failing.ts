@@ -1,0 +1,70 @@
+import { createFinding, formatPodRef } from '../../model/finding.ts';
+import { findWorkloadsInLogTail } from '../../model/pods/log-tail.ts';
+import { listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
+import { listProbeFailures, type ProbeName } from '../../model/probes/container-probes.ts';
+import type { Analyzer, UnknownResult } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+
+/** Failures in which the probe reached the application and got an unhealthy response or timed out. */
+const UNHEALTHY_RESPONSE =
+  /statuscode: 5\d\d\b|service unhealthy|NOT_SERVING|while awaiting headers|command .{1,300} timed out|health rpc did not complete/i;
+
+/** Whether an exec probe such as `pg_isready` ran and failed, as opposed to the runtime failing to run it. */
+const isExecProbeResult = ({ spec }: PodContainer, probe: ProbeName, message: string): boolean =>
+  spec[probe]?.exec !== undefined && !/rpc error|exec failed|container (?:is )?not (?:running|created)/i.test(message);
+
+/** Reports a correctly configured probe that keeps failing. The cause is in the application or a dependency. */
+export const healthCheckFailing: Analyzer & { id: 'pod.health-check-failing' } = {
+  id: 'pod.health-check-failing',
+  title: 'Unhealthy: health check fails or times out',
+  version: 1,
+  category: 'symptom',
+  failureModes: [8, 9],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['escalate', 'workload.set-probe'],
+  analyze: forWorkload((cluster, view) => {
+    let gap: UnknownResult | undefined;
+    for (const podContainer of view.problems.flatMap(({ pod }) => listContainers(pod))) {
+      const failures = listProbeFailures(cluster, podContainer);
+      if ('is' in failures) {
+        gap ??= failures;
+        continue;
+      }
+      const failure = failures.find(
+        ({ probe, message, event }) =>
+          event.count >= 3 && (UNHEALTHY_RESPONSE.test(message) || isExecProbeResult(podContainer, probe, message)),
+      );
+      if (failure === undefined) continue;
+      const { probe, event } = failure;
+      return createFinding(healthCheckFailing, cluster, {
+        view,
+        container: podContainer.spec.name,
+        confidence: 0.55,
+        evidence: [
+          { from: event.from, message: `Unhealthy x${event.count}: ${event.message.slice(0, 300)}` },
+          {
+            from: formatPodRef(podContainer.pod),
+            message: `container ${podContainer.spec.name} is running, ${podContainer.status.restartCount} restarts`,
+          },
+        ],
+        facts: { container: podContainer.spec.name, probe },
+        recommendations: [
+          { id: 'escalate', message: `Check the logs and dependencies of ${podContainer.spec.name}` },
+          ...(probe === 'livenessProbe'
+            ? [
+                {
+                  id: 'workload.set-probe' as const,
+                  message: 'Remove dependency checks from the livenessProbe: a restart does not fix a dependency',
+                },
+              ]
+            : []),
+        ],
+        pods: view.problems.map(({ pod }) => pod),
+        causedBy: findWorkloadsInLogTail(cluster, view, podContainer),
+      });
+    }
+    return gap ?? { is: 'healthy' };
+  }),
+};

@@ -1,0 +1,132 @@
+import { getObjectEvents, listEventsByReason } from '../../model/cluster-state/events.ts';
+import { parseEvents } from '../../model/cluster-state/parse.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
+import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { longRunningKinds, workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { forWorkload, isWorkloadPodName, type WorkloadView } from '../../model/workloads/workload-view.ts';
+
+const POST_START_MAX_AGE_SECONDS = 900;
+
+/** Detects containers that are killed because their postStart hook fails. */
+export const postStartHookFailed: Analyzer & { id: 'pod.post-start-hook-failed' } = {
+  id: 'pod.post-start-hook-failed',
+  title: 'FailedPostStartHook: postStart hook fails',
+  version: 1,
+  failureModes: [24],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-command', 'workload.roll-back'],
+  analyze: forWorkload((cluster, view) => {
+    for (const podContainer of view.problems.flatMap(({ pod }) => listContainers(pod))) {
+      const { name } = podContainer.spec;
+      const hook = formatPostStartHook(findContainer(view.template, name) ?? podContainer.spec);
+      if (hook === undefined) continue;
+      const { reason, message = '' } = podContainer.status.state?.waiting ?? {};
+      const evidence: Evidence[] = [];
+      if (reason === 'PostStartHookError')
+        evidence.push({
+          from: formatPodRef(podContainer.pod),
+          message: `container ${name} ${reason}: ${message.slice(0, 300)}`,
+        });
+      const found = getObjectEvents(cluster, podContainer.pod);
+      if (found.is === 'unknown' && evidence.length === 0) return found;
+      const event =
+        found.is === 'unknown'
+          ? undefined
+          : found.events.findLast(
+              (item) =>
+                item.reason === 'FailedPostStartHook' &&
+                (item.container ?? name) === name &&
+                (ageSeconds(item.last, cluster.at) ?? 0) <= POST_START_MAX_AGE_SECONDS,
+            );
+      if (event !== undefined)
+        evidence.push({ from: event.from, message: `${event.reason} x${event.count}: ${event.message.slice(0, 300)}` });
+      if (evidence.length === 0) continue;
+      const lastGood = findLastGoodRevision(view.earlier);
+      const previousHook = lastGood === undefined ? hook : formatPostStartHook(findContainer(lastGood.template, name));
+      return createFinding(postStartHookFailed, cluster, {
+        view,
+        container: name,
+        confidence: previousHook === hook ? 0.88 : 0.94,
+        evidence: [...evidence, { from: formatPodRef(podContainer.pod), message: `postStart of ${name}: ${hook}` }],
+        facts: { container: name, hook },
+        recommendations: [
+          {
+            id: 'workload.set-command',
+            message: `Fix the postStart hook of ${name}, or move its work to the application or an init container`,
+          },
+          ...(lastGood === undefined || previousHook === hook
+            ? []
+            : [
+                {
+                  id: 'workload.roll-back' as const,
+                  message: `Or roll back to revision ${lastGood.number}, which had ${previousHook === undefined ? 'no postStart hook' : 'a different hook'}`,
+                },
+              ]),
+        ],
+        pods: [podContainer.pod],
+      });
+    }
+    return { is: 'healthy' };
+  }),
+};
+
+/** Returns the container's postStart hook as truncated JSON, or undefined if it has none. */
+function formatPostStartHook(container: Readonly<Record<string, unknown>> | undefined): string | undefined {
+  const { postStart } = (container?.lifecycle ?? {}) as { postStart?: Record<string, unknown> };
+  return postStart === undefined ? undefined : JSON.stringify(postStart).slice(0, 300);
+}
+
+/** A single failure may be transient. */
+const MIN_PRE_STOP_FAILURES = 2;
+const PRE_STOP_MAX_AGE_SECONDS = 3600;
+const HOOK_NOT_EXECUTABLE = /exited with (?:126|127)\b|not found|no such file|permission denied/i;
+const HOOK_KILLED = /exited with (?:137|143)\b/;
+
+/** Detects repeated preStop failures, which drop requests during rollouts. Uses events, since the pods are gone. */
+export const preStopHookFailed: Analyzer & { id: 'pod.pre-stop-hook-failed' } = {
+  id: 'pod.pre-stop-hook-failed',
+  title: 'FailedPreStopHook: preStop hook fails on every rollout',
+  version: 1,
+  failureModes: [24],
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-command'],
+  analyze: forWorkload((cluster, view) => {
+    // No pod is unhealthy in this case, so unreadable events are not reported as an evidence gap.
+    const events = parseEvents(listEventsByReason(cluster, view.namespace, 'FailedPreStopHook') ?? []).valid.filter(
+      (event) =>
+        isWorkloadPodName(view, event.involvedObject?.name ?? '') &&
+        !wasInterrupted(view, event.message ?? '') &&
+        (ageSeconds(event.lastTimestamp ?? event.eventTime, cluster.at) ?? 0) <= PRE_STOP_MAX_AGE_SECONDS,
+    );
+    if (events.reduce((sum, { count = 1 }) => sum + count, 0) < MIN_PRE_STOP_FAILURES) return { is: 'healthy' };
+    return createFinding(preStopHookFailed, cluster, {
+      view,
+      confidence: 0.72,
+      evidence: events.slice(0, 3).map(({ metadata, involvedObject, message = '' }) => ({
+        from: `event/${metadata.namespace ?? ''}/${metadata.name}`,
+        message: `FailedPreStopHook of ${involvedObject?.name}: ${message.slice(0, 300)}`,
+      })),
+      facts: {},
+      recommendations: [
+        {
+          id: 'workload.set-command',
+          message: 'Fix the preStop hook: its command must exist in the image and finish within the grace period',
+        },
+      ],
+    });
+  }),
+};
+
+/** A hook that is still waiting when the main process exits is killed with it. This is harmless. */
+function wasInterrupted({ template }: WorkloadView, message: string): boolean {
+  if (HOOK_NOT_EXECUTABLE.test(message)) return false;
+  const hooks = template.spec.containers.map(
+    ({ lifecycle }) => (lifecycle as { preStop?: unknown } | undefined)?.preStop,
+  );
+  return HOOK_KILLED.test(message) || /\b(?:sleep|wait|while|until)\b/.test(JSON.stringify(hooks));
+}

@@ -1,0 +1,148 @@
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { createFinding, formatPodRef } from '../../model/finding.ts';
+import { getLogSignals } from '../../model/logs/workload-signals.ts';
+import { isDependencySignal } from '../../model/pods/logged-failure.ts';
+import { ageSeconds, type PodContainer } from '../../model/pods/pod-state.ts';
+import {
+  getProbeTarget,
+  listProbeFailures,
+  type ProbeFailure,
+  type ProbeName,
+  resolvePort,
+} from '../../model/probes/container-probes.ts';
+import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+
+/** Failures that more time could resolve: a timeout, or a port that is not open yet. */
+const NOT_RESPONDING = /connection refused|timeout|timed? ?out|deadline exceeded|no route to host/i;
+const TIMED_OUT = /timeout|timed? ?out|deadline exceeded/i;
+
+/** Older kills are ignored. */
+const MAX_AGE_SECONDS = 900;
+
+interface ProbeKill {
+  podContainer: PodContainer;
+  failure: ProbeFailure;
+}
+
+/** Detects a liveness or startup probe that restarts a container that is only slow. */
+export const probeTooAggressive: Analyzer & { id: 'pod.probe-too-aggressive' } = {
+  id: 'pod.probe-too-aggressive',
+  title: 'Unhealthy: probe restarts the container before it can respond',
+  version: 1,
+  failureModes: [8, 10],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-probe'],
+  analyze: forWorkload((cluster, view) => {
+    let gap: UnknownResult | undefined;
+    const kills: ProbeKill[] = [];
+    for (const podContainer of view.unstableContainers) {
+      if (podContainer.status.restartCount <= 0) continue;
+      const found = findProbeKill(cluster, podContainer, view);
+      if (found !== undefined && 'is' in found) gap ??= found;
+      else if (found !== undefined) kills.push(found);
+    }
+    const [first] = kills;
+    if (first === undefined) return gap ?? { is: 'healthy' };
+    // The application is waiting for a dependency, so relaxing the probe would not help.
+    if (getLogSignals(cluster, view).signals.some((fact) => isDependencySignal(fact.kind))) return { is: 'healthy' };
+    const { podContainer, failure } = first;
+    const spec = findContainer(view.template, podContainer.spec.name);
+    const timing = getProbeTiming(spec, failure.probe);
+    const lastGood = findLastGoodRevision(view.earlier);
+    const previousTiming = getProbeTiming(
+      findContainer(lastGood?.template ?? { spec: { containers: [] } }, podContainer.spec.name),
+      failure.probe,
+    );
+    const wasMoreLenient =
+      lastGood !== undefined &&
+      (previousTiming === undefined ||
+        timing === undefined ||
+        previousTiming.seconds > timing.seconds ||
+        previousTiming.timeout > timing.timeout);
+    const isSlow = TIMED_OUT.test(failure.message);
+    return createFinding(probeTooAggressive, cluster, {
+      view,
+      container: podContainer.spec.name,
+      confidence: (wasMoreLenient ? 0.9 : 0.76) + (podContainer.status.restartCount >= 3 ? 0.03 : 0),
+      evidence: [
+        {
+          from: failure.event.from,
+          message: `Unhealthy x${failure.event.count}: ${failure.event.message.slice(0, 300)}`,
+        },
+        {
+          from: formatPodRef(podContainer.pod),
+          message: `container ${podContainer.spec.name}: ${podContainer.status.restartCount} restarts; ${failure.probe} kills it after ${timing?.seconds ?? '?'} s, with a timeout of ${timing?.timeout ?? 1} s`,
+        },
+        ...(wasMoreLenient
+          ? [
+              {
+                from: lastGood.from,
+                message: `revision ${lastGood.number} ran with a more lenient ${failure.probe}`,
+              },
+            ]
+          : []),
+      ],
+      facts: { container: podContainer.spec.name, probe: failure.probe },
+      recommendations: [
+        {
+          id: 'workload.set-probe',
+          message:
+            failure.probe === 'startupProbe'
+              ? `Raise failureThreshold of the startupProbe of ${podContainer.spec.name} until it covers the slowest start`
+              : isSlow
+                ? `Raise timeoutSeconds and failureThreshold of the livenessProbe of ${podContainer.spec.name}`
+                : `Add a startupProbe to ${podContainer.spec.name} that covers its startup time, or increase initialDelaySeconds`,
+        },
+      ],
+      pods: kills.map((item) => item.podContainer.pod),
+    });
+  }),
+};
+
+/** Finds a recent restart caused by a probe that targets the correct port. */
+function findProbeKill(
+  cluster: ClusterState,
+  podContainer: PodContainer,
+  view: WorkloadView,
+): ProbeKill | UnknownResult | undefined {
+  const { status, spec } = podContainer;
+  const termination = status.lastState?.terminated ?? status.state?.terminated;
+  if (termination === undefined || termination.reason === 'OOMKilled') return undefined;
+  if ((ageSeconds(termination.finishedAt, cluster.at) ?? 0) > MAX_AGE_SECONDS) return undefined;
+  const found = getObjectEvents(cluster, podContainer.pod);
+  if (found.is === 'unknown') return found;
+  const killed = found.events.some(
+    (event) =>
+      event.reason === 'Killing' &&
+      /failed (?:liveness|startup) probe/.test(event.message) &&
+      (event.container ?? spec.name) === spec.name &&
+      (ageSeconds(event.last, cluster.at) ?? 0) <= MAX_AGE_SECONDS,
+  );
+  // Once the container is ready again, ignore a single restart and probe failures that did not cause one.
+  if (status.ready && (!killed || status.restartCount < 2)) return undefined;
+  const failures = listProbeFailures(cluster, podContainer);
+  if ('is' in failures) return failures;
+  const failure = failures.find((item) => item.probe !== 'readinessProbe' && NOT_RESPONDING.test(item.message));
+  if (failure === undefined) return undefined;
+  const target = getProbeTarget(findContainer(view.template, spec.name), failure.probe);
+  const port = target === undefined ? undefined : resolvePort(spec, target.port);
+  const declared = spec.ports ?? [];
+  // An undeclared port suggests a wrong port, not a slow start.
+  if (target !== undefined && declared.length > 0 && !declared.some((item) => item.containerPort === port))
+    return undefined;
+  return { podContainer, failure };
+}
+
+/** Returns the seconds until the probe kills the container and the per-attempt timeout, using Kubernetes defaults. */
+function getProbeTiming(container: PodContainer['spec'] | undefined, name: ProbeName) {
+  const probe = container?.[name];
+  if (probe === undefined) return undefined;
+  const numberOr = (value: unknown, otherwise: number): number => (typeof value === 'number' ? value : otherwise);
+  const retrySeconds = (probe.periodSeconds ?? 10) * (probe.failureThreshold ?? 3);
+  return { seconds: numberOr(probe.initialDelaySeconds, 0) + retrySeconds, timeout: numberOr(probe.timeoutSeconds, 1) };
+}

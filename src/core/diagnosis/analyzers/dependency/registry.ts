@@ -1,0 +1,35 @@
+import type { Analyzer } from '../../model/types.ts';
+import { authenticationFailed, databaseRejectsClients, dependencyAccessDenied } from './authentication.ts';
+import {
+  connectionsExhausted,
+  databaseMissing,
+  databaseNoLeader,
+  databaseReadOnly,
+  migrationFailed,
+  writesToReplica,
+} from './database.ts';
+import { externalDependencyDown, licenseInvalid, rateLimited } from './external.ts';
+import { localhostRefused } from './localhost-refused.ts';
+import { readyButFailing } from './ready-but-failing.ts';
+import { certificateExpired, certificateVerificationFailed, protocolMismatch } from './tls.ts';
+
+/** Analyzers for errors between applications and their dependencies, based mainly on logs. */
+export const dependencyAnalyzers: readonly Analyzer[] = [
+  databaseReadOnly,
+  connectionsExhausted,
+  databaseNoLeader,
+  databaseRejectsClients,
+  authenticationFailed,
+  dependencyAccessDenied,
+  databaseMissing,
+  migrationFailed,
+  writesToReplica,
+  certificateExpired,
+  certificateVerificationFailed,
+  protocolMismatch,
+  localhostRefused,
+  licenseInvalid,
+  rateLimited,
+  externalDependencyDown,
+  readyButFailing,
+];

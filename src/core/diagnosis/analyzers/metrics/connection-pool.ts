@@ -1,0 +1,33 @@
+import { createFinding } from '../../model/finding.ts';
+import { classifyDegradation, forDegradedWorkload, toMetricEvidence } from '../../model/metrics/degraded-workload.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { longRunningKinds } from '../../model/workloads/kinds.ts';
+
+/** Detects degraded workloads whose connection pool is saturated. */
+export const connectionsExhausted: Analyzer & { id: 'workload.connections-exhausted' } = {
+  id: 'workload.connections-exhausted',
+  title: 'Connection pool is exhausted',
+  version: 1,
+  failureModes: [102],
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  recommendations: ['workload.set-env', 'workload.restart'],
+  analyze: forDegradedWorkload((cluster, degraded) => {
+    if (classifyDegradation(cluster, degraded) !== 'connections') return { is: 'healthy' };
+    const { view, degradation, symptoms, relatedObjects } = degraded;
+    return createFinding(connectionsExhausted, cluster, {
+      view,
+      confidence: degradation.connections.length > 1 ? 0.82 : 0.7,
+      evidence: [...toMetricEvidence(view, degradation.connections), ...toMetricEvidence(view, symptoms)],
+      facts: {},
+      causedBy: relatedObjects,
+      recommendations: [
+        {
+          id: 'workload.set-env',
+          message: `Increase the pool size of ${view.name}, keeping the total for all clients within the database's connection limit`,
+        },
+        { id: 'workload.restart', message: `Restart ${view.name} if it is leaking connections` },
+      ],
+    });
+  }),
+};

@@ -1,0 +1,29 @@
+import type { Analyzer } from '../../model/types.ts';
+import { connectionsExhausted } from './connection-pool.ts';
+import { cpuSaturated, cpuThrottled, nodeCpuSaturated } from './cpu.ts';
+import { memoryLeak, memoryNearLimit } from './memory.ts';
+import { networkDegraded, nodeNetworkDegraded } from './network.ts';
+import { nodeDaemonStopped } from './node-daemons.ts';
+import { releaseDegraded } from './release-regression.ts';
+import { dependencyDegraded, requestErrors } from './request-errors.ts';
+import { serviceCheckFailing } from './service-checks.ts';
+import { serviceProxyFailing, servicesUnreachable } from './service-routing.ts';
+
+/** Analyzers for problems that appear in metrics, traces or connectivity checks while pods are ready. */
+export const metricAnalyzers: readonly Analyzer[] = [
+  networkDegraded,
+  cpuThrottled,
+  cpuSaturated,
+  connectionsExhausted,
+  releaseDegraded,
+  memoryLeak,
+  memoryNearLimit,
+  nodeNetworkDegraded,
+  nodeCpuSaturated,
+  nodeDaemonStopped,
+  servicesUnreachable,
+  serviceProxyFailing,
+  serviceCheckFailing,
+  requestErrors,
+  dependencyDegraded,
+];

@@ -1,0 +1,103 @@
+import { createFinding } from '../../model/finding.ts';
+import { classifyDegradation, forDegradedWorkload, toMetricEvidence } from '../../model/metrics/degraded-workload.ts';
+import { toCallEvidence } from '../../model/metrics/traces.ts';
+import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+
+/** Detects workloads with ready pods whose requests fail or have stopped, based on metrics or checks. */
+export const requestErrors: Analyzer & { id: 'workload.request-errors' } = {
+  id: 'workload.request-errors',
+  title: 'Requests fail or have stopped although pods are ready',
+  version: 1,
+  failureModes: [],
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  recommendations: ['escalate'],
+  analyze(cluster, candidate) {
+    const metricsResult = analyzeMetrics(cluster, candidate);
+    const checksResult = metricsResult.is === 'finding' ? metricsResult : analyzeChecks(cluster, candidate);
+    return checksResult.is === 'finding' ? checksResult : metricsResult;
+  },
+};
+
+const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
+  const { view, degradation, degradedCalls, relatedObjects, indirectCauses } = degraded;
+  // The problem starts at this workload, but its metrics show no specific cause.
+  const cause = classifyDegradation(cluster, degraded);
+  if (cause !== 'errors' && cause !== 'no-traffic') return { is: 'healthy' };
+  const source = `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`;
+  const message =
+    cause === 'errors'
+      ? 'its pods are ready and its dependencies are healthy'
+      : 'its pods are ready but receive no requests';
+  return createFinding(requestErrors, cluster, {
+    view,
+    confidence: 0.45,
+    evidence: [
+      ...toMetricEvidence(view, [...degradation.symptoms, ...degradation.noTraffic]),
+      ...degradedCalls.slice(0, 2).map(toCallEvidence),
+      { from: source, message },
+    ],
+    facts: {},
+    causedBy: [...relatedObjects, ...indirectCauses],
+    recommendations: [
+      {
+        id: 'escalate',
+        message: `Check the logs of ${view.name}: its pods are ready but are not serving requests successfully`,
+      },
+    ],
+  });
+});
+
+/** Evaluates checks that target the pods directly, bypassing Services. */
+const analyzeChecks = forWorkload((cluster, view) => {
+  if (cluster.signals('checks', view.namespace).is !== 'found' || view.problems.length > 0) return { is: 'healthy' };
+  const targets = [{ ...view.object, kind: view.kind }, ...view.pods.map((pod) => ({ ...pod, kind: 'Pod' }))];
+  const failing = targets.flatMap((target) => filterFailingChecks(listObjectChecks(cluster, target)));
+  if (failing.length === 0) return { is: 'healthy' };
+  return createFinding(requestErrors, cluster, {
+    view,
+    confidence: 0.55,
+    evidence: failing.slice(0, 4).map(toCheckEvidence),
+    facts: {},
+    causedBy: view.pods.flatMap(({ spec }) =>
+      spec.nodeName === undefined ? [] : { kind: 'Node', name: spec.nodeName },
+    ),
+    recommendations: [
+      { id: 'escalate', message: `Check the logs of ${view.name} to confirm that it listens on that port` },
+    ],
+  });
+});
+
+/** Reports a workload whose degradation is a symptom of another unhealthy workload. */
+export const dependencyDegraded: Analyzer & { id: 'workload.dependency-degraded' } = {
+  id: 'workload.dependency-degraded',
+  title: 'Requests are slow or failing because of another workload',
+  version: 1,
+  category: 'symptom',
+  failureModes: [],
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  recommendations: ['escalate'],
+  analyze: forDegradedWorkload((cluster, { view, degradation, degradedDependencies, relatedObjects }) => {
+    const changes = [...degradation.symptoms, ...degradation.noTraffic];
+    const [dependency] = degradedDependencies;
+    if (dependency === undefined || changes.length === 0) return { is: 'healthy' };
+    return createFinding(dependencyDegraded, cluster, {
+      view,
+      confidence: 0.4,
+      evidence: [
+        ...toMetricEvidence(view, changes),
+        {
+          from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+          message: `depends on ${dependency.kind} ${dependency.name}, which is unhealthy`,
+        },
+      ],
+      facts: {},
+      causedBy: [...degradedDependencies, ...relatedObjects],
+      recommendations: [{ id: 'escalate', message: `Investigate ${dependency.kind} ${dependency.name} first` }],
+    });
+  }),
+};

@@ -1,0 +1,66 @@
+import { getRecentLogSignals } from '../../model/dependencies/caller-errors.ts';
+import { getDependencyEdges } from '../../model/dependencies/edges.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../model/network/dns.ts';
+import { resolveAddress } from '../../model/network/resolve.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+
+/** Detects a workload that calls Services by name but whose DNS settings cannot resolve them. */
+export const dnsMisconfigured: Analyzer = {
+  id: 'workload.dns-misconfigured',
+  title: 'Pod DNS settings cannot resolve cluster names',
+  version: 1,
+  failureModes: [94],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'Service'],
+  recommendations: ['workload.set-env', 'workload.roll-back'],
+  analyze: forWorkload((cluster, view) => {
+    const problem = findDnsSettingsProblem(cluster, view);
+    // The cluster DNS pods use the node's resolvers by design.
+    if (problem === undefined || findDnsServiceForWorkload(cluster, view.object) !== undefined)
+      return { is: 'healthy' };
+    const serviceEdge = getDependencyEdges(cluster, view.object).find(
+      ({ destination, address }) =>
+        destination.to === 'service' &&
+        /[a-z]/.test(address.host) &&
+        !(problem.shortNamesOnly && address.host.includes('.svc')),
+    );
+    // Failures for external names are unrelated to these settings.
+    const signal = getRecentLogSignals(cluster, view, ['name-not-found', 'lookup-failed']).find(({ host }) =>
+      host === undefined
+        ? serviceEdge !== undefined
+        : resolveAddress(cluster, { text: host, host }, view.namespace).to === 'service',
+    );
+    // Node agents often use these settings and call no Services, or resolve names themselves.
+    const hasImpact =
+      signal !== undefined ||
+      (serviceEdge !== undefined &&
+        view.problems.some(({ symptom }) => symptom === 'crash' || symptom === 'not-ready'));
+    if (!hasImpact && (serviceEdge === undefined || !problem.certain)) return { is: 'healthy' };
+    return createFinding(dnsMisconfigured, cluster, {
+      view,
+      confidence: signal !== undefined ? 0.94 : hasImpact ? 0.86 : 0.75,
+      evidence: [
+        { from: formatObjectRef(view.object), message: problem.message },
+        ...(serviceEdge === undefined
+          ? []
+          : [
+              {
+                from: formatObjectRef(serviceEdge.definedIn),
+                message: `calls ${serviceEdge.address.text} (${serviceEdge.location})`,
+              },
+            ]),
+        ...(signal === undefined ? [] : [{ from: signal.from, message: signal.line }]),
+      ],
+      facts: { message: problem.message },
+      recommendations: [
+        {
+          id: 'workload.roll-back',
+          message: `Configure ${view.name} to use the cluster DNS: set dnsPolicy ${(view.template.spec as { hostNetwork?: unknown }).hostNetwork === true ? 'ClusterFirstWithHostNet' : 'ClusterFirst'} and remove custom nameservers`,
+        },
+      ],
+    });
+  }),
+};

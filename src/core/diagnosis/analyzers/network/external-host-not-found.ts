@@ -1,0 +1,64 @@
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { getRecentLogSignals } from '../../model/dependencies/caller-errors.ts';
+import { identifyDependency } from '../../model/dependencies/dependency.ts';
+import { getDependencyEdges } from '../../model/dependencies/edges.ts';
+import { createFinding, type Evidence, formatObjectRef } from '../../model/finding.ts';
+import { listWorkloadSummaries } from '../../model/network/services.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+
+/** Detects an unhealthy workload that cannot resolve an external hostname. A cluster DNS finding takes precedence. */
+export const externalHostNotFound: Analyzer & { id: 'workload.external-host-not-found' } = {
+  id: 'workload.external-host-not-found',
+  title: 'External hostname does not resolve',
+  version: 1,
+  category: 'symptom',
+  failureModes: [4, 110],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'Service'],
+  recommendations: ['workload.set-env', 'escalate'],
+  analyze: forWorkload((cluster, view) => {
+    if (view.problems.length === 0) return { is: 'healthy' };
+    const error = getRecentLogSignals(cluster, view, ['name-not-found']).find(
+      (signal) => signal.host !== undefined && identifyDependency(cluster, view.object, signal).scope === 'outside',
+    );
+    if (error?.host === undefined) return { is: 'healthy' };
+    const { host, from, line } = error;
+    const edge = getDependencyEdges(cluster, view.object).find(({ address }) => address.host === host);
+    const settingEvidence: Evidence[] =
+      edge === undefined
+        ? []
+        : [{ from: formatObjectRef(edge.definedIn), message: `${edge.location} = ${edge.address.text}` }];
+    const similar = findSimilarName(host, listExternalHosts(cluster, view.namespace));
+    return createFinding(externalHostNotFound, cluster, {
+      view,
+      container: error.container,
+      confidence: similar === undefined ? 0.7 : 0.85,
+      evidence: [{ from, message: line }, ...settingEvidence],
+      facts: { host, ...(similar === undefined ? {} : { suggested: similar }) },
+      groupKey: host,
+      recommendations: [
+        {
+          id: 'workload.set-env',
+          message:
+            similar === undefined
+              ? `Correct ${host} in ${edge?.location ?? `the configuration of ${view.name}`} if it is wrong`
+              : `Use ${similar}, as other workloads do, instead of ${host}`,
+        },
+        { id: 'escalate', message: `Otherwise, ask the domain owner to create or restore the DNS record for ${host}` },
+      ],
+    });
+  }),
+};
+
+/** Lists the external hosts configured in a namespace, as candidates for a spelling correction. */
+const listExternalHosts = (cluster: ClusterState, namespace: string | undefined): string[] => [
+  ...new Set(
+    listWorkloadSummaries(cluster, namespace)
+      .flatMap(({ object }) => getDependencyEdges(cluster, object))
+      .flatMap(({ destination, address }) =>
+        destination.to === 'unresolved' && address.host.includes('.') ? [address.host] : [],
+      ),
+  ),
+];

@@ -1,0 +1,43 @@
+import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
+import { listMeshRoutingErrors } from '../../model/network/mesh.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { forService } from './service-helpers.ts';
+
+/** A few errors are normal while a new Service propagates to the sidecars. */
+const MIN_OCCURRENCES = 3;
+
+/** Detects a Service that sidecar proxies repeatedly fail to route to. */
+export const meshRouteInvalid: Analyzer & { id: 'service.mesh-route-invalid' } = {
+  id: 'service.mesh-route-invalid',
+  title: 'Service mesh routes to a host, port or subset that does not exist',
+  version: 1,
+  failureModes: [48, 92],
+  kinds: ['Service'],
+  requiredKinds: ['Service', 'Pod'],
+  recommendations: ['configuration.set-value'],
+  analyze: forService((cluster, service) => {
+    const errors = listMeshRoutingErrors(cluster).filter(
+      (error) => error.count >= MIN_OCCURRENCES && formatObjectRef(error.service) === formatObjectRef(service),
+    );
+    const [first] = errors;
+    if (first === undefined) return { is: 'healthy' };
+    const { name } = service.metadata;
+    const { subset } = first;
+    return createFinding(meshRouteInvalid, cluster, {
+      view: service,
+      confidence: 0.88,
+      evidence: errors.slice(0, 3).map(({ line }) => line),
+      facts: subset === undefined ? {} : { subset },
+      affects: errors.map(({ caller }) => toTarget(caller)),
+      recommendations: [
+        {
+          id: 'configuration.set-value',
+          message:
+            subset === undefined
+              ? `Correct the host, port and subset in the VirtualService and DestinationRule for ${name}`
+              : `Match the labels of subset ${subset} of ${name} to its pods (DestinationRule), or stop routing to it (VirtualService)`,
+        },
+      ],
+    });
+  }),
+};

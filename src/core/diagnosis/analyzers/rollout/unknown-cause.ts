@@ -1,0 +1,90 @@
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import type { PodProblem } from '../../model/pods/health.ts';
+import { ageSeconds, buildLogQueries, findCondition, isReady } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+
+/** A workload without ready pods is assumed to be starting for this long. */
+const STARTUP_SECONDS = 300;
+
+/** Fallback for an unhealthy workload that no other analyzer explains. It needs neither logs nor events. */
+export const unknownCause: Analyzer & { id: 'workload.cause-unknown' } = {
+  id: 'workload.cause-unknown',
+  title: 'Workload is unhealthy, cause unknown',
+  version: 1,
+  category: 'unknown',
+  failureModes: [3, 9],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['escalate'],
+  analyze(cluster, candidate) {
+    const lookup = getWorkloadView(cluster, candidate);
+    if (lookup.is === 'idle') return { is: 'healthy' };
+    if (lookup.is === 'unknown') return analyzeStatus(cluster, candidate) ?? lookup;
+    const { view } = lookup;
+    if (view.problems.length > 0 || view.shortfall !== undefined) return analyzePods(cluster, candidate, view);
+    const hasPods = view.pods.length + view.olderPods.length > 0;
+    return (hasPods ? undefined : analyzeStatus(cluster, candidate)) ?? { is: 'healthy' };
+  },
+};
+
+function analyzePods(cluster: ClusterState, workload: KubeObject, view: WorkloadView): Verdict {
+  const [problem] = view.problems;
+  const pods = [...view.pods, ...view.olderPods];
+  const ready = `${pods.filter(isReady).length} of ${Math.max(view.object.spec.replicas ?? 1, pods.length)} ready`;
+  return createFinding(unknownCause, cluster, {
+    view,
+    confidence: 0.5,
+    evidence: [
+      {
+        from: formatObjectRef(workload),
+        message: view.shortfall === undefined ? ready : `${ready}, ${view.shortfall}`,
+      },
+      ...(problem === undefined ? [] : [{ from: formatPodRef(problem.pod), message: problem.message }]),
+    ],
+    facts: {},
+    recommendations: [
+      { id: 'escalate', message: problem === undefined ? suggestDescribe(workload) : suggestLogs(cluster, problem) },
+    ],
+    pods: view.problems.map(({ pod }) => pod),
+  });
+}
+
+/** Uses the controller's own status when none of the workload's pods can be seen. */
+function analyzeStatus(cluster: ClusterState, workload: KubeObject): Verdict | undefined {
+  const parsed = normalizeWorkload(workload);
+  if ('reason' in parsed || workload.metadata.deletionTimestamp) return undefined;
+  const { spec, status } = parsed.value;
+  if (status === undefined) return undefined;
+  const isDaemonSet = workload.kind === 'DaemonSet';
+  const desired = Number(isDaemonSet ? status.desiredNumberScheduled : (spec.replicas ?? 1));
+  const ready = Number((isDaemonSet ? status.numberReady : status.readyReplicas) ?? 0);
+  const available = findCondition(status.conditions, 'Available');
+  const age = ageSeconds(available?.lastTransitionTime ?? workload.metadata.creationTimestamp, cluster.at) ?? 0;
+  const isUnavailable =
+    available === undefined ? isDaemonSet || (status.replicas ?? 0) > 0 : available.status === 'False';
+  const hasFailed = findCondition(status.conditions, 'Failed')?.status === 'True';
+  if (!hasFailed && !(isUnavailable && ready < desired && age >= STARTUP_SECONDS)) return undefined;
+  const state = hasFailed ? 'Failed' : `${ready} of ${desired} ready`;
+  return createFinding(unknownCause, cluster, {
+    view: workload,
+    confidence: 0.5,
+    evidence: [{ from: formatObjectRef(workload), message: `status is ${state}; its pods could not be inspected` }],
+    facts: {},
+    recommendations: [{ id: 'escalate', message: suggestDescribe(workload) }],
+  });
+}
+
+function suggestLogs(cluster: ClusterState, { pod, symptom }: PodProblem): string {
+  const log = buildLogQueries(pod)[0] ?? buildLogQueries(pod, true).find((query) => query.previous);
+  if (log === undefined || symptom === 'image' || symptom === 'config') return suggestDescribe(pod);
+  const advice =
+    cluster.logs(log).is === 'found' ? 'Read the full log' : 'The cause may be in a log that was not collected';
+  return `${advice}: kubectl logs ${log.pod} -n ${log.namespace || 'default'} -c ${log.container}${log.previous ? ' --previous' : ''}`;
+}
+
+const suggestDescribe = ({ kind, metadata }: KubeObject): string =>
+  `Check its status and events: kubectl describe ${kind.toLowerCase()} ${metadata.name} -n ${metadata.namespace ?? 'default'}`;

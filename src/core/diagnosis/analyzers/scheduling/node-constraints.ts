@@ -1,0 +1,147 @@
+import type { PersistentVolume } from '../../../../contracts/kubernetes/storage.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { formatObjectRef, type Recommendation } from '../../model/finding.ts';
+import { formatRequirement, type UnmetNodeConstraint } from '../../model/scheduling/constraints.ts';
+import { formatTaint } from '../../model/scheduling/taints.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { createSchedulingAnalyzer } from './create-analyzer.ts';
+
+/** Detects pods whose node selector, affinity, tolerations or volume topology match no node. */
+export const nodeConstraintAnalyzers: readonly Analyzer[] = [
+  createSchedulingAnalyzer({
+    id: 'pod.node-selector-matches-nothing',
+    title: 'FailedScheduling: no node matches the node selector or affinity',
+    modes: [32],
+    blocker: 'node-affinity',
+    schedulerReason: 'node-affinity',
+    recommendations: ['workload.set-scheduling', 'escalate'],
+    explain({ unmet }, { view }) {
+      const { where, requirement, availableValues } = unmet;
+      const required = requirement === undefined ? `all ${where} requirements` : formatRequirement(requirement);
+      const existingValues =
+        availableValues.length === 0
+          ? 'no node has that label'
+          : `nodes have ${availableValues.slice(0, 8).join(', ')}`;
+      const detail = requirement === undefined ? 'no single node satisfies them together' : existingValues;
+      return {
+        facts: { where, required },
+        lines: [{ from: formatObjectRef(view.object), message: `${where} requires ${required}: ${detail}` }],
+        recommendations: recommendSelectorFix(unmet, required),
+      };
+    },
+  }),
+  createSchedulingAnalyzer({
+    id: 'pod.taint-not-tolerated',
+    title: 'FailedScheduling: all eligible nodes have an untolerated taint',
+    modes: [31],
+    blocker: 'taint',
+    schedulerReason: 'taint',
+    recommendations: ['workload.set-scheduling', 'escalate'],
+    explain({ taint }, { view }) {
+      const text = formatTaint(taint);
+      const similarToleration = (
+        view.template.spec.tolerations as { key?: unknown; value?: unknown }[] | undefined
+      )?.find((toleration) => toleration?.key === taint.key);
+      const message =
+        similarToleration === undefined
+          ? `has no toleration for ${text}`
+          : `has a toleration for ${taint.key} that does not match the taint ${text}`;
+      return {
+        facts: { taint: text },
+        lines: [{ from: formatObjectRef(view.object), message }],
+        recommendations: [
+          {
+            id: 'workload.set-scheduling',
+            message: `${similarToleration === undefined ? 'Add' : 'Correct'} the toleration for ${text} if the workload should run on these nodes`,
+            params: { taint: text },
+          },
+          { id: 'escalate', message: `Or remove the taint ${taint.key} from the nodes if it is unintended` },
+        ],
+      };
+    },
+  }),
+  createSchedulingAnalyzer({
+    id: 'pod.affinity-matches-no-pod',
+    title: 'FailedScheduling: required pod affinity matches no pods',
+    modes: [33],
+    blocker: 'pod-affinity',
+    schedulerReason: 'pod-affinity',
+    recommendations: ['workload.set-scheduling'],
+    explain: (_, { view }) => ({
+      facts: { rule: 'podAffinity' },
+      lines: [
+        {
+          from: formatObjectRef(view.object),
+          message: 'no eligible node runs a pod that matches its required podAffinity',
+        },
+      ],
+      recommendations: [
+        {
+          id: 'workload.set-scheduling',
+          message: 'Correct the selector, namespace or topology key of the podAffinity, or make it preferred',
+        },
+      ],
+    }),
+  }),
+  createSchedulingAnalyzer({
+    id: 'pod.volume-node-affinity-conflict',
+    title: 'FailedScheduling: volume node affinity conflict',
+    modes: [34],
+    blocker: 'volume',
+    schedulerReason: 'volume',
+    recommendations: ['workload.set-scheduling', 'escalate'],
+    explain({ volume }) {
+      const { name } = volume.metadata;
+      const where = formatVolumeTopology(volume);
+      return {
+        facts: { volume: name },
+        lines: [
+          {
+            from: formatObjectRef(volume),
+            message: `is accessible only from nodes with ${where}, and the pod cannot run on any of them`,
+          },
+        ],
+        recommendations: [
+          {
+            id: 'workload.set-scheduling',
+            message: `Allow the pod to run on nodes that can access volume ${name}: ${where}`,
+          },
+          { id: 'escalate', message: `Or add a node that can access the volume. Do not delete the volume` },
+        ],
+      };
+    },
+  }),
+];
+
+/** Formats a volume's node affinity, or its zone label if it has none. */
+function formatVolumeTopology({ spec, metadata }: PersistentVolume): string {
+  const terms = spec.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  const requirements = terms.map((term) => (term.matchExpressions ?? []).map(formatRequirement).join(' and '));
+  return (
+    requirements.filter(Boolean).join(' or ') ||
+    `zone ${metadata.labels?.['topology.kubernetes.io/zone'] ?? 'matching the volume'}`
+  );
+}
+
+function recommendSelectorFix(
+  { where, requirement, availableValues }: UnmetNodeConstraint,
+  required: string,
+): Recommendation[] {
+  const requiredValue = requirement?.operator === 'In' ? requirement.values?.[0] : undefined;
+  const suggestion =
+    requiredValue === undefined
+      ? undefined
+      : (findSimilarName(requiredValue, availableValues) ?? getOnlyValue(availableValues));
+  const key = requirement?.key ?? '';
+  const change: Recommendation =
+    suggestion === undefined
+      ? { id: 'workload.set-scheduling', message: `Correct or remove ${required} in the ${where}` }
+      : {
+          id: 'workload.set-scheduling',
+          message: `Use ${key}=${suggestion} instead, which matches existing nodes`,
+          params: { key, value: suggestion },
+        };
+  return [change, { id: 'escalate', message: `Or add or label a node to match ${required}` }];
+}
+
+const getOnlyValue = (values: readonly string[]): string | undefined => (values.length === 1 ? values[0] : undefined);

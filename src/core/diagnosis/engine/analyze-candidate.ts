@@ -1,0 +1,95 @@
+import { sanitizeLine } from '../../../contracts/common/text.ts';
+import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { getAnalyzersForKind, isSymptom } from '../analyzers/registry.ts';
+import { isUncollected } from '../model/cluster-state/uncollected.ts';
+import { formatObjectRef } from '../model/finding.ts';
+import type { Analyzer, ClusterState, Verdict } from '../model/types.ts';
+import { isWorkloadKind } from '../model/workloads/kinds.ts';
+import { getWorkloadView, type WorkloadView } from '../model/workloads/workload-view.ts';
+import { withPodContext } from './pod-context.ts';
+
+/** The combined output of all analyzers for one candidate, healthy or not. */
+export interface CandidateReport {
+  candidate: KubeObject;
+  /** Set if the candidate is a workload that should be running. */
+  view: WorkloadView | undefined;
+  analyses: AnalysisResult[];
+  /** The fallback finding of an unhealthy workload, reported if nothing else explains it. */
+  fallback?: AnalysisResult;
+  /** The possible upstream causes of each result. */
+  causedBy: ReadonlyMap<AnalysisResult, readonly Target[]>;
+  /** The objects that each result explicitly lists as affected. */
+  affects: ReadonlyMap<AnalysisResult, readonly Target[]>;
+  /** The key that groups each result with the same result on other objects. */
+  groupKeys: ReadonlyMap<AnalysisResult, string>;
+  evidenceGaps: EvidenceGap[];
+}
+
+/**
+ * Runs analyzers on one candidate.
+ *
+ * @param analyzers - Defaults to all analyzers for the candidate's kind.
+ */
+export function analyzeCandidate(
+  cluster: ClusterState,
+  candidate: KubeObject,
+  analyzers = getAnalyzersForKind(candidate.kind),
+): CandidateReport {
+  const result = isWorkloadKind(candidate.kind) ? getWorkloadView(cluster, candidate) : undefined;
+  const view = result?.is === 'found' ? result.view : undefined;
+  const analyses: AnalysisResult[] = [];
+  const causedBy = new Map<AnalysisResult, readonly Target[]>();
+  const affects = new Map<AnalysisResult, readonly Target[]>();
+  const groupKeys = new Map<AnalysisResult, string>();
+  const gaps: EvidenceGap[] = [];
+  let fallback: AnalysisResult | undefined;
+  for (const analyzer of analyzers) {
+    const verdict = runAnalyzer(analyzer, cluster, candidate);
+    if (verdict.is === 'finding') {
+      const analysis = view === undefined ? verdict.analysis : withPodContext(cluster, verdict.analysis, view);
+      if (analyzer.category === 'unknown') {
+        fallback = analysis;
+        continue;
+      }
+      analyses.push(analysis);
+      if (verdict.causedBy !== undefined) causedBy.set(analysis, verdict.causedBy);
+      if (verdict.affects !== undefined) affects.set(analysis, verdict.affects);
+      if (verdict.groupKey !== undefined) groupKeys.set(analysis, verdict.groupKey);
+    } else if (verdict.is === 'unknown') gaps.push({ source: verdict.source, reason: verdict.reason });
+  }
+  return {
+    candidate,
+    view,
+    analyses,
+    ...(fallback && { fallback }),
+    causedBy,
+    affects,
+    groupKeys,
+    evidenceGaps: filterRelevantGaps(gaps, analyses, view),
+  };
+}
+
+/** Uncollected evidence counts as a gap only if the workload is unhealthy and no cause was found. */
+function filterRelevantGaps(
+  gaps: readonly EvidenceGap[],
+  analyses: readonly AnalysisResult[],
+  view: WorkloadView | undefined,
+): EvidenceGap[] {
+  const isUnhealthy = view !== undefined && (view.problems.length > 0 || view.shortfall !== undefined);
+  return gaps.filter(({ reason }) => !isUncollected(reason) || (isUnhealthy && analyses.every(isSymptom)));
+}
+
+/**
+ * Runs one analyzer. An exception becomes an `unknown` verdict, so that a failing analyzer neither aborts the diagnosis
+ * nor makes the object appear healthy.
+ */
+export function runAnalyzer(analyzer: Analyzer, cluster: ClusterState, candidate: KubeObject): Verdict {
+  try {
+    return analyzer.analyze(cluster, candidate);
+  } catch (error) {
+    const message = sanitizeLine(error instanceof Error ? error.message : String(error)).slice(0, 200);
+    return { is: 'unknown', source: `${analyzer.id} of ${formatObjectRef(candidate)}`, reason: `failed: ${message}` };
+  }
+}

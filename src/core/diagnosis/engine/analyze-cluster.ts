@@ -1,0 +1,42 @@
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { analyzedKinds } from '../analyzers/registry.ts';
+import { compareStrings, createClusterState } from '../model/cluster-state/cluster-state.ts';
+import { analyzeCandidate } from './analyze-candidate.ts';
+import { findCandidates } from './candidates.ts';
+import { rankFindings } from './rank/rank.ts';
+import { createScopeFilter, type Scope } from './scope.ts';
+
+/** The ranked results and evidence gaps of a cluster analysis. */
+export interface ClusterAnalysis {
+  /** In rank order. */
+  analyses: AnalysisResult[];
+  /** For each result, the affected workloads that have no cause of their own. */
+  affected: ReadonlyMap<AnalysisResult, readonly Target[]>;
+  evidenceGaps: EvidenceGap[];
+}
+
+/** Analyzes every candidate, ranks the results, and keeps those whose object or affected objects are in scope. */
+export function analyzeCluster(record: ClusterStateRecord, scope: Scope): ClusterAnalysis {
+  const cluster = createClusterState(record);
+  const { candidates, evidenceGaps: gaps } = findCandidates(cluster, scope, analyzedKinds);
+  const reports = candidates.map((candidate) => analyzeCandidate(cluster, candidate));
+  const ranked = rankFindings(cluster, reports);
+  const filter = createScopeFilter(cluster, scope, reports);
+  const analyses = ranked.analyses.filter(
+    (analysis) =>
+      filter.has(analysis.object) || (ranked.affected.get(analysis) ?? []).some((target) => filter.has(target)),
+  );
+  const candidateGaps = reports.filter((item) => filter.hasReport(item)).flatMap((item) => item.evidenceGaps);
+  const unexplained = ranked.unexplained
+    .filter((item) => filter.has(item.object))
+    .map(({ object: _, ...item }) => item);
+  const allGaps = [...gaps.filter((item) => filter.hasGap(item)), ...filter.missing, ...candidateGaps, ...unexplained];
+  return { analyses, affected: ranked.affected, evidenceGaps: deduplicateGaps(allGaps) };
+}
+
+function deduplicateGaps(gaps: readonly EvidenceGap[]): EvidenceGap[] {
+  const byKey = new Map(gaps.map((gap) => [`${gap.source}\n${gap.reason}`, gap]));
+  return [...byKey.values()].sort((a, b) => compareStrings(a.source, b.source) || compareStrings(a.reason, b.reason));
+}

@@ -1,0 +1,158 @@
+import type { Instant } from '../../../../contracts/common/time.ts';
+import type { Deployment, KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { getObjectEvents } from '../cluster-state/events.ts';
+import { formatObjectRef } from '../finding.ts';
+import { ageSeconds, findCondition } from '../pods/pod-state.ts';
+import type { ClusterState, Verdict } from '../types.ts';
+import { listCronJobRuns } from '../workloads/jobs.ts';
+import { longRunningKinds } from '../workloads/kinds.ts';
+import { forWorkload, getWorkloadView, type WorkloadView } from '../workloads/workload-view.ts';
+import { type AdmissionError, type AdmissionErrorKind, parseAdmissionError } from './rejection-messages.ts';
+
+/** The error that the API server returns when a workload's pods are created. */
+export interface PodRejection {
+  from: string;
+  message: string;
+}
+
+/** A new namespace briefly rejects pods. */
+const GRACE_SECONDS = 20;
+/** The maximum controller backoff (1000 s) plus a margin. Without a newer event, retries have succeeded or stopped. */
+const RECENT_SECONDS = 1200;
+
+const rejectionCache = new WeakMap<WorkloadView, { is: PodRejection | undefined }>();
+/** Finds the error that currently prevents a workload from creating pods. Cached per view. */
+export function findPodRejection(cluster: ClusterState, view: WorkloadView): PodRejection | undefined {
+  let found = rejectionCache.get(view);
+  if (found === undefined) {
+    found = { is: findInConditions(view, cluster.at) ?? findInEvents(cluster, view) };
+    rejectionCache.set(view, found);
+  }
+  return found.is;
+}
+
+/** Controllers clear these conditions as soon as a pod is created. */
+function findInConditions({ object, kind }: WorkloadView, at: Instant): PodRejection | undefined {
+  const { conditions } = object.status ?? {};
+  const progress = findCondition(conditions, 'Progressing');
+  // Creating the ReplicaSet can fail too.
+  const failure = progress?.reason === 'ReplicaSetCreateError' ? progress : findCondition(conditions, 'ReplicaFailure');
+  if (failure === undefined || failure.reason === 'FailedDelete') return undefined;
+  if (failure.type === 'ReplicaFailure' && failure.status !== 'True') return undefined;
+  if ((ageSeconds(failure.lastTransitionTime, at) ?? GRACE_SECONDS) < GRACE_SECONDS) return undefined;
+  return {
+    from: formatObjectRef({ ...object, kind }),
+    message: failure.message ?? failure.reason ?? 'no reason given',
+  };
+}
+
+/** Events outlast the failure, so they count only while pods are missing and none has been created since. */
+function findInEvents(cluster: ClusterState, view: WorkloadView): PodRejection | undefined {
+  if (view.pods.length >= getDesiredPodCount(view)) return undefined;
+  for (const controller of listPodControllers(cluster, view)) {
+    const found = getObjectEvents(cluster, controller);
+    if (found.is === 'unknown') continue;
+    const newest = found.events.findLast(
+      (event) => event.reason === 'FailedCreate' || event.reason === 'SuccessfulCreate',
+    );
+    if (newest?.reason !== 'FailedCreate') continue;
+    const age = ageSeconds(newest.last, cluster.at);
+    if (age !== undefined && age > RECENT_SECONDS) continue;
+    const firstSeenAge = ageSeconds(newest.first, cluster.at);
+    if (newest.count < 2 && firstSeenAge !== undefined && firstSeenAge < GRACE_SECONDS) continue;
+    return { from: newest.from, message: newest.message };
+  }
+  return undefined;
+}
+
+function getDesiredPodCount({ kind, object }: WorkloadView): number {
+  const { desiredNumberScheduled } = (object.status ?? {}) as { desiredNumberScheduled?: unknown };
+  if (kind === 'DaemonSet') return typeof desiredNumberScheduled === 'number' ? desiredNumberScheduled : 0;
+  return kind === 'Pod' ? 0 : (object.spec.replicas ?? 1);
+}
+
+/** Lists the objects that directly create the workload's pods. FailedCreate events are recorded on them. */
+function listPodControllers(
+  cluster: ClusterState,
+  { kind, object, current }: WorkloadView,
+): Pick<KubeObject, 'kind' | 'metadata'>[] {
+  const { namespace } = object.metadata;
+  const self = { kind, metadata: object.metadata };
+  if (kind === 'Deployment')
+    return current === undefined ? [] : [{ kind: 'ReplicaSet', metadata: { namespace, name: current.replicaSet } }];
+  if (kind !== 'CronJob') return [self];
+  const jobs = cluster.list('Job', namespace);
+  return jobs.is === 'unknown' ? [] : listCronJobRuns(asCronJob(object), jobs.objects).slice(0, 1);
+}
+const asCronJob = (object: Deployment): KubeObject => ({ ...object, kind: 'CronJob' });
+
+/** A pod rejection whose message was recognized. */
+export interface AdmissionRejection extends PodRejection {
+  error: AdmissionError;
+}
+
+/** Creates an analysis function for workloads rejected with one of `kinds`. It reports all others as healthy. */
+export const analyzeRejection = (
+  kinds: readonly AdmissionErrorKind[],
+  analyze: (cluster: ClusterState, view: WorkloadView, rejection: AdmissionRejection) => Verdict,
+) =>
+  forWorkload((cluster, view) => {
+    const rejection = findAdmissionRejection(cluster, view, kinds);
+    return rejection === undefined ? { is: 'healthy' } : analyze(cluster, view, rejection);
+  });
+
+/** Returns the workload's current pod rejection if it is one of `kinds`. */
+function findAdmissionRejection(
+  cluster: ClusterState,
+  view: WorkloadView,
+  kinds: readonly AdmissionErrorKind[],
+): AdmissionRejection | undefined {
+  const rejection = findPodRejection(cluster, view);
+  const error = rejection === undefined ? undefined : parseAdmissionError(rejection.message);
+  if (rejection === undefined || error === undefined || !kinds.includes(error.is)) return undefined;
+  return { ...rejection, error };
+}
+
+/** Converts a rejection to evidence, truncating long messages. */
+export const toRejectionEvidence = ({ from, message }: PodRejection) => ({
+  from,
+  message: `pod creation failed: ${message.slice(0, 600)}`,
+});
+
+/** A workload and the admission error that blocks its pods. */
+export interface RejectedWorkload {
+  view: WorkloadView;
+  rejection: AdmissionRejection;
+}
+
+const SHARED_CAUSES: readonly AdmissionErrorKind[] = ['quota-exceeded', 'webhook-unavailable'];
+const workloadCache = new WeakMap<ClusterState, Map<string, readonly RejectedWorkload[]>>();
+
+/**
+ * Lists workloads blocked by an exceeded quota or an unavailable webhook. Skips kinds that cannot be listed.
+ *
+ * @param namespace - Undefined for all namespaces.
+ */
+export function listRejectedWorkloads(
+  cluster: ClusterState,
+  namespace: string | undefined,
+): readonly RejectedWorkload[] {
+  const byNamespace = workloadCache.get(cluster) ?? new Map<string, readonly RejectedWorkload[]>();
+  workloadCache.set(cluster, byNamespace);
+  const key = namespace ?? '';
+  let found = byNamespace.get(key);
+  if (found === undefined) {
+    found = longRunningKinds.flatMap((kind) => {
+      const listed = cluster.list(kind, namespace);
+      if (listed.is === 'unknown') return [];
+      return listed.objects.flatMap((object) => {
+        const lookup = getWorkloadView(cluster, object);
+        const rejection =
+          lookup.is === 'found' ? findAdmissionRejection(cluster, lookup.view, SHARED_CAUSES) : undefined;
+        return lookup.is === 'found' && rejection !== undefined ? [{ view: lookup.view, rejection }] : [];
+      });
+    });
+    byNamespace.set(key, found);
+  }
+  return found;
+}

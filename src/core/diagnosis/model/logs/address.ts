@@ -1,0 +1,90 @@
+import { getSchemePort } from '../network/address.ts';
+
+/** The host and port that a log line mentions. Either may be absent. */
+export interface LoggedAddress {
+  host?: string;
+  port?: number;
+}
+
+const HOST = '[A-Za-z0-9](?:[A-Za-z0-9_-]{0,62})(?:\\.[A-Za-z0-9_-]{1,63}){0,8}\\.?';
+const joinPattern = (...parts: string[]) => new RegExp(parts.join(''));
+const hostGroup = (host: string) => `(?<host>${host})`;
+const PORT = '(?<port>\\d{1,5})\\b';
+
+/** Patterns that capture a remote address, most reliable first. */
+const addressPatterns: readonly RegExp[] = [
+  joinPattern('\\blookup ', hostGroup(`(?!address information)${HOST}`), '(?= on |:|,| |$)'),
+  joinPattern('\\b(?:ENOTFOUND|EAI_AGAIN|UnknownHostException:) ', hostGroup(HOST), `(?::${PORT})?`),
+  joinPattern('upstream: "[a-z]{1,12}://', hostGroup(HOST), `(?::${PORT})?`),
+  joinPattern('\\bconnect to ', hostGroup(HOST), ` port ${PORT}`),
+  joinPattern('host=["\']?', hostGroup(HOST), `["']?(?:,? port=["']?${PORT})?`),
+  joinPattern('\\b[Hh]ost: ', hostGroup(HOST), `,? [Pp]ort: ${PORT}`),
+  joinPattern(
+    '\\bserver (?:at|on) ["\'`]',
+    hostGroup(HOST),
+    `(?::${PORT})?["'\`](?: \\([^)]{1,60}\\))?(?:, port ${PORT.replace('port', 'port2')})?`,
+  ),
+  joinPattern('\\b[a-z][a-z0-9+.-]{1,30}://(?:[^\\s/@"\']{1,200}@)?', hostGroup(HOST), `(?::${PORT})?`),
+  joinPattern('(?<![\\w.-])', hostGroup(HOST), `/[0-9a-f.:]{0,45}:${PORT}`),
+  // Node.js prints IPv6 addresses without brackets, followed by the port.
+  joinPattern(
+    '(?<![\\w:.-])(?=[0-9a-f:]{0,40}::|(?:[0-9a-f]{1,4}:){8})(?<host>[0-9a-f:]{3,39}[0-9a-f]):',
+    PORT,
+    '(?![:.\\w])',
+  ),
+  joinPattern('(?<host>::1|(?<=\\[)[0-9a-f:]{2,45}(?=\\]))\\]?:', PORT),
+  joinPattern(
+    '(?<![\\w./-])',
+    hostGroup(`(?!\\d{1,19}:|\\d{4}-\\d\\d-\\d\\dT|(?:status|code|errno|pid|port|line|exit|level|id|error):)${HOST}`),
+    `:${PORT}`,
+  ),
+  joinPattern(
+    '(?:host(?: ?name)?|address|resolve|translate|upstream|reach|broker|server)[ :=]{1,2}["\'`[]',
+    hostGroup(HOST),
+    '["\'`\\]]',
+  ),
+  joinPattern(
+    '(?:resolve host|resolve|host|address):? ',
+    hostGroup(`(?!name\\b|not\\b|is\\b|in\\b|to\\b|for\\b|could\\b)${HOST}`),
+    '(?=$|[\\s,;:)])',
+  ),
+  /(?<![\w@/.-])(?<host>(?!java\.io\b)[a-z0-9][a-z0-9-]{0,62}(?:\.[a-z0-9-]{1,63}){0,6}\.(?:com|org|net|io|dev|app|cloud|example|internal|local|svc|eu|co|ai))(?![\w.(-]*[\w(])/,
+  joinPattern('\\b(\\d{1,3}(?:\\.\\d{1,3}){3})\\b'.replace('(', '(?<host>')),
+];
+const sourceFileName =
+  /\.(?:go|py|js|ts|mjs|cjs|jsx|tsx|rb|rs|java|kt|scala|cs|cc|c|cpp|h|php|ex|exs|erl|lua|pl|conf|ya?ml|json|sh)$/;
+/** English words that the patterns can mistake for a host, as in "the server at this address". */
+const stopWords = new Set(
+  'a all an and any are as at by can could does for from has host hostname in into is it my name no not on or our that the their this to was we which with your'.split(
+    ' ',
+  ),
+);
+
+/** A link to documentation about an error, which is not an address that the application called. */
+const documentationLink =
+  /\b(?:see|visit|read|refer to|more (?:info(?:rmation)?|details?)|background on this error)\b[^"'/]{0,40}\bhttps?:\/\/[^\s"')]{1,300}/gi;
+
+/** Extracts the remote address from a log line. Returns only the port for text such as "port 5432". */
+export function parseLoggedAddress(line: string): LoggedAddress {
+  const text = line.replace(documentationLink, '');
+  for (const pattern of addressPatterns) {
+    const groups = pattern.exec(text)?.groups;
+    const host = groups?.host?.toLowerCase().replace(/\.$/, '');
+    if (host === undefined || sourceFileName.test(host) || stopWords.has(host)) continue;
+    const port = groups?.port ?? groups?.port2 ?? inferPort(text, host);
+    return port === undefined ? { host } : { host, port: Number(port) };
+  }
+  const port = /\bport:? ?(\d{1,5})\b/i.exec(text)?.[1];
+  return port === undefined ? {} : { port: Number(port) };
+}
+
+/**
+ * Finds a port that is separate from the host (`Get "http://cart/x": dial tcp 10.96.0.4:80`) or implied by the scheme.
+ */
+function inferPort(text: string, host: string): string | undefined {
+  const dialed = /\b(?:dial|connect)\S{0,12} (?:tcp )?[\w.-]{1,100}:(\d{1,5})\b/.exec(text)?.[1];
+  if (dialed !== undefined) return dialed;
+  const scheme = new RegExp(`\\b([a-z]{4,10})://[^\\s/]{0,200}${host.replaceAll('.', '\\.')}`, 'i').exec(text)?.[1];
+  const port = scheme === undefined ? undefined : getSchemePort(scheme);
+  return port === undefined ? undefined : String(port);
+}

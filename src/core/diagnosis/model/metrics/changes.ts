@@ -1,0 +1,53 @@
+import { type MetricName, metricDefinitions } from './definitions.ts';
+import type { Metric } from './metric.ts';
+
+/** A significant difference between a metric's current value and its baseline. */
+export interface MetricChange {
+  metric: Metric;
+  direction: 'up' | 'down';
+  /** The ratio of the larger value to the smaller one. Always at least 1. */
+  factor: number;
+}
+
+/** A difference of this many median absolute deviations is outside normal variation. */
+const MIN_DEVIATIONS = 6;
+/** Caps the factor, which would be infinite for a baseline of zero. */
+const MAX_FACTOR = 1000;
+
+/** Compares a metric with its baseline. Returns undefined if the change is insignificant or either value is missing. */
+export function detectMetricChange(metric: Metric): MetricChange | undefined {
+  const { baseline, current, name } = metric;
+  if (baseline === undefined || current === undefined) return undefined;
+  const { minFactor, minDelta } = metricDefinitions[name];
+  const delta = Math.abs(current - baseline.median);
+  if (delta < minDelta || delta < MIN_DEVIATIONS * baseline.spread) return undefined;
+  const direction = current > baseline.median ? 'up' : 'down';
+  const [larger, smaller] = direction === 'up' ? [current, baseline.median] : [baseline.median, current];
+  const factor = smaller <= 0 ? MAX_FACTOR : Math.min(MAX_FACTOR, larger / smaller);
+  return factor < minFactor ? undefined : { metric, direction, factor };
+}
+
+/** Finds significant changes of the named metrics in one direction, largest first. */
+export function findMetricChanges(
+  metrics: readonly Metric[],
+  names: readonly MetricName[],
+  direction: MetricChange['direction'],
+): MetricChange[] {
+  return metrics
+    .filter((metric) => names.includes(metric.name))
+    .flatMap((metric) => detectMetricChange(metric) ?? [])
+    .filter((change) => change.direction === direction)
+    .sort((a, b) => b.factor - a.factor);
+}
+
+/** Formats a change for evidence, for example `p90 latency 1240 ms, 12 ms before`. */
+export function formatMetricChange({ metric }: MetricChange): string {
+  const { label, format } = metricDefinitions[metric.name];
+  const direction = metric.labels.direction === undefined ? '' : ` (${metric.labels.direction})`;
+  const comparison = metric.baselineSource === 'past' ? 'before' : 'for its peers';
+  const baselineText =
+    metric.baseline === undefined || metric.baselineSource === 'default'
+      ? ''
+      : `, ${format(metric.baseline.median)} ${comparison}`;
+  return `${label}${direction} ${format(metric.current ?? 0)}${baselineText}`;
+}

@@ -1,0 +1,177 @@
+import { getObjectEvents } from '../cluster-state/events.ts';
+import { findSimilarName } from '../configuration/nearest-name.ts';
+import { type Evidence, formatPodRef } from '../finding.ts';
+import type { ClusterState, UnknownResult } from '../types.ts';
+import type { Revision } from '../workloads/revisions.ts';
+import type { WorkloadView } from '../workloads/workload-view.ts';
+import { listContainers, type PodContainer } from './pod-state.ts';
+
+/**
+ * Why an image pull failed. `ambiguous` means that the repository is either missing or private. `never` refers to
+ * `imagePullPolicy: Never`.
+ */
+export type PullErrorKind =
+  | 'missing'
+  | 'malformed'
+  | 'unauthorized'
+  | 'ambiguous'
+  | 'rate-limited'
+  | 'unreachable'
+  | 'platform'
+  | 'never'
+  | 'disk-full';
+
+/** Tried in order, because authorization and network errors often contain "not found" too. */
+const PULL_ERROR_PATTERNS: readonly { is: PullErrorKind; pattern: RegExp }[] = [
+  { is: 'disk-full', pattern: /no space left on device|disk quota exceeded/i },
+  { is: 'rate-limited', pattern: /toomanyrequests|too many requests|\b429\b|rate limit/i },
+  { is: 'unauthorized', pattern: /is not authorized to perform/i },
+  { is: 'ambiguous', pattern: /does not exist or may require|\(or it may not exist\)/i },
+  {
+    is: 'unauthorized',
+    pattern:
+      /unauthorized|authentication required|authorization failed|no basic auth|access (?:to the resource is )?denied|requested access|\bdenied:|\bforbidden\b|\b40[13] (?:unauthorized|forbidden)|insufficient_scope|invalid credentials|unable to retrieve auth token/i,
+  },
+  {
+    is: 'unreachable',
+    pattern:
+      /no such host|i\/o timeout|x509|certificate|tls handshake|connection (?:refused|reset)|no route to host|network is unreachable|deadline exceeded|context canceled|server misbehaving|client\.timeout|temporary failure|\beof\b|\b50[0234]\b|http response to https client|proxyconnect/i,
+  },
+  {
+    is: 'platform',
+    pattern: /no match for platform|no matching manifest for|no image found in .{0,40} for architecture|exec format/i,
+  },
+  { is: 'never', pattern: /not present with pull policy of never/i },
+  { is: 'malformed', pattern: /invalid reference format|couldn'?t parse image (?:name|reference)|InvalidImageName/i },
+  {
+    is: 'missing',
+    pattern:
+      /manifest unknown|manifest for \S{1,500} not found|name unknown|name_unknown|manifest_unknown|repository \S{1,500} not found|\bnot ?found\b|does not exist|no such (?:image|manifest)|\b404\b/i,
+  },
+];
+
+/** Classifies a pull error from the container runtime. Returns undefined if it gives no known reason. */
+export function classifyPullError(message: string): PullErrorKind | undefined {
+  // Remove quoted text so that an image name cannot match a pattern.
+  const text = message.slice(0, 8000).replace(/"[^"]{0,500}"/g, '"…"');
+  return PULL_ERROR_PATTERNS.find((rule) => rule.pattern.test(text))?.is;
+}
+
+/** A container whose image pull failed for a known reason. */
+export interface FailedPull extends PodContainer {
+  image: string;
+  errorKind: Exclude<PullErrorKind, 'ambiguous'>;
+  evidence: Evidence[];
+  /** The reason came from the container status and not only from an event. */
+  fromStatus: boolean;
+  /** The registry's error was ambiguous, so the reason was inferred from the image name and revision history. */
+  inferred: boolean;
+}
+
+const ERROR_BY_WAITING_REASON: Readonly<Record<string, PullErrorKind | 'from-message'>> = {
+  ErrImagePull: 'from-message',
+  ImagePullBackOff: 'from-message',
+  ImageInspectError: 'from-message',
+  RegistryUnavailable: 'unreachable',
+  InvalidImageName: 'malformed',
+  ErrImageNeverPull: 'never',
+};
+
+/** Lists a workload's failed image pulls, omitting those without a recognized reason. */
+export function listFailedPulls(
+  cluster: ClusterState,
+  view: WorkloadView,
+): { pulls: FailedPull[]; unknown: UnknownResult | undefined } {
+  const pulls: FailedPull[] = [];
+  let gap: UnknownResult | undefined;
+  for (const { pod, symptom } of view.problems) {
+    if (symptom !== 'image') continue;
+    for (const podContainer of listContainers(pod)) {
+      const pull = findFailedPull(podContainer, cluster, view);
+      if (pull !== undefined && 'is' in pull) gap ??= pull;
+      else if (pull !== undefined) pulls.push(pull);
+    }
+  }
+  return { pulls, unknown: gap };
+}
+
+function findFailedPull(
+  podContainer: PodContainer,
+  cluster: ClusterState,
+  view: WorkloadView,
+): FailedPull | UnknownResult | undefined {
+  const { reason = '', message = '' } = podContainer.status.state?.waiting ?? {};
+  const known = Object.hasOwn(ERROR_BY_WAITING_REASON, reason) ? ERROR_BY_WAITING_REASON[reason] : undefined;
+  if (known === undefined) return undefined;
+  const image = podContainer.spec.image ?? '';
+  const toFailedPull = (errorKind: PullErrorKind, evidence: Evidence[], fromStatus: boolean): FailedPull => {
+    const resolved = errorKind === 'ambiguous' ? resolveAmbiguousError(view, podContainer.spec.name, image) : errorKind;
+    return { ...podContainer, image, errorKind: resolved, evidence, fromStatus, inferred: errorKind === 'ambiguous' };
+  };
+  const evidence = [
+    {
+      from: formatPodRef(podContainer.pod),
+      message: `container ${podContainer.spec.name} ${reason}: ${message.slice(0, 400)}`,
+    },
+  ];
+  const statusError = known === 'from-message' ? classifyPullError(message) : known;
+  if (statusError !== undefined) return toFailedPull(statusError, evidence, true);
+  // "Back-off pulling image" omits the reason, so search earlier events.
+  const events = getObjectEvents(cluster, podContainer.pod);
+  if (events.is === 'unknown') return events;
+  const pullEvents = events.events.filter(
+    (event) =>
+      (event.container === podContainer.spec.name ||
+        (event.container === undefined && event.message.includes(image))) &&
+      /^(Failed|BackOff|InspectFailed|ErrImagePull)/.test(event.reason),
+  );
+  for (const event of pullEvents.reverse()) {
+    const errorKind = classifyPullError(event.message);
+    if (errorKind === undefined) continue;
+    const line = { from: event.from, message: `${event.reason} x${event.count}: ${event.message.slice(0, 400)}` };
+    return toFailedPull(errorKind, [...evidence, line], false);
+  }
+  return undefined;
+}
+
+/**
+ * Some registries return the same error for missing and private repositories. Assume missing for Docker Official
+ * Images, which are always public, and for a likely typo of the previous repository.
+ */
+function resolveAmbiguousError(view: WorkloadView, container: string, image: string): 'unauthorized' | 'missing' {
+  const repository = getRepository(image);
+  if (/^(?:docker\.io\/)?(?:library\/)?[^/]{1,255}$/.test(repository)) return 'missing';
+  const previousImage = findLastGoodImage(view.earlier, container, image)?.image;
+  const isTypo =
+    previousImage !== undefined && findSimilarName(repository, [getRepository(previousImage)]) !== undefined;
+  return isTypo ? 'missing' : 'unauthorized';
+}
+
+/** Finds the newest working revision in which the container used an image other than `image`. */
+export function findLastGoodImage(earlier: readonly Revision[], container: string, image: string) {
+  for (const revision of earlier) {
+    if (revision.availability === 'unknown') continue;
+    const specs = [...revision.template.spec.containers, ...(revision.template.spec.initContainers ?? [])];
+    const previousImage = specs.find((item) => item.name === container)?.image;
+    if (previousImage !== undefined && previousImage !== image) return { image: previousImage, revision };
+  }
+  return undefined;
+}
+
+/** Lists the names in the pod template's `imagePullSecrets`. */
+export function listPullSecrets(view: WorkloadView): string[] {
+  const { imagePullSecrets } = view.template.spec;
+  if (!Array.isArray(imagePullSecrets)) return [];
+  return imagePullSecrets.flatMap((item: { name?: unknown } | null) =>
+    typeof item?.name === 'string' && item.name !== '' ? [item.name] : [],
+  );
+}
+
+/** Strips the tag and digest. A colon before the last slash is part of the registry host. */
+const getRepository = (image: string): string => image.replace(/@[^/]{0,200}$/, '').replace(/:[^/:]{0,200}$/, '');
+
+/** Returns the registry host of an image reference, defaulting to `docker.io`. */
+export function getRegistry(image: string): string {
+  const [first = '', ...rest] = image.split('/');
+  return rest.length > 0 && /[.:]|^localhost$/.test(first) ? first.toLowerCase() : 'docker.io';
+}

@@ -1,0 +1,69 @@
+import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { revalidatePrecondition } from '../diagnosis/engine/revalidate.ts';
+import { computePlanHash } from '../planning/plan-hash.ts';
+
+/** The result of the final checks before execution. */
+export type PreconditionVerdict = 'valid' | 'gone' | 'changed' | 'unknown' | 'stopped' | 'refused' | 'needs_approval';
+
+/**
+ * Decides whether a plan can be executed now. A plan that is no longer needed is withdrawn whether or not it was
+ * approved.
+ *
+ * @param options - `approved` is the approved plan hash, or undefined without an approval.
+ */
+export function checkPreconditions(options: {
+  plan: Plan;
+  clusterState: ClusterStateRecord;
+  policy: 'allow' | 'needs_approval' | 'refuse';
+  approved: string | undefined;
+  stopped: boolean;
+}): { verdict: PreconditionVerdict; message: string } {
+  const { plan, clusterState, policy, approved, stopped } = options;
+  const awaitsApproval = policy === 'needs_approval' && approved === undefined;
+  // The kill switch blocks execution but leaves pending approval requests open.
+  if (stopped && !awaitsApproval)
+    return approved === undefined
+      ? { verdict: 'stopped', message: 'the kill switch is on' }
+      : // An approval given before an emergency stop is no longer valid, so request a new one.
+        {
+          verdict: 'changed',
+          message: 'the kill switch was on at execution time; a new plan and approval are required',
+        };
+  if (policy === 'refuse') return { verdict: 'refused', message: 'the current policy does not allow this plan' };
+  if (approved !== undefined && approved !== computePlanHash(plan))
+    return { verdict: 'changed', message: 'the plan is not the one that was approved' };
+  for (const precondition of plan.preconditions) {
+    const result = revalidatePrecondition(precondition, clusterState);
+    // An evidence gap is not a reason to withdraw a pending approval request.
+    if (result.is === 'unknown' && awaitsApproval) continue;
+    // A workload that was deleted or scaled to zero has not recovered.
+    if (result.is === 'gone' && result.state !== 'healthy')
+      return { verdict: 'refused', message: `the plan no longer applies: ${result.message}` };
+    if (result.is !== 'valid') return { verdict: result.is, message: result.message };
+  }
+  // Enforce the approval requirement regardless of how the workflow reached this step.
+  if (awaitsApproval) return { verdict: 'needs_approval', message: 'the policy requires approval of this plan' };
+  return { verdict: 'valid', message: 'all preconditions are met' };
+}
+
+/** Maps a precondition verdict to the remediation's next status or outcome. */
+export function toRemediationUpdate(verdict: PreconditionVerdict, message: string): Partial<Remediation> {
+  switch (verdict) {
+    case 'valid':
+      return { status: 'running', reason: 'running' };
+    case 'changed':
+      return { status: 'planning', reason: message };
+    case 'needs_approval':
+      return { status: 'waiting', reason: 'waiting for approval' };
+    case 'gone':
+      return { outcome: 'withdrawn', reason: `withdrawn because the problem has resolved: ${message}` };
+    case 'unknown':
+      return { outcome: 'failed', reason: `could not revalidate the preconditions: ${message}` };
+    case 'refused':
+      return { outcome: 'refused', reason: message };
+    case 'stopped':
+      return { outcome: 'stopped', reason: message };
+  }
+}

@@ -1,0 +1,48 @@
+import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { redactOperation } from '../policy/redaction.ts';
+import type { Store } from '../ports.ts';
+import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { loadItems } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+
+/** Loads an incident's related records for the API, without task tokens and with secrets redacted. */
+export async function loadIncidentDetails(store: Store, incident: Incident): Promise<IncidentDetails> {
+  const pk = incidentPartition(incident.tenant, incident.id);
+  const [alerts, evidence, findings, remediations, proposals, approvalRequests, decisions, operations] =
+    await Promise.all([
+      loadItems(store, schemas.alert, pk, prefixes.alert),
+      loadItems(store, schemas.evidence, pk, prefixes.evidence),
+      loadItems(store, schemas.finding, pk, prefixes.finding),
+      loadItems(store, schemas.remediation, pk, prefixes.remediation),
+      loadItems(store, schemas.proposal, pk, prefixes.proposal),
+      loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest),
+      loadItems(store, schemas.decision, pk, prefixes.decision),
+      loadItems(store, schemas.operation, pk, prefixes.operation),
+    ]);
+  const values = <T>(stored: { value: T }[]) => stored.map(({ value }) => value);
+  // Repeated alerts are stored only as a count on their fingerprint.
+  const repeats = await Promise.all(
+    [...new Set(alerts.map(({ value }) => value.fingerprint))].map(async (hash) => {
+      const item = await store.get(keys.fingerprint(incident.tenant, hash));
+      return [hash, item === undefined ? 1 : schemas.fingerprint.schema.parse(item.body).count] as const;
+    }),
+  );
+  const counts = new Map(repeats);
+  return {
+    incident,
+    alerts: values(alerts).map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
+    evidence: values(evidence),
+    findings: values(findings),
+    remediations: values(remediations),
+    proposals: values(proposals).map((proposal) => ({
+      ...proposal,
+      plan: { ...proposal.plan, operations: proposal.plan.operations.map(redactOperation) },
+    })),
+    approvalRequests: values(approvalRequests).map(
+      ({ encryptedToken: _sealed, ...approvalRequest }) => approvalRequest,
+    ),
+    decisions: values(decisions),
+    operations: values(operations).map((record) => ({ ...record, operation: redactOperation(record.operation) })),
+  };
+}

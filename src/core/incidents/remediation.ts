@@ -1,0 +1,73 @@
+import * as z from 'zod';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
+import type { Store, Write } from '../ports.ts';
+import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { loadItems, requireItem } from '../store/read.ts';
+import { type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { deriveActiveStatus } from './status.ts';
+import { StepInput } from './workflow-state.ts';
+
+/** The input common to all steps of the remediation workflow. */
+export const RemediationInput = z.strictObject({ ...StepInput.shape, remediation: z.string() });
+export type RemediationInput = z.infer<typeof RemediationInput>;
+
+/** A remediation with its current proposal and its incident. */
+export interface RemediationContext {
+  remediation: Stored<Remediation>;
+  proposal: Stored<Proposal>;
+  incident: Stored<Incident>;
+}
+
+/**
+ * Loads the records that a remediation step works on.
+ *
+ * @throws MendgateError `NotFound` if any of them is missing.
+ */
+export async function loadRemediationContext(store: Store, input: RemediationInput): Promise<RemediationContext> {
+  const { tenant, incident, remediation } = input;
+  const storedRemediation = await requireItem(
+    store,
+    schemas.remediation,
+    keys.remediation(tenant, incident, remediation),
+    `remediation ${remediation}`,
+  );
+  const [proposal, storedIncident] = await Promise.all([
+    requireItem(
+      store,
+      schemas.proposal,
+      keys.proposal(tenant, incident, storedRemediation.value.proposal),
+      `proposal ${storedRemediation.value.proposal}`,
+    ),
+    requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
+  ]);
+  return { remediation: storedRemediation, proposal, incident: storedIncident };
+}
+
+/**
+ * Builds the writes that update a remediation and, if affected, its incident's status.
+ *
+ * @throws MendgateError `Conflict` if the remediation has ended.
+ */
+export async function buildRemediationUpdate(
+  store: Store,
+  context: RemediationContext,
+  now: string,
+  next: Partial<Remediation>,
+): Promise<Write[]> {
+  // A delayed step must not modify a finished remediation.
+  if (context.remediation.value.status === 'ended')
+    throw new MendgateError('Conflict', 'this remediation has ended', 'Nothing was changed.');
+  const value = { ...context.remediation.value, ...next };
+  const { tenant, id } = context.incident.value;
+  const remediations = await loadItems(store, schemas.remediation, incidentPartition(tenant, id), prefixes.remediation);
+  const status = deriveActiveStatus(
+    remediations.map((item) => (item.value.id === value.id ? value : item.value)),
+    context.incident.value.status,
+  );
+  const writes = [updateItem(schemas.remediation, context.remediation, value)];
+  if (status !== context.incident.value.status)
+    writes.push(updateItem(schemas.incident, context.incident, { ...context.incident.value, status, updatedAt: now }));
+  return writes;
+}

@@ -1,0 +1,39 @@
+import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import type { Incident, IncidentStatus } from '../../contracts/incidents/incident.ts';
+import type { Remediation } from '../../contracts/remediation/remediation.ts';
+
+/**
+ * Derives an incident's final status from its remediations: `recovered` if all were verified, `closed` if the rest were
+ * withdrawn or rejected, and `escalated` otherwise.
+ *
+ * @returns Undefined if there are no remediations or one is still in progress.
+ */
+export function deriveFinalStatus(
+  remediations: readonly Remediation[],
+): { status: Extract<IncidentStatus, 'recovered' | 'escalated' | 'closed'>; reason: string } | undefined {
+  if (remediations.length === 0 || remediations.some((remediation) => remediation.status !== 'ended')) return undefined;
+  const reason = [...new Set(remediations.map((remediation) => remediation.reason))].join('; ');
+  const outcomes = new Set(remediations.map((remediation) => remediation.outcome));
+  if (outcomes.size === 1 && outcomes.has('recovered')) return { status: 'recovered', reason };
+  const canClose = remediations.every(
+    ({ outcome }) => outcome === 'recovered' || outcome === 'withdrawn' || outcome === 'rejected',
+  );
+  return { status: canClose ? 'closed' : 'escalated', reason };
+}
+
+/** Derives the status of an incident with remediations in progress. `running` takes precedence over `waiting`. */
+export function deriveActiveStatus(
+  remediations: readonly Remediation[],
+  current: Incident['status'],
+): Incident['status'] {
+  if (remediations.some((remediation) => remediation.status === 'running' || remediation.status === 'verifying'))
+    return 'running';
+  return remediations.some((remediation) => remediation.status === 'waiting') ? 'waiting' : current;
+}
+
+/** Evidence is not refreshed for older incidents, so that a continuous alert storm cannot delay planning forever. */
+const maxRefreshAgeSeconds = 300;
+
+/** Whether evidence must be collected again because new alerts joined the incident. */
+export const hasStaleEvidence = ({ dirty, openedAt }: Incident, now: Instant): boolean =>
+  dirty && secondsBetween(openedAt, now) < maxRefreshAgeSeconds;

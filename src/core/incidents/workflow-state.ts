@@ -1,0 +1,32 @@
+import * as z from 'zod';
+import { truncateText } from '../../contracts/common/text.ts';
+import { Instant } from '../../contracts/common/time.ts';
+
+const FailedState = z.looseObject({ failure: z.looseObject({ Error: z.string(), Cause: z.string().optional() }) });
+const LambdaErrorCause = z.looseObject({ errorMessage: z.string() });
+
+/** Formats the error that a `Catch` stored in the workflow state. Returns undefined if there is none. */
+export function describeWorkflowFailure(state: unknown): string | undefined {
+  const failed = FailedState.safeParse(state);
+  if (!failed.success) return undefined;
+  const { Error: code, Cause: cause = '' } = failed.data.failure;
+  let message = cause;
+  try {
+    message = LambdaErrorCause.parse(JSON.parse(cause)).errorMessage;
+  } catch {
+    // `States.*` errors have a plain-text cause instead of Lambda's JSON.
+  }
+  return `${code}: ${truncateText(message, 400)}`;
+}
+
+/**
+ * The input common to all workflow steps. `now` is the time the state was entered. It is constant across retries, so
+ * derived ids and expiry times are too.
+ */
+export const StepInput = z.strictObject({
+  tenant: z.string(),
+  incident: z.string(),
+  execution: z.string(),
+  now: Instant,
+});
+export type StepInput = z.infer<typeof StepInput>;

@@ -1,0 +1,160 @@
+import escapeHtml from 'escape-html';
+import type { User } from '../../contracts/auth/user.ts';
+import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
+import type { EmailTemplates } from '../../contracts/config/email-templates.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import { redactText } from '../policy/redaction.ts';
+
+/** An email with plain-text and HTML bodies. */
+export interface RenderedEmail {
+  subject: string;
+  text: string;
+  html: string;
+}
+
+/** A template with its variables and the content of its `{evidence}` and `{link}` blocks. */
+export interface RenderOptions {
+  language: string;
+  subject: string;
+  paragraphs: readonly string[];
+  variables: Readonly<Record<string, string>>;
+  evidence?: readonly string[];
+  link?: { url: string; label: string };
+}
+
+const maxSubjectLength = 200;
+
+/** Renders a template as plain text and HTML. Variables and evidence are untrusted and are sanitized here. */
+function renderEmail(options: RenderOptions): RenderedEmail {
+  const variables = Object.fromEntries(Object.entries(options.variables).map(([name, text]) => [name, sanitize(text)]));
+  const fill = (template: string, encode: (text: string) => string): string =>
+    template
+      .split(/(\{[^{}]*\})/)
+      .map((piece) => (/^\{.*\}$/.test(piece) ? encode(variables[piece.slice(1, -1)] ?? '') : encode(piece)))
+      .join('');
+  const evidence = (options.evidence ?? []).map((line) => sanitize(line));
+  const { link } = options;
+  const text = options.paragraphs.map((paragraph) => {
+    if (paragraph === '{evidence}') return evidence.map((line) => `- ${line}`).join('\n');
+    if (paragraph === '{link}') return link?.url ?? '';
+    return fill(paragraph, identity);
+  });
+  const html = options.paragraphs.map((paragraph) => {
+    if (paragraph === '{evidence}')
+      return `<ul>${evidence.map((line) => `<li>${escapeHtml(line)}</li>`).join('')}</ul>`;
+    if (paragraph === '{link}')
+      return link
+        ? `<p><a href="${escapeHtml(link.url)}" style="${buttonStyle}">${escapeHtml(link.label)}</a></p>`
+        : '';
+    return `<p>${fill(paragraph, escapeHtml).replaceAll('\n', '<br>')}</p>`;
+  });
+  return {
+    subject: truncateText(fill(options.subject, identity), maxSubjectLength),
+    text: `${text.join('\n\n')}\n`,
+    html: wrapHtmlDocument(options.language, html.join('\n')),
+  };
+}
+
+/** Flattens, redacts and truncates text, and defangs URLs so that email clients do not link them. */
+function sanitize(text: string): string {
+  return truncateText(redactText(sanitizeLine(text)), 400)
+    .replace(/\b([a-z][a-z0-9+.-]*):\/\//gi, '$1[:]//')
+    .replace(/\b(mailto):/gi, '$1[:]')
+    .replace(/\b(www)\./gi, '$1[.]');
+}
+
+const identity = (text: string): string => text;
+
+/** Sized for touch screens and legible in light and dark mode. */
+const buttonStyle =
+  'display:inline-block;padding:12px 24px;border-radius:20px;background:#0972d3;color:#ffffff;font-weight:bold;text-decoration:none';
+
+const wrapHtmlDocument = (language: string, body: string): string =>
+  `<!doctype html>
+<html lang="${language}"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><meta name="color-scheme" content="light dark"></head>
+<body style="font:16px/1.5 sans-serif;max-width:40em;margin:0 auto;padding:16px;overflow-wrap:anywhere">
+${body}
+</body></html>
+`;
+
+/** The data used to render request and outcome emails. */
+export interface ApprovalEmailContext {
+  templates: EmailTemplates;
+  user: Pick<User, 'name'>;
+  incident: Pick<Incident, 'id' | 'title' | 'cluster'>;
+  approvalRequest: Pick<ApprovalRequest, 'code' | 'expiresAt'>;
+  proposal: Pick<Proposal, 'plan' | 'cluster'>;
+}
+
+/** Keeps the email readable on a phone. The decision page shows all evidence. */
+const maxEvidenceLines = 6;
+
+/**
+ * Renders the email that requests a decision.
+ *
+ * @param url - The decision page URL with the recipient's signed link.
+ */
+export function renderRequestEmail(context: ApprovalEmailContext, url: string): RenderedEmail {
+  const { templates, proposal } = context;
+  const { evidence } = proposal.plan;
+  const omitted = evidence.length - maxEvidenceLines;
+  return renderEmail({
+    language: templates.language,
+    subject: templates.request.subject,
+    paragraphs: templates.request.paragraphs,
+    variables: buildTemplateVariables(context),
+    evidence: [
+      ...evidence.slice(0, maxEvidenceLines).map(({ from, message }) => `${from}: ${message}`),
+      ...(omitted > 0 ? [`… (+${omitted})`] : []),
+    ],
+    link: { url, label: templates.request.link },
+  });
+}
+
+/** The final status of an approval request. */
+export type ApprovalOutcome = keyof EmailTemplates['ended']['outcomes'];
+
+/** Renders the email that reports a request's outcome. `result.by` is the deciding user, if any. */
+export function renderOutcomeEmail(
+  context: ApprovalEmailContext,
+  result: { outcome: ApprovalOutcome; by: string; at: string },
+): RenderedEmail {
+  const { templates } = context;
+  const outcome = templates.ended.outcomes[result.outcome]
+    .replaceAll('{at}', formatUtcMinute(result.at))
+    .replaceAll('{by}', () => result.by);
+  return renderEmail({
+    language: templates.language,
+    subject: templates.ended.subject,
+    paragraphs: templates.ended.paragraphs,
+    variables: { ...buildTemplateVariables(context), outcome },
+  });
+}
+
+function buildTemplateVariables({
+  user,
+  incident,
+  approvalRequest,
+  proposal,
+}: ApprovalEmailContext): Record<string, string> {
+  const { plan } = proposal;
+  const { kind, name, container } = plan.target;
+  return {
+    name: user.name,
+    cluster: proposal.cluster,
+    namespace: plan.target.namespace ?? '-',
+    object: `${kind} ${name}${container === undefined ? '' : ` (${container})`}`,
+    alert: incident.title,
+    cause: plan.rootCause,
+    plan: plan.title,
+    risk: plan.action.risk,
+    confidence: `${Math.round(plan.confidence * 100)} %`,
+    expires: formatUtcMinute(approvalRequest.expiresAt),
+    code: approvalRequest.code,
+    incident: incident.id,
+  };
+}
+
+/** Formats as `2026-03-01 12:00 UTC`, because the recipient's time zone is unknown. */
+const formatUtcMinute = (instant: string): string => `${instant.slice(0, 10)} ${instant.slice(11, 16)} UTC`;

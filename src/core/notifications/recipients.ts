@@ -1,0 +1,79 @@
+import type { User } from '../../contracts/auth/user.ts';
+import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
+import type { NotificationRecord } from '../../contracts/store/items.ts';
+import { listApprovers } from '../approvals/approvers.ts';
+import type { Store } from '../ports.ts';
+import { incidentPartition, prefixes } from '../store/keys.ts';
+import { loadItems } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import type { ApprovalOutcome } from './email.ts';
+
+/** A user with an email address. */
+export type Recipient = User & { email: string };
+
+/** The emails that still need to be sent for an approval request. */
+export interface PendingEmails {
+  approvalRequest: ApprovalRequest;
+  now: string;
+  /** Whether the email requests a decision or reports the outcome. */
+  content: { kind: 'request' } | { kind: 'ended'; outcome: ApprovalOutcome; by: string; at: string };
+  recipients: Recipient[];
+  /** Delivery records of earlier emails. */
+  notifications: NotificationRecord[];
+}
+
+/**
+ * Determines who needs an email about an approval request. Each approver gets the request once. The outcome goes only
+ * to those who got the request and did not decide.
+ *
+ * @returns Undefined if the request is past its expiry but still open. The workflow will expire it and queue the
+ * emails.
+ */
+export async function findPendingEmails(
+  store: Store,
+  approvalRequest: ApprovalRequest,
+  now: string,
+): Promise<PendingEmails | undefined> {
+  const { tenant, incident, id, status } = approvalRequest;
+  const isOpen = status === 'pending' || status === 'info_needed';
+  if (isOpen && approvalRequest.expiresAt <= now) return undefined;
+  const notifications = (
+    await loadItems(store, schemas.notification, incidentPartition(tenant, incident), prefixes.notification(id))
+  ).map(({ value }) => value);
+  const approvers = await listApprovers(store, tenant);
+  const withEmail = approvers.filter((user): user is Recipient => user.email !== undefined);
+  const findNotification = (user: User) => notifications.find((notification) => notification.user === user.id);
+  if (isOpen)
+    return {
+      approvalRequest,
+      now,
+      content: { kind: 'request' },
+      recipients: withEmail.filter((user) => !wasRequestSent(findNotification(user))),
+      notifications,
+    };
+
+  const decisions = await listDecisions(store, approvalRequest);
+  const recipients = withEmail.filter((user) => {
+    const notification = findNotification(user);
+    const isNotified = notification?.outcomeSentAt !== undefined || notification?.failedAt !== undefined;
+    return wasRequestSent(notification) && !isNotified && !decisions.some(({ by }) => by === user.id);
+  });
+  const last = decisions.at(-1);
+  const by = approvers.find((user) => user.id === last?.by)?.name ?? last?.by ?? '';
+  const at = status === 'expired' ? approvalRequest.expiresAt : (last?.at ?? now);
+  return { approvalRequest, now, content: { kind: 'ended', outcome: status, by, at }, recipients, notifications };
+}
+
+/** A used link proves delivery, even if a crash prevented the send from being recorded. */
+const wasRequestSent = (notification: NotificationRecord | undefined): boolean =>
+  notification !== undefined &&
+  [notification.requestSentAt, notification.failedAt, notification.usedAt].some((at) => at !== undefined);
+
+/** Lists a request's approvals and rejections, oldest first. */
+async function listDecisions(store: Store, { tenant, incident, id }: ApprovalRequest): Promise<Decision[]> {
+  const decisions = await loadItems(store, schemas.decision, incidentPartition(tenant, incident), prefixes.decision);
+  return decisions
+    .map(({ value }) => value)
+    .filter(({ approvalRequest: approvalId, verdict }) => approvalId === id && verdict !== 'need_more_info')
+    .toSorted((a, b) => (a.at < b.at ? -1 : 1));
+}

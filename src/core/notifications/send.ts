@@ -1,0 +1,121 @@
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import { linkSecretName, signApprovalLink } from '../approvals/link.ts';
+import {
+  buildNotificationUpdate,
+  deriveLinkNonce,
+  getNotificationKey,
+  recordNotification,
+} from '../approvals/notification-records.ts';
+import type { Ports } from '../ports.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { deriveId } from '../store/hash.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem, requireItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import { renderOutcomeEmail, renderRequestEmail } from './email.ts';
+import type { PendingEmails, Recipient } from './recipients.ts';
+
+/** The ports needed to send approval emails. */
+export type EmailPorts = Pick<Ports, 'clock' | 'store' | 'settings' | 'secrets' | 'site' | 'email'>;
+
+/**
+ * Sends one approval email and records the result.
+ *
+ * @returns `outdated` without sending if the request's status has changed, or `off` if email is not configured.
+ * @throws MendgateError `Unavailable` or `Throttled` if the send can be retried.
+ */
+export async function sendApprovalEmail(
+  ports: EmailPorts,
+  pending: PendingEmails,
+  user: Recipient,
+): Promise<'sent' | 'refused' | 'off' | 'outdated'> {
+  const { store } = ports;
+  const { approvalRequest, now, content } = pending;
+  const { tenant, incident } = approvalRequest;
+  const current = await loadItem(
+    store,
+    schemas.approvalRequest,
+    keys.approvalRequest(tenant, incident, approvalRequest.id),
+  );
+  if (current === undefined || isOutdated(pending, current.value, ports.clock.now())) return 'outdated';
+  const [templates, storedIncident, proposal] = await Promise.all([
+    ports.settings.read(tenant, 'emails'),
+    requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
+    requireItem(
+      store,
+      schemas.proposal,
+      keys.proposal(tenant, incident, approvalRequest.proposal),
+      `proposal ${approvalRequest.proposal}`,
+    ),
+  ]);
+  const context = {
+    templates: templates.value,
+    user,
+    incident: storedIncident.value,
+    approvalRequest,
+    proposal: proposal.value,
+  };
+  const email =
+    content.kind === 'request'
+      ? renderRequestEmail(context, await buildDecisionUrl(ports, pending, user))
+      : renderOutcomeEmail(context, { outcome: content.outcome, by: content.by, at: content.at });
+  const id = deriveId(approvalRequest.id, approvalRequest.planHash, user.id, content.kind);
+  const result = await ports.email.send({ to: user.email, ...email, id });
+  if (result === 'off') return result;
+  if (result === 'sent') {
+    await recordNotification(
+      store,
+      approvalRequest,
+      user.id,
+      content.kind === 'request' ? { requestSentAt: now } : { outcomeSentAt: now },
+    );
+    return result;
+  }
+  await commit(store, { tenant, incident }, async () => {
+    const existing = await loadItem(store, schemas.notification, getNotificationKey(approvalRequest, user.id));
+    return {
+      output: null,
+      writes: [buildNotificationUpdate(approvalRequest, user.id, existing, { failedAt: now })],
+      // Keep the email address out of the audit log.
+      log: [
+        buildSystemEntry('deliver-outbox', now, 'notification_failed', approvalRequest.id, {
+          user: user.id,
+          template: content.kind,
+        }),
+      ],
+    };
+  });
+  return result;
+}
+
+const isOutdated = ({ content, approvalRequest }: PendingEmails, current: ApprovalRequest, now: string): boolean =>
+  content.kind === 'ended'
+    ? current.status !== approvalRequest.status
+    : (current.status !== 'pending' && current.status !== 'info_needed') || current.expiresAt <= now;
+
+/** Builds the decision page URL. The signed link is in the fragment, which browsers do not send to servers. */
+async function buildDecisionUrl(
+  { secrets, site }: EmailPorts,
+  { approvalRequest }: PendingEmails,
+  user: Recipient,
+): Promise<string> {
+  const { url } = site.getConfig();
+  if (url === undefined)
+    throw new MendgateError(
+      'Unavailable',
+      "the server's public URL is not configured",
+      'Set it with `mendgate start --url URL`.',
+    );
+  const [key] = await secrets.read(linkSecretName);
+  if (key === undefined)
+    throw new MendgateError(
+      'Unavailable',
+      `secret ${linkSecretName} does not exist`,
+      'Create the secret with at least 32 random characters. It is used to sign approval links.',
+    );
+  const { tenant, incident, planHash, expiresAt } = approvalRequest;
+  const nonce = deriveLinkNonce(approvalRequest, user.id);
+  const link = { tenant, incident, approvalRequest: approvalRequest.id, approver: user.id, planHash, expiresAt, nonce };
+  return `${url.replace(/\/$/, '')}/decide#${signApprovalLink(link, key)}`;
+}

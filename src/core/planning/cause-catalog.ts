@@ -1,0 +1,56 @@
+import type { MeasuredPrecision } from '../../contracts/diagnosis/diagnosis.ts';
+import { recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
+import type { Risk } from '../../contracts/remediation/plan.ts';
+import { analyzers } from '../diagnosis/analyzers/registry.ts';
+import { getMeasuredPrecision } from '../diagnosis/engine/precision.ts';
+import { actions } from './actions/registry.ts';
+
+/** An entry in the catalog of causes. */
+export interface KnownCause {
+  id: string;
+  title: string;
+  /** A symptom is reported only if no cause is found. */
+  category: 'cause' | 'symptom';
+  /** The numbers of the failure modes it covers in the taxonomy. */
+  failureModes: readonly number[];
+  /** The kinds of object it can be reported on. */
+  kinds: readonly string[];
+  /** The kinds that are listed to detect it. */
+  requiredKinds: readonly string[];
+  /** In order of preference. */
+  actions: { id: string; title: string; risk: Risk; executable: boolean }[];
+  measured?: MeasuredPrecision;
+  version: number;
+}
+
+/** Lists all causes, sorted by id, for `mendgate catalog causes` and the generated reference. */
+export const listKnownCauses = (): KnownCause[] =>
+  analyzers
+    .map((analyzer): KnownCause => {
+      const { id, title, version, failureModes, kinds, requiredKinds } = analyzer;
+      const executable = actions.filter(({ causes }) => causes.some((cause) => cause === id));
+      const manual = analyzer.recommendations.filter(
+        (actionId) => !executable.some((action) => action.id === actionId),
+      );
+      const measured = getMeasuredPrecision(id);
+      return {
+        id,
+        title,
+        category: analyzer.category === undefined ? 'cause' : 'symptom',
+        failureModes,
+        kinds,
+        requiredKinds,
+        actions: [
+          ...executable.map((action) => ({
+            id: action.id,
+            title: action.title,
+            risk: action.risk,
+            executable: true,
+          })),
+          ...manual.map((actionId) => ({ id: actionId, ...recommendedActions[actionId], executable: false })),
+        ],
+        ...(measured && { measured }),
+        version,
+      };
+    })
+    .sort((a, b) => (a.id < b.id ? -1 : 1));

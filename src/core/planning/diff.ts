@@ -1,0 +1,74 @@
+import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
+import { applyPatch } from 'rfc6902';
+import { stringify } from 'yaml';
+import { formatObjectRef, type KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { Operation } from '../../contracts/remediation/plan.ts';
+import { isVariable, redactText, redactVariable } from '../policy/redaction.ts';
+import { parsePointer } from './actions/json.ts';
+
+/**
+ * Renders a unified YAML diff of the changed fields for approvers. Secret values are hidden, but the diff shows whether
+ * they change.
+ */
+export function renderOperationDiff(object: KubeObject, operation: Operation): string {
+  const paths = operation.changes.map((change) => parsePointer(change.path) ?? []);
+  const after = structuredClone(object);
+  applyPatch(
+    after,
+    operation.patch.filter((op) => op.op !== 'test'),
+  );
+  const oldFields = pickPaths(object, paths);
+  const newFields = pickPaths(after, paths);
+  const previousSecrets = new Map<string, unknown>();
+  maskSecrets(oldFields, previousSecrets, 'before');
+  maskSecrets(newFields, previousSecrets, 'after');
+  const name = formatObjectRef(operation.ref);
+  // The excerpts are small, so show all context. This makes clear which container a line belongs to.
+  return createTwoFilesPatch(name, name, toYaml(oldFields), toYaml(newFields), 'current', 'planned', {
+    context: 200,
+    headerOptions: FILE_HEADERS_ONLY,
+  });
+}
+
+const toYaml = (value: unknown): string => stringify(value, { lineWidth: 0, aliasDuplicateObjects: false });
+
+/** Reduces a value to the given paths. List elements keep their `name` for identification. */
+function pickPaths(value: unknown, paths: readonly (readonly string[])[]): unknown {
+  if (paths.some((path) => path.length === 0)) return structuredClone(value);
+  if (typeof value !== 'object' || value === null) return undefined;
+  const heads = [...new Set(paths.map((path) => path[0] ?? ''))];
+  const getSubpaths = (head: string) => paths.filter((path) => path[0] === head).map((path) => path.slice(1));
+  if (Array.isArray(value))
+    return heads.flatMap((head) => {
+      const element: unknown = value[Number(head)];
+      const part = pickPaths(element, getSubpaths(head));
+      if (typeof part !== 'object' || part === null) return [];
+      return [{ ...(hasName(element) ? { name: element.name } : {}), ...part }];
+    });
+  const fields = value as Record<string, unknown>;
+  return Object.fromEntries(
+    heads
+      .filter((head) => Object.hasOwn(fields, head))
+      .map((head) => [head, pickPaths(fields[head], getSubpaths(head))])
+      .filter(([, part]) => part !== undefined),
+  );
+}
+
+const hasName = (value: unknown): value is { name: string } =>
+  typeof value === 'object' && value !== null && 'name' in value && typeof value.name === 'string';
+
+function maskSecrets(value: unknown, previousSecrets: Map<string, unknown>, side: 'before' | 'after', path = ''): void {
+  if (typeof value !== 'object' || value === null) return;
+  const fields = value as Record<string, unknown>;
+  for (const [key, inner] of Object.entries(fields)) {
+    if (typeof inner === 'string') {
+      if (key !== 'value' || !isVariable(value)) fields[key] = redactText(inner);
+    } else
+      maskSecrets(inner, previousSecrets, side, `${path}/${Array.isArray(value) && hasName(inner) ? inner.name : key}`);
+  }
+  if (!isVariable(value) || redactVariable(value.name, value.value) === value.value) return;
+  const key = `${path}/${value.name}`;
+  const isUnchanged = side === 'before' || !previousSecrets.has(key) || previousSecrets.get(key) === value.value;
+  if (side === 'before') previousSecrets.set(key, value.value);
+  value.value = isUnchanged ? '(hidden)' : '(hidden, changed)';
+}

@@ -1,0 +1,102 @@
+import type { Json } from '../../contracts/common/json.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { longRunningKinds } from '../diagnosis/model/workloads/kinds.ts';
+import { formatKubectl } from './actions/action.ts';
+import type { ResourceManager } from './actions/resource-manager.ts';
+
+type Params = Readonly<Record<string, Json>>;
+type ArgsBuilder = (object: Target, params: Params) => string[] | undefined;
+
+const formatRef = ({ kind, name }: Target): string => `${kind.toLowerCase()}/${name}`;
+const isLongRunning = ({ kind }: Target): boolean => longRunningKinds.some((item) => item === kind);
+const toStrings = (value: Json | undefined): string[] =>
+  Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
+const buildPatchArgs = (object: Target, spec: Params): string[] => [
+  'patch',
+  formatRef(object),
+  '-p',
+  JSON.stringify({ spec }),
+];
+
+/** Builds kubectl arguments by remediation id. A builder returns undefined if parameters are missing. */
+const argsBuilders: Readonly<Record<string, ArgsBuilder>> = {
+  'rollout.resume': (object) => ['rollout', 'resume', formatRef(object)],
+  // In kubectl, revision 0 means the previous revision.
+  'workload.roll-back': (object, { revision }) =>
+    isLongRunning(object) && typeof revision === 'number'
+      ? ['rollout', 'undo', formatRef(object), ...(revision === 0 ? [] : [`--to-revision=${revision}`])]
+      : undefined,
+  'workload.set-resources': (object, { container, memoryLimit }) =>
+    isLongRunning(object) && typeof container === 'string' && typeof memoryLimit === 'string'
+      ? ['set', 'resources', formatRef(object), '-c', container, `--limits=memory=${memoryLimit}`]
+      : undefined,
+  'workload.set-image': (object, { container, image }) =>
+    isLongRunning(object) && typeof container === 'string' && typeof image === 'string'
+      ? ['set', 'image', formatRef(object), `${container}=${image}`]
+      : undefined,
+  'workload.set-probe': (object, { container, probe, handler, port }) =>
+    isLongRunning(object) && typeof container === 'string' && typeof probe === 'string' && typeof handler === 'string'
+      ? buildPatchArgs(object, {
+          template: { spec: { containers: [{ name: container, [probe]: { [handler]: { port: port ?? null } } }] } },
+        })
+      : undefined,
+  'workload.restart': (object) => (isLongRunning(object) ? ['rollout', 'restart', formatRef(object)] : undefined),
+  'workload.scale': (object, { replicas }) =>
+    typeof replicas === 'number' ? ['scale', formatRef(object), `--replicas=${replicas}`] : undefined,
+  'autoscaler.update': (object, { maxReplicas }) =>
+    typeof maxReplicas === 'number' ? buildPatchArgs(object, { maxReplicas }) : undefined,
+  'service.set-selector': (object, { selector }) =>
+    typeof selector === 'object' && selector !== null && !Array.isArray(selector)
+      ? [
+          'set',
+          'selector',
+          formatRef(object),
+          Object.entries(selector)
+            .map(([key, value]) => `${key}=${value}`)
+            .join(','),
+        ]
+      : undefined,
+  'cron.resume': (object) => buildPatchArgs(object, { suspend: false }),
+  'cron.suspend': (object) => buildPatchArgs(object, { suspend: true }),
+  'node.cordon': ({ kind, name }) => (kind === 'Node' ? ['cordon', name] : undefined),
+  'node.uncordon': (_, { nodes, taint }) => {
+    const nodeNames = toStrings(nodes);
+    if (nodeNames.length === 0) return undefined;
+    return typeof taint === 'string' ? ['taint', 'nodes', ...nodeNames, `${taint}-`] : ['uncordon', ...nodeNames];
+  },
+  'pod.delete': (_, { pod }) => (typeof pod === 'string' ? ['delete', 'pod', pod] : undefined),
+};
+
+/** One-time operations, and changes to fields that manifests do not set, are not reverted by GitOps tools. */
+const survivesReconciliation = (id: string): boolean => /^(?:pod|node|rollout)\.|^workload\.restart$/.test(id);
+
+interface CommandContext {
+  /** The tool or controller that manages the object. */
+  manager: ResourceManager | undefined;
+  /** Overrides the generic command with one built from the actual object. */
+  command?: string | undefined;
+}
+
+/**
+ * Appends a ready-to-run kubectl command to a recommendation. If the object's manager would revert the change, refers
+ * the user to the source instead.
+ */
+export function appendManualCommand(
+  id: string,
+  message: string,
+  object: Target,
+  params: Params,
+  context: CommandContext,
+): string {
+  const { manager } = context;
+  const args = Object.hasOwn(argsBuilders, id) ? argsBuilders[id]?.(object, params) : undefined;
+  if (args === undefined || message.includes('kubectl ')) return message;
+  if (manager?.reverts && !survivesReconciliation(id))
+    return `${message}; make the change at the source, because ${manager.name} reverts changes made in the cluster`;
+  const managerNote =
+    manager === undefined || survivesReconciliation(id)
+      ? ''
+      : `; also update ${manager.name}, or the next release will revert it`;
+  const scope = id.startsWith('node.') ? {} : object;
+  return `${message}${managerNote}: ${context.command ?? formatKubectl(scope, ...args)}`;
+}

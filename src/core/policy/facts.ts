@@ -1,0 +1,44 @@
+import type { Severity } from '../../contracts/alerts/alert.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { DryRunResult, Plan } from '../../contracts/remediation/plan.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Stored } from '../store/schemas.ts';
+import type { PolicyFacts } from './evaluate.ts';
+
+/** Builds the input for policy evaluation. Severity defaults to `high` if there is no triaged alert. */
+export function buildPolicyFacts(input: {
+  plan: Plan;
+  demo: boolean;
+  severity: Severity | undefined;
+  /** Undefined if no dry run was attempted, in which case the rollback is also unverified. */
+  dryRun: (Pick<DryRunResult, 'ok'> & { rollback: Pick<DryRunResult['rollback'], 'ok'> }) | undefined;
+}): PolicyFacts {
+  const { plan, demo, severity, dryRun } = input;
+  return {
+    severity: severity ?? 'high',
+    risk: plan.action.risk,
+    action: plan.action.id,
+    cause: plan.pattern,
+    ...(plan.target.namespace !== undefined && { namespace: plan.target.namespace }),
+    demo,
+    confidence: plan.confidence,
+    workloads: plan.blastRadius.workloads,
+    hasRollback: plan.rollback !== undefined && dryRun?.rollback.ok === true,
+    dryRunPassed: dryRun?.ok === true,
+  };
+}
+
+/** Builds the policy input for a stored proposal. */
+export const getProposalFacts = ({
+  incident,
+  proposal,
+}: {
+  incident: Stored<Incident>;
+  proposal: Stored<Proposal>;
+}): PolicyFacts =>
+  buildPolicyFacts({
+    plan: proposal.value.plan,
+    demo: proposal.value.demo,
+    severity: incident.value.triage?.severity,
+    dryRun: proposal.value.dryRun,
+  });

@@ -1,0 +1,44 @@
+import { KillSwitchRequest } from '../../contracts/api/settings.ts';
+import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { commit } from '../store/commit.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas, upsertItem } from '../store/schemas.ts';
+import { assertIfMatch, defineHandlers, getCaller, ok, parseBody } from './handler.ts';
+
+/** Handlers for the kill switch, which is checked during revalidation and before every operation. */
+export const killSwitchHandlers = defineHandlers('kill-switch', {
+  'get-kill-switch': async ({ store }, request) => {
+    const { tenant } = getCaller(request);
+    const stored = await loadItem(store, schemas.killSwitch, keys.killSwitch(tenant));
+    return ok(stored?.value ?? { tenant, stopped: false }, { etag: `"${stored?.rev ?? 0}"` });
+  },
+  /** `If-Match` is optional, so that a concurrent change cannot block an emergency stop. */
+  'put-kill-switch': async ({ store, clock }, request) => {
+    const user = getCaller(request);
+    const { tenant } = user;
+    const { stopped } = parseBody(request, KillSwitchRequest);
+    const { state, rev } = await commit(store, { tenant, incident: tenantLogId }, async () => {
+      const stored = await loadItem(store, schemas.killSwitch, keys.killSwitch(tenant));
+      const rev = stored?.rev ?? 0;
+      assertIfMatch(request, `"${rev}"`, 'optional');
+      if (stored?.value.stopped === stopped) return { output: { state: { ...stored.value }, rev } };
+      const at = clock.now();
+      const next = { tenant, stopped, by: user.id, at };
+      return {
+        output: { state: next, rev: rev + 1 },
+        writes: [upsertItem(schemas.killSwitch, keys.killSwitch(tenant), stored, next)],
+        log: [
+          {
+            at,
+            actor: { kind: 'user', id: user.id },
+            event: 'setting_changed',
+            subject: 'kill-switch',
+            detail: { stopped },
+          },
+        ],
+      };
+    });
+    return ok(state, { etag: `"${rev}"` });
+  },
+});

@@ -1,0 +1,26 @@
+import { utf8ToBytes } from '@noble/hashes/utils.js';
+import { addSeconds } from '../../contracts/common/time.ts';
+import { webSocketLimits } from '../../contracts/incidents/event-stream.ts';
+import { sha256Hex } from '../store/hash.ts';
+import { keys } from '../store/keys.ts';
+import { createItem, schemas } from '../store/schemas.ts';
+import { defineHandlers, getCaller, ok } from './handler.ts';
+
+/**
+ * Issues WebSocket tickets, because browsers cannot set headers on a WebSocket request.
+ *
+ * A ticket is sent in the URL and may be logged, so it is single-use and expires after a minute. Only its hash is
+ * stored.
+ */
+export const webSocketTicketHandlers = defineHandlers('websocket-tickets', {
+  'create-websocket-ticket': async ({ clock, ids, store }, request) => {
+    const { tenant, id: user } = getCaller(request);
+    const ticket = ids.secret();
+    const sha256 = sha256Hex(utf8ToBytes(ticket));
+    const expiresAt = addSeconds(clock.now(), webSocketLimits.ticketSeconds);
+    await store.write([
+      createItem(schemas.ticket, keys.ticket(sha256), { sha256, purpose: 'websocket', tenant, user, expiresAt }),
+    ]);
+    return ok({ ticket, expiresAt });
+  },
+});

@@ -1,0 +1,27 @@
+import * as z from 'zod';
+import { truncateText } from '../../contracts/common/text.ts';
+import { Instant } from '../../contracts/common/time.ts';
+import { escalateIfAbandoned } from '../incidents/abandoned.ts';
+import { defineStep } from './step.ts';
+
+/**
+ * Escalates an incident whose workflow ended with an uncatchable error, such as an invalid definition, oversized output
+ * or a manual abort.
+ */
+export const handleFailedExecution = defineStep({
+  id: 'handle-failed-execution',
+  name: 'Handle failed execution',
+  input: z.strictObject({
+    tenant: z.string(),
+    incident: z.string(),
+    now: Instant,
+    error: z.string(),
+    cause: z.string(),
+  }),
+  async run(ports, { tenant, incident, now, error, cause }) {
+    const reason = `the workflow failed: ${error}${cause === '' ? '' : `: ${truncateText(cause, 300)}`}`;
+    return {
+      escalated: await escalateIfAbandoned(ports, { tenant, incident, now, reason, by: 'handle-failed-execution' }),
+    };
+  },
+});

@@ -1,0 +1,25 @@
+import * as z from 'zod';
+import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
+import { copyToAuditTrail } from '../audit/replicate.ts';
+import { broadcastEntry } from '../event-stream/broadcast.ts';
+import { defineStep } from './step.ts';
+
+/**
+ * Copies a committed audit log entry to the archive and publishes it to WebSocket clients. Safe to retry. Called by the
+ * stream handler, so it has no Lambda function of its own.
+ */
+export const publishEvent = defineStep({
+  id: 'publish-event',
+  name: 'Publish event',
+  input: z.strictObject({ entry: AuditEntry }),
+  async run(ports, { entry }) {
+    // An archive failure is thrown, but must not prevent the event from being published.
+    const [copied, published] = await Promise.allSettled([
+      copyToAuditTrail(ports, entry, ports.clock.now()),
+      broadcastEntry(ports, entry),
+    ]);
+    if (copied.status === 'rejected') throw copied.reason;
+    if (published.status === 'rejected') throw published.reason;
+    return { copied: copied.value, ...published.value };
+  },
+});

@@ -1,0 +1,38 @@
+import { closeIncident } from './close-incident.ts';
+import { closeRemediation } from './close-remediation.ts';
+import { collectEvidence } from './collect-evidence.ts';
+import { diagnoseIncident } from './diagnose-incident.ts';
+import { dryRunPlan } from './dry-run-plan.ts';
+import { escalateIncident } from './escalate-incident.ts';
+import { evaluatePolicyStep } from './evaluate-policy.ts';
+import { executePlan } from './execute-plan.ts';
+import { planRemediation } from './plan-remediation.ts';
+import { readDecision } from './read-decision.ts';
+import { replan } from './replan.ts';
+import { revalidatePreconditions } from './revalidate-preconditions.ts';
+import { rollBack } from './roll-back.ts';
+import { startRemediations } from './start-remediations.ts';
+import { triageIncident } from './triage-incident.ts';
+import { verifyRecovery } from './verify-recovery.ts';
+import { waitForApproval } from './wait-for-approval.ts';
+
+/** The steps that implement the Task states of the state machines. */
+export const workflowSteps = [
+  triageIncident,
+  collectEvidence,
+  diagnoseIncident,
+  planRemediation,
+  startRemediations,
+  closeIncident,
+  escalateIncident,
+  dryRunPlan,
+  evaluatePolicyStep,
+  waitForApproval,
+  readDecision,
+  revalidatePreconditions,
+  replan,
+  executePlan,
+  verifyRecovery,
+  rollBack,
+  closeRemediation,
+] as const;

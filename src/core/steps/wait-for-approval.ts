@@ -1,0 +1,121 @@
+import * as z from 'zod';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { addSeconds } from '../../contracts/common/time.ts';
+import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { OutboxRow } from '../../contracts/store/items.ts';
+import { queueApprovalEmails, queueFollowUpEmails } from '../approvals/outbox.ts';
+import { deriveApprovalId, deriveCallbackId, deriveShortCode } from '../approvals/requests.ts';
+import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { checkUnchanged, createItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { defineStep } from './step.ts';
+
+/** Used if the policy step did not set an approval timeout. */
+const defaultTimeoutSeconds = 3600;
+
+/**
+ * Opens an approval request and stores the workflow's task token. Each retry brings a new token, which replaces the
+ * stored one. If the request is already decided, the callback is queued again for the new token.
+ */
+export const waitForApproval = defineStep({
+  id: 'wait-for-approval',
+  name: 'Wait for approval',
+  input: z.strictObject({ ...RemediationInput.shape, token: z.string().min(1) }),
+  async run(ports, input) {
+    const { tenant, incident, now } = input;
+    const { store } = ports;
+    return commit<{ approvalRequest: string }>(store, { tenant, incident }, async () => {
+      const { token, ...rest } = input;
+      const context = await loadRemediationContext(store, rest);
+      const proposal = context.proposal.value;
+      const id = deriveApprovalId(proposal.id);
+      const encryptedToken = await ports.encryptor.encrypt(token, `approval:${id}`);
+      const existing = await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, id));
+      if (existing === undefined) {
+        // Replan only once, so that a continuous alert storm cannot block the approval request.
+        if (
+          proposal.attempt === 1 &&
+          proposal.alternative === 0 &&
+          context.incident.value.alertRevision !== proposal.alertRevision
+        )
+          throw new MendgateError(
+            'PreconditionFailed',
+            'an alert joined the incident after the plan was created',
+            'The workflow will replan before requesting approval.',
+          );
+        const statusWrites = await buildRemediationUpdate(store, context, now, {
+          status: 'waiting',
+          reason: 'waiting for approval',
+        });
+        const { approvals } = (await ports.settings.read(tenant, 'workflow')).value;
+        const approvalRequest: ApprovalRequest = {
+          id,
+          kind: 'plan_approval',
+          tenant,
+          incident,
+          remediation: input.remediation,
+          proposal: proposal.id,
+          planHash: proposal.planHash,
+          code: deriveShortCode(id),
+          status: 'pending',
+          requiredApprovals: approvals?.[proposal.plan.action.risk] ?? 1,
+          approvals: [],
+          openedAt: now,
+          expiresAt: addSeconds(now, proposal.approvalTimeoutSeconds ?? defaultTimeoutSeconds),
+          generation: 1,
+          encryptedToken,
+          acknowledged: false,
+        };
+        return {
+          output: { approvalRequest: id },
+          writes: [
+            createItem(schemas.approvalRequest, keys.approvalRequest(tenant, incident, id), approvalRequest),
+            queueApprovalEmails(approvalRequest, now),
+            updateItem(schemas.proposal, context.proposal, { ...proposal, status: 'waiting' }),
+            ...statusWrites,
+            // Fail the transaction if an alert joins concurrently.
+            ...(statusWrites.length > 1 ? [] : [checkUnchanged(context.incident)]),
+          ],
+          log: [
+            buildSystemEntry('wait-for-approval', now, 'proposals_submitted', id, {
+              proposals: [proposal.id],
+              count: 1,
+              planHash: approvalRequest.planHash,
+              code: approvalRequest.code,
+              expiresAt: approvalRequest.expiresAt,
+            }),
+          ],
+        };
+      }
+      const tokenUpdate = updateItem(schemas.approvalRequest, existing, {
+        ...existing.value,
+        generation: existing.value.generation + 1,
+        encryptedToken,
+      });
+      if (existing.value.status === 'pending' || existing.value.status === 'info_needed')
+        return {
+          output: { approvalRequest: id },
+          writes: [tokenUpdate, ...(await queueFollowUpEmails(store, existing.value, now, 'renewed'))],
+        };
+      return {
+        output: { approvalRequest: id },
+        writes: [tokenUpdate, await requeueCallback(store, tenant, incident, id, now)],
+      };
+    });
+  },
+});
+
+async function requeueCallback(
+  store: Parameters<typeof loadItem>[0],
+  tenant: string,
+  incident: string,
+  approvalRequest: string,
+  now: string,
+) {
+  const id = deriveCallbackId(approvalRequest);
+  const row: OutboxRow = { kind: 'callback', id, tenant, incident, at: now, approvalRequest };
+  const key = keys.outbox(tenant, incident, id);
+  return upsertItem(schemas.outbox, key, await loadItem(store, schemas.outbox, key), row);
+}

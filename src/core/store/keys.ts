@@ -1,0 +1,100 @@
+import type { Key } from '../ports.ts';
+import { hashJson } from './hash.ts';
+
+/** Pads a number so that sort key order is numeric order. */
+const padSequence = (seq: number) => String(seq).padStart(10, '0');
+
+/** Returns the partition key shared by all items of an incident. */
+export const incidentPartition = (tenant: string, incident: string): string => `${tenant}#INC#${incident}`;
+
+const incidentKey = (tenant: string, incident: string, sk: string): Key => ({
+  pk: incidentPartition(tenant, incident),
+  sk,
+});
+const buildKey = (pk: string, sk: string): Key => ({ pk, sk });
+
+/** Key builders for every item type. No other module depends on the key format. */
+export const keys = {
+  incident: (tenant: string, incident: string) => incidentKey(tenant, incident, 'META'),
+  /** Exists until the incident ends. The sweep iterates over these. */
+  active: (tenant: string, incident: string) => incidentKey(tenant, incident, 'ACTIVE'),
+  alert: (tenant: string, incident: string, alert: string) => incidentKey(tenant, incident, `ALERT#${alert}`),
+  evidence: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `EVIDENCE#${id}`),
+  finding: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `FINDING#${id}`),
+  remediation: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `REMEDIATION#${id}`),
+  proposal: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `PROPOSAL#${id}`),
+  approvalRequest: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `APPROVAL#${id}`),
+  decision: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `DECISION#${id}`),
+  /** One per approval request and user. Approval request IDs never contain `#`. */
+  notification: (tenant: string, incident: string, approvalRequest: string, user: string) =>
+    incidentKey(tenant, incident, `NOTIFICATION#${approvalRequest}#${user}`),
+  operation: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `OPERATION#${id}`),
+  verification: (tenant: string, incident: string, proposal: string) =>
+    incidentKey(tenant, incident, `VERIFICATION#${proposal}`),
+  outbox: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `OUTBOX#${id}`),
+  receipt: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `RECEIPT#${id}`),
+  log: (tenant: string, incident: string, seq: number) => incidentKey(tenant, incident, `LOG#${padSequence(seq)}`),
+  /** Has no `#`, so it does not match the prefix of log entries. */
+  logHead: (tenant: string, incident: string) => incidentKey(tenant, incident, 'LOGHEAD'),
+  fingerprint: (tenant: string, hash: string) => buildKey(`${tenant}#FINGERPRINT#${hash}`, 'FINGERPRINT'),
+  correlationKey: (tenant: string, hash: string) => buildKey(`${tenant}#CORRELATION#${hash}`, 'CORRELATION'),
+  report: (tenant: string, id: string) => buildKey(`${tenant}#REPORT#${id}`, 'REPORT'),
+  setting: (tenant: string, name: string, version: number) =>
+    buildKey(`${tenant}#SETTING#${name}`, `V#${padSequence(version)}`),
+  killSwitch: (tenant: string) => buildKey(`${tenant}#KILLSWITCH`, 'KILLSWITCH'),
+  anchor: (tenant: string) => buildKey(`${tenant}#ANCHOR`, 'ANCHOR'),
+  retentionCursor: (tenant: string) => buildKey(`${tenant}#RETENTION`, 'RETENTION'),
+  idempotency: (tenant: string, id: string) => buildKey(`${tenant}#IDEM#${id}`, 'IDEM'),
+  deadLetter: (tenant: string, id: string) => buildKey(`${tenant}#DEAD#${id}`, 'DEAD'),
+  user: (tenant: string, id: string) => buildKey(`${tenant}#USER#${id}`, 'USER'),
+  owners: (tenant: string) => buildKey(`${tenant}#OWNERS`, 'OWNERS'),
+  // Identities, webhooks and tokens determine the tenant, so their keys cannot include it. Issuer and subject are
+  // hashed because they are arbitrary strings.
+  identity: (issuer: string, subject: string) => buildKey(`*#IDENTITY#${hashJson([issuer, subject])}`, 'IDENTITY'),
+  /** Takes an address normalized by `normalizeEmail`. */
+  invitation: (email: string) => buildKey(`*#INVITATION#${hashJson(email)}`, 'INVITATION'),
+  webhook: (id: string) => buildKey(`*#WEBHOOK#${id}`, 'WEBHOOK'),
+  token: (sha256: string) => buildKey(`*#TOKEN#${sha256}`, 'TOKEN'),
+  ticket: (sha256: string) => buildKey(`*#TICKET#${sha256}`, 'TICKET'),
+  socket: (connection: string) => buildKey(`*#SOCKET#${connection}`, 'SOCKET'),
+  /** A tenant's connections share a partition, so that one consistent query finds all of them. */
+  connection: (tenant: string, user: string, slot: number) =>
+    buildKey(connectionPartition(tenant), `${prefixes.connection}${hashJson([user]).slice(0, 32)}#${slot}`),
+} as const;
+
+/** Sort key prefixes for querying one item type in a partition. */
+export const prefixes = {
+  alert: 'ALERT#',
+  evidence: 'EVIDENCE#',
+  finding: 'FINDING#',
+  remediation: 'REMEDIATION#',
+  proposal: 'PROPOSAL#',
+  approvalRequest: 'APPROVAL#',
+  decision: 'DECISION#',
+  operation: 'OPERATION#',
+  notification: (approvalRequest: string) => `NOTIFICATION#${approvalRequest}#`,
+  outbox: 'OUTBOX#',
+  log: 'LOG#',
+  receipt: 'RECEIPT#',
+  connection: 'CONN#',
+} as const;
+
+/** Partition keys of the secondary index. */
+export const indexes = {
+  incidents: (tenant: string) => `${tenant}#INCIDENTS`,
+  active: (tenant: string) => `${tenant}#ACTIVE`,
+  approvalRequests: (tenant: string) => `${tenant}#APPROVALS`,
+  outbox: (tenant: string) => `${tenant}#OUTBOX`,
+  deadLetters: (tenant: string) => `${tenant}#DEAD`,
+  tokens: (tenant: string) => `${tenant}#TOKENS`,
+  tickets: (tenant: string) => `${tenant}#TICKETS`,
+  logs: (tenant: string) => `${tenant}#LOGS`,
+  users: (tenant: string) => `${tenant}#USERS`,
+  webhooks: (tenant: string) => `${tenant}#WEBHOOKS`,
+  reports: (tenant: string) => `${tenant}#REPORTS`,
+} as const;
+
+/** Returns the partition key of a tenant's WebSocket connections. */
+export const connectionPartition = (tenant: string): string => `${tenant}#CONNS`;
+/** Returns the partition key shared by all versions of a setting. */
+export const settingPartition = (tenant: string, name: string): string => `${tenant}#SETTING#${name}`;

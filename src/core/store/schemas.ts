@@ -1,0 +1,169 @@
+import type * as z from 'zod';
+import { Webhook } from '../../contracts/alerts/webhook.ts';
+import { Ticket, Token } from '../../contracts/auth/token.ts';
+import { Invitation, OidcIdentity, Owners, User } from '../../contracts/auth/user.ts';
+import type { Json } from '../../contracts/common/json.ts';
+import { StoredReport } from '../../contracts/diagnosis/report.ts';
+import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
+import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
+import {
+  ApprovalRequest,
+  Decision,
+  OperationRecord,
+  Proposal,
+  Remediation,
+  Verification,
+} from '../../contracts/remediation/remediation.ts';
+import {
+  ActiveIncident,
+  AuditAnchor,
+  AuditLogHead,
+  Connection,
+  ConnectionLookup,
+  CorrelationKey,
+  DeadLetter,
+  Fingerprint,
+  IdempotencyRecord,
+  KillSwitch,
+  NotificationRecord,
+  OutboxRow,
+  Receipt,
+  RetentionCursor,
+  SettingVersion,
+} from '../../contracts/store/items.ts';
+import type { Item, Key, Write } from '../ports.ts';
+import { indexes } from './keys.ts';
+
+/** Defines an item type: its name, schema version, schema and optional secondary index keys. */
+export interface ItemSchema<T> {
+  readonly type: string;
+  readonly v: number;
+  /** The oldest version that this schema can read without migration. */
+  readonly minVersion: number;
+  readonly schema: z.ZodType<T>;
+  readonly list?: (value: T) => { list: string; order: string } | undefined;
+}
+const defineSchema = <T>(
+  type: string,
+  schema: z.ZodType<T>,
+  list?: ItemSchema<T>['list'],
+  v = 1,
+  minVersion = 1,
+): ItemSchema<T> => ({
+  type,
+  v,
+  minVersion,
+  schema,
+  ...(list && { list }),
+});
+
+/** All item types. A test pins these schemas: changing one requires a new version and a migration. */
+export const schemas = {
+  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 3),
+  active: defineSchema('ACTIVE', ActiveIncident, (value) => ({
+    list: indexes.active(value.tenant),
+    order: value.incident,
+  })),
+  alert: defineSchema('ALERT', AlertRecord),
+  evidence: defineSchema('EVIDENCE', EvidenceRecord),
+  finding: defineSchema('FINDING', FindingRecord, undefined, 2),
+  remediation: defineSchema('REMEDIATION', Remediation),
+  proposal: defineSchema('PROPOSAL', Proposal, undefined, 3),
+  // Only open requests are indexed.
+  approvalRequest: defineSchema(
+    'APPROVAL',
+    ApprovalRequest,
+    (value) =>
+      value.status === 'pending' || value.status === 'info_needed'
+        ? { list: indexes.approvalRequests(value.tenant), order: value.id }
+        : undefined,
+    2,
+  ),
+  decision: defineSchema('DECISION', Decision),
+  operation: defineSchema('OPERATION', OperationRecord, undefined, 2),
+  verification: defineSchema('VERIFICATION', Verification),
+  outbox: defineSchema('OUTBOX', OutboxRow, (value) => ({
+    list: indexes.outbox(value.tenant),
+    order: `${value.at}#${value.id}`,
+  })),
+  notification: defineSchema('NOTIFICATION', NotificationRecord),
+  receipt: defineSchema('RECEIPT', Receipt),
+  log: defineSchema('LOG', AuditEntry),
+  // Indexed by the time of the last entry, for anchoring. Heads without a timestamp are indexed on their next append.
+  logHead: defineSchema('LOGHEAD', AuditLogHead, (value) =>
+    value.at === undefined ? undefined : { list: indexes.logs(value.tenant), order: `${value.at}#${value.incident}` },
+  ),
+  anchor: defineSchema('ANCHOR', AuditAnchor),
+  retentionCursor: defineSchema('RETENTION', RetentionCursor),
+  fingerprint: defineSchema('FINGERPRINT', Fingerprint),
+  correlationKey: defineSchema('CORRELATION', CorrelationKey),
+  report: defineSchema('REPORT', StoredReport, (value) => ({ list: indexes.reports(value.tenant), order: value.id })),
+  setting: defineSchema('SETTING', SettingVersion),
+  killSwitch: defineSchema('KILLSWITCH', KillSwitch),
+  idempotency: defineSchema('IDEM', IdempotencyRecord),
+  deadLetter: defineSchema('DEAD', DeadLetter, (value) => ({
+    list: indexes.deadLetters(value.tenant),
+    order: value.id,
+  })),
+  user: defineSchema('USER', User, (value) => ({ list: indexes.users(value.tenant), order: value.id })),
+  identity: defineSchema('IDENTITY', OidcIdentity),
+  invitation: defineSchema('INVITATION', Invitation),
+  owners: defineSchema('OWNERS', Owners),
+  webhook: defineSchema('WEBHOOK', Webhook, (value) => ({ list: indexes.webhooks(value.tenant), order: value.id })),
+  token: defineSchema('TOKEN', Token, (value) => ({ list: indexes.tokens(value.tenant), order: value.sha256 })),
+  // Indexed by expiry, so that the sweep can delete expired tickets.
+  ticket: defineSchema('TICKET', Ticket, (value) => ({
+    list: indexes.tickets(value.tenant),
+    order: `${value.expiresAt}#${value.sha256}`,
+  })),
+  connection: defineSchema('CONN', Connection),
+  socket: defineSchema('SOCKET', ConnectionLookup),
+} as const;
+
+/** A stored value with the key and revision needed to update it. */
+export interface Stored<T> {
+  key: Key;
+  rev: number;
+  value: T;
+}
+
+/**
+ * Validates a raw item against its schema.
+ *
+ * @throws Error if the type, version or body does not match, which indicates a bug.
+ */
+export function parseItem<T>(itemSchema: ItemSchema<T>, item: Item): Stored<T> {
+  if (item.type !== itemSchema.type || item.v > itemSchema.v || item.v < itemSchema.minVersion)
+    throw new Error(
+      `item ${item.pk} ${item.sk} is ${item.type} v${item.v}, expected ${itemSchema.type} v${itemSchema.v}`,
+    );
+  return { key: { pk: item.pk, sk: item.sk }, rev: item.rev, value: itemSchema.schema.parse(item.body) };
+}
+
+function toItem<T>(itemSchema: ItemSchema<T>, key: Key, rev: number, value: T): Item {
+  // The JSON round trip drops undefined fields.
+  const body = JSON.parse(JSON.stringify(value)) as { [key: string]: Json };
+  return { ...key, type: itemSchema.type, v: itemSchema.v, rev, ...itemSchema.list?.(value), body };
+}
+
+/** Builds a write that fails if the item exists. */
+export const createItem = <T>(itemSchema: ItemSchema<T>, key: Key, value: NoInfer<T>): Write => ({
+  put: toItem(itemSchema, key, 1, value),
+  when: 'absent',
+});
+/** Builds a write that fails if the item has changed since it was read. */
+export const updateItem = <T>(itemSchema: ItemSchema<T>, stored: Stored<NoInfer<T>>, value: NoInfer<T>): Write => ({
+  put: toItem(itemSchema, stored.key, stored.rev + 1, value),
+  when: stored.rev,
+});
+/** Builds a create if `stored` is undefined, and an update otherwise. */
+export const upsertItem = <T>(
+  itemSchema: ItemSchema<T>,
+  key: Key,
+  stored: Stored<NoInfer<T>> | undefined,
+  value: NoInfer<T>,
+): Write => (stored === undefined ? createItem(itemSchema, key, value) : updateItem(itemSchema, stored, value));
+/** Builds a delete that fails if the item has changed since it was read. */
+export const deleteItem = <T>(stored: Stored<T>): Write => ({ remove: stored.key, when: stored.rev });
+/** Builds a condition check that fails the transaction if the item has changed since it was read. */
+export const checkUnchanged = <T>(stored: Stored<T>): Write => ({ check: stored.key, when: stored.rev });

@@ -1,0 +1,60 @@
+import { systemClock } from '../../adapters/shared/system-clock.ts';
+import type { Route } from '../../contracts/api/routes/registry.ts';
+import type { User } from '../../contracts/auth/user.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Instant, toMillis } from '../../contracts/common/time.ts';
+import { acceptInvitation } from '../../core/auth/invitations.ts';
+import type { Store } from '../../core/ports.ts';
+import { keys } from '../../core/store/keys.ts';
+import { loadItem } from '../../core/store/read.ts';
+import { schemas } from '../../core/store/schemas.ts';
+
+/** Claims of a JWT whose signature, issuer, audience and validity period API Gateway has verified. */
+export type JwtClaims = Readonly<Record<string, unknown>>;
+
+/**
+ * Resolves verified claims to a user who may call the route. A pending invitation is accepted on first use.
+ *
+ * @throws MendgateError `Unauthorized` if the claims are missing or the user's sessions were revoked.
+ * @throws MendgateError `Forbidden` if the subject is not a Mendgate user or lacks the required role.
+ */
+export async function authorizeUser(store: Store, route: Route, claims: JwtClaims | undefined): Promise<User> {
+  const { iss: issuer, sub: subject } = claims ?? {};
+  if (
+    claims === undefined ||
+    typeof issuer !== 'string' ||
+    typeof subject !== 'string' ||
+    issuer === '' ||
+    subject === ''
+  )
+    throw new MendgateError('Unauthorized', 'Authentication required', 'Sign in again.');
+  const identity = (await loadItem(store, schemas.identity, keys.identity(issuer, subject)))?.value;
+  const user =
+    identity === undefined
+      ? await acceptInvitation(store, { issuer, subject, claims }, systemClock.now())
+      : (await loadItem(store, schemas.user, keys.user(identity.tenant, identity.user)))?.value;
+  if (user === undefined || user.roles.length === 0)
+    throw new MendgateError(
+      'Forbidden',
+      'Your account does not have access to Mendgate',
+      'Ask an owner to add you by your verified email address or your OIDC subject.',
+    );
+  if (user.tokensValidAfter !== undefined && !isAuthenticatedAfter(claims, user.tokensValidAfter))
+    throw new MendgateError('Unauthorized', 'Your session has been revoked', 'Sign in again.');
+  if (!user.roles.some((role) => route.roles.includes(role)))
+    throw new MendgateError(
+      'Forbidden',
+      `User ${user.id} does not have permission for this request`,
+      `One of these roles is required: ${route.roles.join(', ')}.`,
+    );
+  return user;
+}
+
+/**
+ * Whether the user signed in after the cutoff. Prefers `auth_time`, because refreshing a token updates `iat` without a
+ * new sign-in. Returns false if the token has neither claim.
+ */
+function isAuthenticatedAfter({ auth_time: authTime, iat: issuedAt }: JwtClaims, cutoff: Instant): boolean {
+  const seconds = Number(authTime ?? issuedAt);
+  return Number.isFinite(seconds) && seconds * 1000 > toMillis(cutoff);
+}

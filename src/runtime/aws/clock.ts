@@ -1,4 +1,0 @@
-import { systemClock } from '../../adapters/system-clock.ts';
-import type { Clock } from '../../core/ports.ts';
-
-export const clock = (): Clock => systemClock;

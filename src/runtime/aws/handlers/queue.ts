@@ -1,0 +1,95 @@
+import { encodeTime } from 'ulid';
+import * as z from 'zod';
+import { decodeSqsMessage } from '../../../adapters/sqs/message.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import type { Json } from '../../../contracts/common/json.ts';
+import { toInstant } from '../../../contracts/common/time.ts';
+import type { StepId } from '../../../contracts/deployment/wiring.ts';
+import type { QueuedDelivery } from '../../../core/alerts/incoming.ts';
+import type { ObjectStore, Store } from '../../../core/ports.ts';
+import type { Step, StepPorts } from '../../../core/steps/step.ts';
+import { deriveId } from '../../../core/store/hash.ts';
+import { keys } from '../../../core/store/keys.ts';
+import { loadItem } from '../../../core/store/read.ts';
+import { schemas } from '../../../core/store/schemas.ts';
+import { type LambdaHandler, parseEvent, withMiddleware } from '../middleware.ts';
+import { createLazyRuntime } from '../ports/factory.ts';
+import { type BatchResponse, processBatch } from './batch.ts';
+import type { StepPortFactories } from './steps.ts';
+
+/** The envelope fields that distinguish an EventBridge event from a queued webhook delivery. */
+const EventBridgeEvent = z.looseObject({
+  id: z.string().max(64),
+  source: z.literal('aws.cloudwatch'),
+  time: z.string(),
+  'detail-type': z.string(),
+});
+/** The webhook that same-account alarms are attributed to. It provides their default cluster. */
+const cloudWatchWebhookId = 'cloudwatch';
+
+/**
+ * Converts a CloudWatch alarm state change to a webhook delivery. No authentication is needed, because the queue policy
+ * accepts events only from this stack's rule.
+ *
+ * @returns Undefined if the message is not a CloudWatch event.
+ */
+async function toCloudWatchDelivery(
+  event: unknown,
+  store: Store,
+  tenant: () => string,
+): Promise<QueuedDelivery | undefined> {
+  const result = EventBridgeEvent.safeParse(event);
+  if (!result.success) return undefined;
+  const { id, time } = result.data;
+  const timestamp = Date.parse(time);
+  const receivedAt = toInstant(Number.isFinite(timestamp) ? timestamp : Date.now());
+  const webhook = (await loadItem(store, schemas.webhook, keys.webhook(cloudWatchWebhookId)))?.value;
+  return {
+    // Sortable by time like a ULID, but deterministic so that redeliveries are deduplicated.
+    id: `${encodeTime(Date.parse(receivedAt), 10)}${deriveId('event', id).slice(0, 16).toUpperCase()}`,
+    tenant: webhook?.tenant ?? tenant(),
+    webhook: cloudWatchWebhookId,
+    source: 'cloudwatch',
+    cluster: webhook?.cluster ?? 'none',
+    receivedAt,
+    contentType: 'application/json',
+    bytes: Buffer.from(JSON.stringify(event)).toString('base64'),
+  };
+}
+
+const SqsEvent = z.object({ Records: z.array(z.object({ messageId: z.string(), body: z.string() })) });
+
+/**
+ * Creates the Lambda handler for the alerts queue. Messages are processed sequentially because related alerts contend
+ * for the same incident. Failed messages are retried individually and eventually dead-lettered.
+ */
+export function createQueueHandler<N extends StepId>(
+  step: Step<N, { delivery: unknown; now: string }, Json>,
+  factories: StepPortFactories<N> & { objects: unknown; store: unknown },
+  env?: NodeJS.ProcessEnv,
+): LambdaHandler<BatchResponse> {
+  const getRuntime = createLazyRuntime(factories, env);
+  return withMiddleware(step.id, async (event) => {
+    const { Records: Store } = parseEvent(SqsEvent, event, 'SQS event');
+    const { ports, environment } = getRuntime();
+    const stepPorts = ports as StepPorts<N> & { objects: ObjectStore; store: Store };
+    return processBatch(step.id, 'SQS', Store, async ({ body }) => {
+      const message = parseMessage(await decodeSqsMessage(body, stepPorts.objects));
+      const delivery =
+        (await toCloudWatchDelivery(message, stepPorts.store, () => environment('MENDGATE_TENANT'))) ?? message;
+      await step.invoke(stepPorts, { delivery, now: toInstant(Date.now()) });
+    });
+  });
+}
+
+function parseMessage(body: string): unknown {
+  try {
+    return JSON.parse(body);
+  } catch {
+    throw new MendgateError(
+      'InvalidInput',
+      'The queue message is not valid JSON',
+      'Inspect it in the dead-letter queue. Only Mendgate should write to the alerts queue.',
+    );
+  }
+}

@@ -1,0 +1,10 @@
+import { S3Client } from '@aws-sdk/client-s3';
+import { createS3ObjectStore } from '../../../adapters/s3/object-store.ts';
+import type { ObjectStore } from '../../../core/ports.ts';
+import { clientOptions, memoizePort } from './factory.ts';
+
+/** Content-addressed object storage. A separate module, so that only its users load the S3 client. */
+export const objects = memoizePort(
+  (environment): ObjectStore =>
+    createS3ObjectStore({ client: new S3Client(clientOptions), bucket: environment('OBJECTS_BUCKET') }),
+);

@@ -1,0 +1,18 @@
+import { randomBytes } from 'node:crypto';
+import { ulid } from 'ulid';
+import { systemClock } from '../../../adapters/shared/system-clock.ts';
+import type { Clock, IdGenerator, Site } from '../../../core/ports.ts';
+import { memoizePort } from './factory.ts';
+
+/** The system clock. */
+export const clock = (): Clock => systemClock;
+
+/** Generates ULIDs and 256-bit secrets. */
+export const ids = (): IdGenerator => ({ next: () => ulid(), secret: () => randomBytes(32).toString('base64url') });
+
+/** The deployment's public URL and sign-in configuration. */
+export const site = memoizePort((environment): Site => {
+  const url = environment('SITE_URL');
+  const signIn = { kind: 'oidc', issuer: environment('ISSUER'), client: environment('CLIENT_ID') } as const;
+  return { getConfig: () => ({ mode: 'aws', url, demo: false, signIn, webSocketPath: '/live' }) };
+});

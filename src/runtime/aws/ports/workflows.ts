@@ -1,0 +1,18 @@
+import { KMSClient } from '@aws-sdk/client-kms';
+import { SFNClient } from '@aws-sdk/client-sfn';
+import { createKmsEncryptor } from '../../../adapters/kms/encryptor.ts';
+import { createStepFunctionsWorkflows } from '../../../adapters/step-functions/workflows.ts';
+import type { Encryptor, Workflows } from '../../../core/ports.ts';
+import { clientOptions, memoizePort } from './factory.ts';
+
+/** Encrypts and decrypts task tokens with KMS. */
+export const encryptor = memoizePort(
+  (environment): Encryptor =>
+    createKmsEncryptor({ client: new KMSClient(clientOptions), keyId: environment('ENCRYPTION_KEY_ID') }),
+);
+
+/** Starts and resumes Step Functions executions. */
+export const workflows = memoizePort((environment): Workflows => {
+  const machines = { investigation: environment('INVESTIGATION_ARN'), remediation: environment('REMEDIATION_ARN') };
+  return createStepFunctionsWorkflows({ client: new SFNClient(clientOptions), machines });
+});

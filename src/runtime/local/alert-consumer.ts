@@ -1,0 +1,53 @@
+import type { LocalQueue, QueueMessage } from '../../adapters/sqlite/queue.ts';
+import { type ErrorCode, toMendgateError } from '../../contracts/common/errors.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import { QueuedDelivery } from '../../core/alerts/incoming.ts';
+import type { Ports } from '../../core/ports.ts';
+import { openIncident } from '../../core/steps/open-incident.ts';
+
+interface AlertConsumerOptions {
+  ports: Ports;
+  queue: LocalQueue;
+  onError(operation: string, error: unknown): void;
+}
+
+const visibleForSeconds = 30;
+/** One below the queue's receive limit, so that the consumer can record a visible dead letter first. */
+const maxAttempts = 4;
+/** Includes `Unprocessable` because an operator can fix invalid configuration between attempts. */
+const retryableCodes = new Set<ErrorCode>(['Contended', 'Unavailable', 'Throttled', 'Unprocessable']);
+
+/** Processes one queued alert by opening or updating an incident. Retries transient errors with exponential backoff. */
+export async function processNextAlert(options: AlertConsumerOptions, now: Instant): Promise<void> {
+  const { ports, queue, onError } = options;
+  const message = queue.receive({ limit: 1, visibilityTimeoutSeconds: visibleForSeconds })[0];
+  if (message === undefined) return;
+  try {
+    await openIncident.run(ports, { delivery: QueuedDelivery.parse(JSON.parse(message.body)), now });
+    queue.acknowledge(message.id);
+  } catch (error) {
+    const failure = toMendgateError(error);
+    onError(`alert ${message.id}`, failure);
+    if (retryableCodes.has(failure.code) && message.receives < maxAttempts)
+      queue.retryLater(message.id, Math.min(60, 2 ** message.receives));
+    else await deadLetterAlert(options, message, `could not be processed: ${failure.message}`, now);
+  }
+}
+
+/** Records a dead letter and opens an incident for it, so that the failure is visible to users. */
+async function deadLetterAlert(
+  { ports, queue, onError }: AlertConsumerOptions,
+  message: QueueMessage,
+  reason: string,
+  now: Instant,
+): Promise<void> {
+  try {
+    const delivery = QueuedDelivery.parse(JSON.parse(message.body));
+    await openIncident.run(ports, { delivery: { ...delivery, unreadable: reason.slice(0, 1000) }, now });
+    queue.acknowledge(message.id);
+  } catch (error) {
+    // As a last resort, keep the payload in the dead-letter queue.
+    onError(`alert ${message.id} was dead-lettered without an incident`, error);
+    queue.deadLetter(message.id, reason);
+  }
+}

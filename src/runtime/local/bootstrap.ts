@@ -1,0 +1,119 @@
+import { createHash, randomBytes } from 'node:crypto';
+import type { AlertSource } from '../../contracts/alerts/alert.ts';
+import type { Webhook } from '../../contracts/alerts/webhook.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { buildOwnerWrites } from '../../core/auth/owners.ts';
+import { isSessionIdle } from '../../core/auth/sessions.ts';
+import type { Store } from '../../core/ports.ts';
+import { commit } from '../../core/store/commit.ts';
+import { indexes, keys } from '../../core/store/keys.ts';
+import { loadItem } from '../../core/store/read.ts';
+import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../core/store/schemas.ts';
+
+/** The tenant that is created on first start. */
+export const defaultTenant = 'default';
+/** ID of the user that is created on first start. */
+export const ownerUserId = 'owner';
+
+/**
+ * Creates the owner and registers a new startup token. Deletes earlier startup tokens, expired tokens and idle
+ * sessions.
+ */
+export async function bootstrapOwner(store: Store, token: string, name: string, now: Instant): Promise<void> {
+  await ensureOwnerRole(store, name, now);
+  let cursor: string | undefined;
+  do {
+    const page = await store.queryIndex({
+      list: indexes.tokens(defaultTenant),
+      ...(cursor !== undefined && { cursor }),
+    });
+    for (const item of page.items) {
+      const stored = parseItem(schemas.token, item);
+      const { origin, expiresAt } = stored.value;
+      const expired = expiresAt !== undefined && expiresAt <= now;
+      if (origin === 'start' || expired || (origin === 'sign-in' && isSessionIdle(stored.value, now)))
+        await store.write([deleteItem(stored)]);
+    }
+    cursor = page.cursor;
+  } while (cursor !== undefined);
+  const sha256 = createHash('sha256').update(token).digest('hex');
+  await store.write([
+    createItem(schemas.token, keys.token(sha256), {
+      sha256,
+      tenant: defaultTenant,
+      user: ownerUserId,
+      origin: 'start',
+    }),
+  ]);
+}
+
+/**
+ * Creates the owner or restores their role, so that a restart recovers from a lockout. This grants no new access: the
+ * operator who starts the server already controls the data directory.
+ */
+async function ensureOwnerRole(store: Store, name: string, at: Instant): Promise<void> {
+  await commit(store, { tenant: defaultTenant, incident: tenantLogId }, async () => {
+    const key = keys.user(defaultTenant, ownerUserId);
+    const stored = await loadItem(store, schemas.user, key);
+    const isListedOwner = (await loadItem(store, schemas.owners, keys.owners(defaultTenant)))?.value.users.includes(
+      ownerUserId,
+    );
+    if (stored?.value.roles.includes('owner') && isListedOwner) return { output: null };
+    const user = stored?.value ?? { id: ownerUserId, tenant: defaultTenant, roles: [], name };
+    const updated = { ...user, roles: [...user.roles.filter((role) => role !== 'owner'), 'owner' as const] };
+    return {
+      output: null,
+      writes: [upsertItem(schemas.user, key, stored, updated), ...(await buildOwnerWrites(store, updated, true))],
+      log: [
+        {
+          at,
+          actor: { kind: 'system', id: 'start' },
+          event: stored === undefined ? 'user_added' : 'user_updated',
+          subject: ownerUserId,
+          detail: { name: updated.name, roles: updated.roles },
+        },
+      ],
+    };
+  });
+}
+
+/** Creates a webhook, or updates it if its definition changed. */
+export async function upsertWebhook(store: Store, webhook: Webhook): Promise<void> {
+  const key = keys.webhook(webhook.id);
+  const item = await store.get(key);
+  const existing = item && parseItem(schemas.webhook, item);
+  // Items without a list attribute predate the webhook index and must be rewritten.
+  if (item?.list !== undefined && JSON.stringify(existing?.value) === JSON.stringify(webhook)) return;
+  await store.write([upsertItem(schemas.webhook, key, existing, webhook)]);
+}
+
+/** Returns the built-in webhooks, one per alert source. Their secrets are generated on first start. */
+export function getDefaultWebhooks(cluster: string): Webhook[] {
+  return [
+    {
+      id: 'alertmanager',
+      tenant: defaultTenant,
+      source: 'alertmanager',
+      auth: { kind: 'bearer' },
+      secret: 'webhook.alertmanager',
+      cluster,
+    },
+    // EventBridge API destinations send the API key in a configurable header.
+    {
+      id: 'cloudwatch',
+      tenant: defaultTenant,
+      source: 'cloudwatch',
+      auth: { kind: 'header', header: 'x-mendgate-key' },
+      secret: 'webhook.cloudwatch',
+      cluster,
+    },
+  ];
+}
+
+/** Generates a random 192-bit secret, base64url encoded. */
+export const generateSecret = (): string => randomBytes(24).toString('base64url');
+
+/** Returns the URL path that a webhook receives alerts on. */
+export const getWebhookPath = (webhook: { source: AlertSource; id: string }): string =>
+  `/webhooks/${webhook.source}/${webhook.id}`;

@@ -1,0 +1,47 @@
+import { AlertSource } from '../../contracts/alerts/alert.ts';
+import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { type SettingName, settingSchemas } from '../../contracts/config/settings.ts';
+import { actions } from '../../core/planning/actions/registry.ts';
+import { listKnownCauses } from '../../core/planning/cause-catalog.ts';
+
+/**
+ * Lists the causes, actions or alert sources that this build supports.
+ *
+ * @throws MendgateError `InvalidInput` for any other catalog name.
+ */
+export function getCatalog(name: string): { id: string; title: string; [field: string]: unknown }[] {
+  switch (name) {
+    case 'causes':
+      return listKnownCauses().map((cause) => ({ ...cause }));
+    case 'actions':
+      return actions.map(({ id, title, risk, causes }) => ({
+        id,
+        title: `${title}; risk ${risk}; applies to ${causes.join(', ')}`,
+      }));
+    case 'sources':
+      return AlertSource.options.map((id) => ({ id, title: `POST /webhooks/${id}/:webhook` }));
+    default:
+      throw new MendgateError('InvalidInput', `unknown catalog: ${name}`, 'Use causes, actions, sources or errors.');
+  }
+}
+
+/**
+ * Validates the JSON text of a configuration document against its schema.
+ *
+ * @throws MendgateError `InvalidInput`, listing the invalid fields.
+ */
+export function validateConfigDocument(name: SettingName, text: string): void {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (error) {
+    throw new MendgateError(
+      'InvalidInput',
+      `invalid JSON: ${error instanceof Error ? error.message : error}`,
+      'Correct the file.',
+    );
+  }
+  const parsed = settingSchemas[name].safeParse(value);
+  if (!parsed.success)
+    throw new MendgateError('InvalidInput', formatIssues(parsed.error), 'Correct the listed fields.');
+}

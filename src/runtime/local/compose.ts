@@ -1,0 +1,140 @@
+import { randomBytes } from 'node:crypto';
+import { disabledMailer } from '../../adapters/shared/email.ts';
+import { createSnsTopics } from '../../adapters/sns/topics.ts';
+import { acknowledgeChanges, type Change, readChanges } from '../../adapters/sqlite/change-stream.ts';
+import type { Database } from '../../adapters/sqlite/database.ts';
+import { createSqliteExecutionStore } from '../../adapters/sqlite/executions.ts';
+import { createSqliteObjectStore } from '../../adapters/sqlite/object-store.ts';
+import { createSqliteQueue } from '../../adapters/sqlite/queue.ts';
+import { createSqliteStore } from '../../adapters/sqlite/store.ts';
+import { createEngine } from '../../asl/index.ts';
+import type { DefaultConfig } from '../../contracts/config/settings.ts';
+import type {
+  Clock,
+  Clusters,
+  EmailSender,
+  Encryptor,
+  IdGenerator,
+  Ports,
+  Secrets,
+  SecretWriter,
+  Site,
+  SnsVerifier,
+  WebSocketGateway,
+} from '../../core/ports.ts';
+import { createSettingsReader } from '../../core/store/settings.ts';
+import { createIdGenerator } from './id-generator.ts';
+import { createTaskHandlers, loadStateMachines } from './state-machines.ts';
+import { createWorker, type Worker } from './worker.ts';
+
+/** The dependencies that differ between a real server and a simulated one. */
+export interface ServerDependencies {
+  tenant: string;
+  database: Database;
+  clock: Clock;
+  clusters: Clusters;
+  encryptor: Encryptor;
+  secrets: Secrets;
+  secretWriter: SecretWriter;
+  /** Defaults to Amazon SNS. */
+  topics?: SnsVerifier;
+  site: Site;
+  websockets: WebSocketGateway;
+  /** Email is disabled by default. */
+  email?: EmailSender;
+  config: DefaultConfig;
+  ids?: IdGenerator;
+  tokens?: () => string;
+  random?: () => number;
+  /** Decorates the ports. Simulation tests use this to inject crashes. */
+  wrapPorts?: (ports: Ports) => Ports;
+  /** Schedules the group commit of queued writes. Defaults to the next microtask. */
+  scheduleFlush?: (flush: () => void) => void;
+  /** While this returns true, alerts are enqueued but not processed. */
+  isBurstActive?: () => boolean;
+  onLogEntry: (change: Change) => void | Promise<void>;
+  onError: (operation: string, error: unknown) => void;
+}
+
+/** The ports and background worker of a local server. */
+export interface ServerComponents {
+  ports: Ports;
+  worker: Worker;
+}
+
+/** Maximum executions deleted per sweep, to keep the transaction short. */
+const pruneBatchSize = 500;
+
+/** Connects the state machines, their steps and the SQLite adapters. Does not start any background work. */
+export function composeServer(dependencies: ServerDependencies): ServerComponents {
+  const { database, clock, tenant } = dependencies;
+  const store = createSqliteStore(database, { stream: ['OUTBOX#', 'LOG#', 'CONN#'] });
+  const queue = createSqliteQueue(
+    database,
+    clock,
+    dependencies.scheduleFlush === undefined ? {} : { scheduleFlush: dependencies.scheduleFlush },
+  );
+  const executions = createSqliteExecutionStore(database);
+  const objects = createSqliteObjectStore(database);
+  const workflows: Ports['workflows'] = {
+    async start(machine, name, input) {
+      return engine.start(machine, name, input) === 'started' ? 'started' : 'exists';
+    },
+    async succeed(token, output) {
+      return engine.succeed(token, output);
+    },
+    async status(machine, name) {
+      const execution = engine.describe(`${machine}:${name}`);
+      if (execution === undefined) return 'unknown';
+      return execution.status === 'running' ? 'running' : 'ended';
+    },
+  };
+  const basePorts: Ports = {
+    clock,
+    ids: dependencies.ids ?? createIdGenerator(),
+    store,
+    objects,
+    alerts: queue,
+    workflows,
+    clusters: dependencies.clusters,
+    settings: createSettingsReader(store, dependencies.config),
+    secrets: dependencies.secrets,
+    encryptor: dependencies.encryptor,
+    site: dependencies.site,
+    secretWriter: dependencies.secretWriter,
+    websockets: dependencies.websockets,
+    // Local mode has no external audit sink. A copy on the same disk would add no tamper protection.
+    audit: { append: async () => undefined },
+    email: dependencies.email ?? disabledMailer,
+    sns: dependencies.topics ?? createSnsTopics({ clock }),
+  };
+  const ports = dependencies.wrapPorts?.(basePorts) ?? basePorts;
+  const engine = createEngine({
+    machines: loadStateMachines(),
+    executions,
+    tasks: createTaskHandlers(ports),
+    clock,
+    tokens: dependencies.tokens ?? (() => randomBytes(32).toString('base64url')),
+    random: dependencies.random ?? Math.random,
+  });
+  const consumer = 'server';
+  const worker = createWorker({
+    tenant,
+    ports,
+    engine,
+    executions,
+    queue,
+    changes: {
+      after: (limit) => readChanges(database, consumer, limit),
+      acknowledge: (seq) => acknowledgeChanges(database, consumer, seq),
+    },
+    ...(dependencies.isBurstActive && { isBurstActive: dependencies.isBurstActive }),
+    prune({ before, evidenceDigests: clusterStates }) {
+      for (const sha256 of clusterStates) objects.remove(sha256);
+      executions.trim(before, pruneBatchSize);
+    },
+    onLogEntry: dependencies.onLogEntry,
+    onError: dependencies.onError,
+  });
+  return { ports, worker };
+}

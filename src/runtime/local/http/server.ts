@@ -1,0 +1,183 @@
+import { type AddressInfo, isIPv6 } from 'node:net';
+import { type HttpBindings, serve as listen, type ServerType } from '@hono/node-server';
+import { type Context, Hono } from 'hono';
+import getRawBody from 'raw-body';
+import type { SocketRegistry } from '../../../adapters/websocket/connections.ts';
+import { type Route, routes } from '../../../contracts/api/routes/registry.ts';
+import { MendgateError, type Problem, toMendgateError, toProblem } from '../../../contracts/common/errors.ts';
+import type { Ports } from '../../../core/ports.ts';
+import type { ApiResponse as Answer, ApiRequest as Asked } from '../../../core/routes/handler.ts';
+import { routeGroups } from '../../../core/routes/registry.ts';
+import { type AuthMiddleware, createAuthMiddleware } from './authentication.ts';
+import { loadConsoleFiles } from './console-files.ts';
+import { isAllowedHost, parseHostname } from './origin.ts';
+import { isWebSocketUpgrade, serveEventStream } from './websocket.ts';
+
+/** A listening HTTP server. */
+export interface HttpServer {
+  address: string;
+  close(): Promise<void>;
+}
+
+/** Limits how long a stalled upload can keep a connection open. */
+const requestTimeoutMs = 30_000;
+
+type AppEnv = { Bindings: HttpBindings };
+
+/**
+ * Serves the API, the console and the event stream on 127.0.0.1.
+ *
+ * @throws MendgateError `Conflict` if the port is in use.
+ */
+export async function startHttpServer(
+  ports: Ports,
+  port: number,
+  onError: (operation: string, error: unknown) => void,
+  sockets: SocketRegistry,
+): Promise<HttpServer> {
+  const app = new Hono<AppEnv>();
+  const authenticate = createAuthMiddleware(ports);
+  for (const route of routes) {
+    const handle = findHandler(route);
+    app.on(route.method, route.path, (context) => handleRequest(ports, authenticate, route, handle, context, onError));
+  }
+  const files = loadConsoleFiles();
+  app.notFound((context) => {
+    assertAllowedHost(ports, context);
+    const { method, path } = context.req;
+    return (
+      files.serve(method, path, context.req.header('accept-encoding')) ??
+      toErrorResponse(
+        new MendgateError(
+          'NotFound',
+          `no route for ${method} ${path}`,
+          'GET /api/v1/openapi.json describes every route.',
+        ),
+      )
+    );
+  });
+  app.onError((error) => toErrorResponse(toMendgateError(error)));
+
+  const server = await new Promise<ServerType>((resolve, reject) => {
+    const listener = listen(
+      {
+        fetch: app.fetch,
+        hostname: '127.0.0.1',
+        port,
+        serverOptions: {
+          requestTimeout: requestTimeoutMs,
+          headersTimeout: 10_000,
+          maxHeaderSize: 16 * 1024,
+          // Join repeated headers, so that a request with two credentials fails authentication.
+          joinDuplicateHeaders: true,
+          shouldUpgradeCallback: isWebSocketUpgrade,
+        },
+      },
+      () => resolve(listener),
+    );
+    listener.once('error', (error: NodeJS.ErrnoException) =>
+      reject(error.code === 'EADDRINUSE' ? portInUseError(port) : error),
+    );
+  });
+  const eventStream = serveEventStream(server, { ports, sockets, onError });
+  const { address, port: boundPort } = server.address() as AddressInfo;
+  return {
+    address: `http://${isIPv6(address) ? `[${address}]` : address}:${boundPort}`,
+    async close() {
+      await eventStream.close();
+      await new Promise<void>((resolve) => {
+        server.close(() => resolve());
+        if ('closeAllConnections' in server) server.closeAllConnections();
+      });
+    },
+  };
+}
+
+const portInUseError = (port: number): MendgateError =>
+  new MendgateError('Conflict', `port ${port} is already in use`, 'Choose another port: mendgate start --port 4651');
+
+async function handleRequest(
+  ports: Ports,
+  authenticate: AuthMiddleware,
+  route: Route,
+  handle: ReturnType<typeof findHandler>,
+  context: Context<AppEnv>,
+  onError: (operation: string, error: unknown) => void,
+): Promise<Response> {
+  try {
+    assertAllowedHost(ports, context);
+    const { incoming } = context.env;
+    // Node uses an array only for set-cookie, which is not a request header.
+    const headers = incoming.headers as Asked['headers'];
+    const request: Asked = {
+      params: context.req.param() as Record<string, string>,
+      query: context.req.query(),
+      headers,
+      body: await readBody(context, route.maxBodyBytes),
+    };
+    return toResponse(await authenticate(route, request, () => handle(ports, request)));
+  } catch (error) {
+    const failure = toMendgateError(error);
+    if (failure.code === 'Internal') onError(`${route.method} ${route.path}`, error);
+    return toErrorResponse(failure);
+  }
+}
+
+/**
+ * Reads the request body from the Node stream. Hono's `bodyLimit` would not limit the body of a GET request.
+ *
+ * @throws MendgateError `TooLarge` if it exceeds `maxSize` bytes, or `InvalidInput` if the client disconnects first.
+ */
+async function readBody(context: Context<AppEnv>, maxSize: number): Promise<Uint8Array> {
+  try {
+    return await getRawBody(context.env.incoming, {
+      limit: maxSize,
+      length: context.req.header('content-length') ?? null,
+    });
+  } catch (error) {
+    if ((error as { type?: string }).type === 'entity.too.large')
+      throw new MendgateError(
+        'TooLarge',
+        `the body is larger than ${maxSize} bytes`,
+        'Nothing was stored. Send a smaller request.',
+      );
+    throw new MendgateError('InvalidInput', 'the request body is incomplete', 'Send the request again.');
+  }
+}
+
+function assertAllowedHost(ports: Ports, context: Context<AppEnv>): void {
+  const host = parseHostname(context.env.incoming.headers.host);
+  const { url } = ports.site.getConfig();
+  if (!isAllowedHost(host, url))
+    throw new MendgateError(
+      'Forbidden',
+      `host not allowed: ${host || '(none)'}`,
+      `Use http://127.0.0.1, http://localhost, or ${url ?? 'set the public URL with --url'}.`,
+    );
+}
+
+function findHandler(route: Route): (ports: Ports, request: Asked) => Promise<Answer> {
+  for (const group of routeGroups) {
+    const handler = group.handle[route.id as keyof typeof group.handle];
+    // All ports are passed at runtime. The types restrict each group to the ports it declares.
+    if (handler !== undefined) return handler as (ports: Ports, request: Asked) => Promise<Answer>;
+  }
+  throw new MendgateError('Internal', `route ${route.id} has no handler`, 'This is a bug in Mendgate.');
+}
+
+function toResponse({ status, body, headers }: Answer): Response {
+  if (body instanceof Uint8Array)
+    return new Response(body as Uint8Array<ArrayBuffer>, { status, headers: headers ?? {} });
+  return new Response(JSON.stringify(body), {
+    status,
+    headers: { 'content-type': 'application/json', 'cache-control': 'no-store', ...headers },
+  });
+}
+
+function toErrorResponse(failure: MendgateError): Response {
+  const body: Problem = toProblem(failure);
+  return new Response(JSON.stringify(body), {
+    status: body.status,
+    headers: { 'content-type': 'application/problem+json', 'cache-control': 'no-store' },
+  });
+}

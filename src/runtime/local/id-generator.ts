@@ -1,0 +1,21 @@
+import { randomBytes, randomFillSync } from 'node:crypto';
+import { ulid } from 'ulid';
+import type { IdGenerator } from '../../core/ports.ts';
+
+/**
+ * Creates a generator of ULIDs and secrets. ULIDs use a pool of random numbers, because sixteen separate calls to the
+ * system generator per ID take longer than inserting the alert.
+ */
+export function createIdGenerator(): IdGenerator {
+  const pool = new Uint32Array(1024);
+  let next = pool.length;
+  const random = (): number => {
+    if (next === pool.length) {
+      randomFillSync(pool);
+      next = 0;
+    }
+    return (pool[next++] ?? 0) / 2 ** 32;
+  };
+  // Secrets never come from the pool.
+  return { next: () => ulid(undefined, random), secret: () => randomBytes(32).toString('base64url') };
+}

@@ -1,0 +1,166 @@
+import { join } from 'node:path';
+import { readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
+import { withReadDeadline } from '../../adapters/kubernetes/deadline.ts';
+import { loadSnapshot } from '../../adapters/snapshot/reader.ts';
+import { type SnapshotProgress, writeSnapshot } from '../../adapters/snapshot/writer.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { DefaultConfig } from '../../contracts/config/settings.ts';
+import type { PrometheusConfig } from '../../contracts/deployment/clusters.ts';
+import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
+import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/engine/collect/collect.ts';
+import { describeStartingWorkloads, diagnose } from '../../core/diagnosis/engine/diagnose.ts';
+import { listUncollectedKinds } from '../../core/diagnosis/model/cluster-state/uncollected.ts';
+import { suggestRemediations } from '../../core/planning/suggestions.ts';
+import type { Cluster } from '../../core/ports.ts';
+import { createKubeconfigClusters } from './clusters.ts';
+import { buildOfflinePlans, type OfflinePlans } from './offline-plans.ts';
+import { findPackageRoot } from './package-root.ts';
+
+/** For an interactive command, a partial result is more useful than a longer wait. */
+const COLLECTION_TIMEOUT_SECONDS = 90;
+
+/** A snapshot directory or a kubeconfig context. */
+export type DiagnosisTarget =
+  | { snapshot: string }
+  | { kubeconfig: string; context: string; prometheus?: PrometheusConfig };
+/**
+ * A diagnosis with extra details for the CLI. `omittedKinds` lists the kinds that a snapshot does not include: they are
+ * not evidence gaps, but their problems cannot be detected.
+ */
+export type OfflineDiagnosis = Diagnosis & {
+  omittedKinds?: string[];
+  /** Workloads that have no ready pod but are too new to report. */
+  starting?: string[];
+};
+/** The diagnosis and plans produced without a server. */
+export interface OfflineResult extends OfflinePlans {
+  /** Collection time. For a snapshot, the time it was taken. */
+  at: Instant;
+  diagnosis: OfflineDiagnosis;
+}
+
+interface OpenedTarget {
+  cluster: Cluster;
+  at: Instant;
+  source: string;
+  unreadable: Awaited<ReturnType<typeof loadSnapshot>>['unreadable'];
+}
+
+async function openTarget(target: DiagnosisTarget): Promise<OpenedTarget> {
+  if ('snapshot' in target) {
+    const { cluster, at, source, unreadable } = await loadSnapshot(target.snapshot);
+    return { cluster, at, source, unreadable };
+  }
+  const { context, kubeconfig, prometheus } = target;
+  const clusters = createKubeconfigClusters([
+    { kind: 'kubeconfig', id: context, path: kubeconfig, reader: context, ...(prometheus && { prometheus }) },
+  ]);
+  const cluster = withReadDeadline(await clusters.open(target.context, 'reader'), COLLECTION_TIMEOUT_SECONDS);
+  return { cluster, at: new Date().toISOString(), source: target.context, unreadable: [] };
+}
+
+function loadConfig(folder: string | undefined): DefaultConfig {
+  const bundledDir = join(findPackageRoot(), 'layers', 'default-config');
+  return readDefaultConfig(folder ?? bundledDir, bundledDir).config;
+}
+
+/** Collects the cluster state that a diagnosis of the target would analyze. */
+export async function collectOfflineState(target: DiagnosisTarget, scope: Scope): Promise<ClusterStateRecord> {
+  const { cluster, at, source } = await openTarget(target);
+  return collectClusterState({
+    cluster,
+    source,
+    at,
+    scope,
+    settings: loadConfig(undefined).diagnosis,
+    useClusterClock: true,
+  });
+}
+
+/**
+ * Diagnoses a snapshot or live cluster, and optionally builds plans. Read-only; needs no server, AWS account or LLM.
+ *
+ * @throws MendgateError `Unavailable` if a live cluster is unreachable.
+ */
+export async function diagnoseOffline(
+  target: DiagnosisTarget,
+  scope: Scope,
+  options: { defaultConfig?: string; plans: boolean },
+): Promise<OfflineResult> {
+  const config = loadConfig(options.defaultConfig);
+  const { cluster, at: now, source, unreadable } = await openTarget(target);
+  const clusterState = await collectClusterState({
+    cluster,
+    source,
+    at: now,
+    scope,
+    settings: config.diagnosis,
+    useClusterClock: true,
+  });
+  const { at } = clusterState;
+  if (!('snapshot' in target)) assertReachable(clusterState);
+  const { diagnosis: result, analyses } = diagnose(clusterState, scope, (analysis) =>
+    suggestRemediations(analysis, config.guardrails, clusterState),
+  );
+  // Unreadable files are always evidence gaps, as are missing Pod or Deployment lists in a namespace that the snapshot
+  // includes. Lists that were denied cluster-wide are already reported by the collector if an analyzer needed them.
+  const significantGap = /^(?:(?:file|folder|the whole) |list (?:Pod|Deployment) in (?!all namespaces))/;
+  const reportedGaps = new Set(result.evidenceGaps.map(({ source: gapSource }) => gapSource));
+  const evidenceGaps = [
+    ...result.evidenceGaps,
+    ...unreadable.filter(({ source: gapSource }) => significantGap.test(gapSource) && !reportedGaps.has(gapSource)),
+  ];
+  const starting = result.healthy ? describeStartingWorkloads(clusterState, scope) : [];
+  const omittedKinds = listUncollectedKinds(clusterState);
+  const diagnosis: OfflineDiagnosis = {
+    ...result,
+    source: 'snapshot' in target ? 'snapshot' : 'cluster',
+    evidenceGaps,
+    healthy: result.healthy && evidenceGaps.length === 0,
+    ...(omittedKinds.length > 0 && { omittedKinds }),
+    ...(starting.length > 0 && { starting }),
+  };
+  if (!options.plans) return { at, diagnosis, plans: [], unplanned: [] };
+  return {
+    at,
+    diagnosis,
+    ...(await buildOfflinePlans({ cluster, source, at, analyses, findings: result.findings, config })),
+  };
+}
+
+/** Throws if every API request failed to connect. A Forbidden response counts as reachable. */
+function assertReachable({ source, reads }: ClusterStateRecord): void {
+  // Prometheus can be reachable even when the API server is not.
+  const clusterReads = reads.filter(({ query }) => query.verb !== 'signals');
+  const failures = clusterReads.flatMap(({ result }) =>
+    result.is === 'unknown' && result.reason.startsWith('unavailable: ')
+      ? [result.reason.slice('unavailable: '.length)]
+      : [],
+  );
+  if (failures.length > 0 && failures.length === clusterReads.length)
+    throw new MendgateError(
+      'Unavailable',
+      `cluster ${source} cannot be reached: ${failures[0]}`,
+      'Check the server URL, network and credentials of this kubeconfig context, for example with kubectl get pods.',
+    );
+}
+
+/** Writes a snapshot directory that `diagnose` can read, with secrets redacted. */
+export async function takeSnapshot(
+  target: DiagnosisTarget,
+  folder: string,
+  namespaces?: readonly string[],
+  onProgress?: (progress: SnapshotProgress) => void,
+) {
+  const { cluster, at, source } = await openTarget(target);
+  const settings = loadConfig(undefined).diagnosis;
+  return writeSnapshot(cluster, folder, {
+    at,
+    selectLogs: (listed) =>
+      listRequiredLogs({ cluster: listed, source, at: cluster.toClusterTime?.(at) ?? at, scope: {}, settings }),
+    ...(namespaces && { namespaces }),
+    ...(onProgress && { onProgress }),
+  });
+}

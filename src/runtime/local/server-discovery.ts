@@ -1,0 +1,17 @@
+import { findRunningServer, type RunningServer } from '../../adapters/filesystem/server-info.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+
+/**
+ * Reads the connection details of the server that uses a data directory.
+ *
+ * @throws MendgateError `Unavailable` (exit code 3) if no server is running, the same as for an unreachable server.
+ */
+export function requireRunningServer(dataDir: string): RunningServer {
+  try {
+    return findRunningServer(dataDir);
+  } catch (error) {
+    if (error instanceof MendgateError && error.code === 'NotFound')
+      throw new MendgateError('Unavailable', error.message, error.hint);
+    throw error;
+  }
+}

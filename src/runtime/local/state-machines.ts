@@ -1,0 +1,45 @@
+import investigation from '../../../statemachines/investigation.asl.json' with { type: 'json' };
+import remediation from '../../../statemachines/remediation.asl.json' with { type: 'json' };
+import { loadMachine, type StateMachine } from '../../asl/index.ts';
+import type { Json } from '../../contracts/common/json.ts';
+import type { StepId } from '../../contracts/deployment/wiring.ts';
+import type { Ports } from '../../core/ports.ts';
+import { workflowSteps } from '../../core/steps/registry.ts';
+import { TaskPayload } from '../../core/steps/step.ts';
+
+/** Converts a state name to its function placeholder: `Diagnose incident` becomes `DiagnoseIncident`. */
+const toPlaceholderName = (stateName: string): string =>
+  stateName
+    .replaceAll('-', ' ')
+    .split(' ')
+    .map((word) => word.charAt(0).toUpperCase() + word.slice(1).toLowerCase())
+    .join('');
+
+/** Loads the same definitions that are deployed to AWS, replacing each placeholder with its step ID. */
+export function loadStateMachines(): Record<'investigation' | 'remediation', StateMachine> {
+  const load = (definition: unknown): StateMachine => {
+    const text = JSON.stringify(definition);
+    const usedSteps = workflowSteps.filter((step) => text.includes(`\${${toPlaceholderName(step.name)}}`));
+    return loadMachine(
+      definition,
+      Object.fromEntries(usedSteps.map((step) => [toPlaceholderName(step.name), step.id])),
+    );
+  };
+  return { investigation: load(investigation), remediation: load(remediation) };
+}
+
+/** Creates the task handlers, keyed by function name. Each step receives only the ports it declares. */
+export function createTaskHandlers(ports: Ports): Record<string, (payload: unknown) => Promise<Json>> {
+  return Object.fromEntries(
+    workflowSteps.map((step) => {
+      const stepPorts = Object.fromEntries(step.uses.map((name) => [name, ports[name as keyof Ports]]));
+      // The cast is safe because each step is type-checked against its declared ports.
+      const invoke = step.invoke as (stepPorts: unknown, payload: unknown) => Promise<Json>;
+      const task = (payload: unknown) => {
+        const { step: _name, ...input } = TaskPayload.parse(payload);
+        return invoke(stepPorts, input);
+      };
+      return [step.id satisfies StepId, task];
+    }),
+  );
+}

@@ -1,0 +1,69 @@
+import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
+import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+
+/**
+ * Formats an audit log entry for the server's terminal.
+ *
+ * @param command - CLI invocation to use in suggested commands.
+ * @returns Undefined for events that are not printed.
+ */
+export function formatEvent(entry: AuditEntry, proposal: Proposal | undefined, command: string): string | undefined {
+  const { detail } = entry;
+  const time = entry.at.slice(11, 19);
+  const formatLine = (text: string) => `${time}  ${entry.incident.slice(0, 12)}  ${sanitizeLine(text)}`;
+  switch (entry.event) {
+    case 'incident_opened':
+      return formatLine(`alert: ${detail.title ?? detail.reason}`);
+    case 'incident_triaged':
+      return formatLine(`triaged: ${detail.severity}, ${detail.category}`);
+    case 'incident_diagnosed':
+      return formatLine(
+        `diagnosed: ${Array.isArray(detail.causes) && detail.causes.length > 0 ? detail.causes.join(', ') : detail.health}`,
+      );
+    case 'proposals_submitted': {
+      const plan = proposal?.plan;
+      const diff =
+        plan === undefined
+          ? []
+          : sanitizeText(plan.diff)
+              .trimEnd()
+              .split('\n')
+              .map((text) => `      ${text}`);
+      return [
+        formatLine(`approval required: ${plan?.title ?? entry.subject}`),
+        ...(plan
+          ? [
+              `      cause: ${sanitizeLine(plan.rootCause)}`,
+              `      risk ${plan.action.risk}, confidence ${Math.round(plan.confidence * 100)} %${proposal?.dryRun?.ok === true ? ', dry run of fix and rollback passed' : ''}`,
+            ]
+          : []),
+        ...diff,
+        '',
+        `      Review:   ${command} approvals list`,
+        `      Approve:  ${command} approve ${detail.code}`,
+        `      Reject:   ${command} reject ${detail.code}`,
+        '',
+      ].join('\n');
+    }
+    case 'decision_made':
+      return formatLine(`${detail.verdict} by ${entry.actor.id}`);
+    case 'approval_expired':
+      return formatLine('approval request expired: the plan will not run');
+    case 'execution_finished':
+    case 'execution_stopped':
+      return formatLine(`run: ${detail.verdict}: ${detail.message}`);
+    case 'verification_completed':
+      return formatLine(`${detail.message}`);
+    case 'rolled_back':
+      return formatLine(`rolled back: ${Array.isArray(detail.message) ? detail.message.join('; ') : ''}`);
+    case 'incident_closed':
+    case 'incident_escalated':
+      // The preceding event already printed the remediation result.
+      return entry.event === 'incident_closed'
+        ? formatLine(`the incident is ${detail.status}`)
+        : formatLine(`ESCALATED: ${detail.reason}`);
+    default:
+      return undefined;
+  }
+}

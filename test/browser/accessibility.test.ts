@@ -1,0 +1,142 @@
+import { join } from 'node:path';
+import type { Page } from 'playwright-core';
+import { describe, expect, test } from 'vitest';
+import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
+import { type DemoServer, signInToConsole, startDemoServer } from './demo-server.ts';
+
+const browser = setUpBrowser();
+const folder = getScreenshotDir();
+const widths = [390, 1024, 1440] as const;
+const themes = ['light', 'dark'] as const;
+/** The themes share their markup, so dark mode needs only the contrast check. */
+const scopeByTheme = { light: 'all', dark: 'contrast' } as const;
+
+interface Screen {
+  name: string;
+  path: string;
+  /** Text that appears when the screen has loaded. */
+  ready: RegExp;
+  after?: (page: Page) => Promise<void>;
+}
+
+function listScreens(incident: string, deadLetterId: string): Screen[] {
+  const tabPath = (tab: string) => `/incidents/${incident}/${tab}`;
+  return [
+    { name: 'list', path: '/incidents', ready: /pending approval/ },
+    { name: 'no-matches', path: '/incidents?q=nothing-like-this', ready: /No matching incidents/ },
+    { name: 'overview', path: tabPath('overview'), ready: /Alert received/ },
+    { name: 'triage', path: tabPath('triage'), ready: /actionable/ },
+    { name: 'resolution', path: tabPath('resolution'), ready: /Not covered by the dry run/ },
+    { name: 'evidence', path: tabPath('evidence'), ready: /Evidence gaps|Stored evidence/ },
+    { name: 'timeline', path: tabPath('timeline'), ready: /Approval requested/ },
+    { name: 'unknown', path: '/incidents/01KNOTHING', ready: /Incident not found/ },
+    { name: 'approvals', path: '/approvals', ready: /pending for/ },
+    {
+      name: 'dialog',
+      path: '/approvals',
+      ready: /pending for/,
+      after: async (page) => {
+        await page.getByRole('button', { name: 'Approve' }).click();
+        await page.getByRole('dialog').getByText('Plan hash').waitFor();
+      },
+    },
+    { name: 'dead-letters', path: '/dead-letters', ready: /not replayed/ },
+    { name: 'dead-letter', path: `/dead-letters/${deadLetterId}`, ready: /Replay original/ },
+    { name: 'settings', path: '/settings/policy', ready: /can_auto_apply/ },
+    {
+      name: 'settings-edit',
+      path: '/settings/guardrails',
+      ready: /memoryFactor/,
+      after: async (page) => {
+        await page.getByRole('button', { name: 'Edit' }).click();
+        await page.getByLabel('Document (JSON)').fill('{"memoryFactor": 2}');
+        await page.getByText(/maxMemoryLimit: /).waitFor();
+      },
+    },
+  ];
+}
+
+async function openScreen(page: Page, server: DemoServer, screen: Screen): Promise<void> {
+  await page.goto(server.address + screen.path);
+  await page.getByText(screen.ready).first().waitFor();
+  await screen.after?.(page);
+  await page.evaluate('document.fonts.ready.then(() => undefined)');
+}
+
+const isDark = (page: Page) => page.evaluate('document.body.classList.contains("awsui-dark-mode")');
+
+/** Changes the system color scheme, which the page follows when no theme is saved. */
+async function switchTheme(page: Page, theme: (typeof themes)[number]): Promise<void> {
+  await page.emulateMedia({ colorScheme: theme });
+  await expect.poll(() => isDark(page), { timeout: 120_000 }).toBe(theme === 'dark');
+}
+
+/** Sends an invalid payload and returns the ID of its dead letter. */
+async function createDeadLetter(server: DemoServer): Promise<string> {
+  expect(await server.sendAlert({ version: '4', alerts: 'none' })).toBe(400);
+  const listDeadLetters = () => server.get<{ items: { id: string }[] }>('/api/v1/dead-letters');
+  await expect.poll(async () => (await listDeadLetters()).items.length, { timeout: 120_000 }).toBe(1);
+  return (await listDeadLetters()).items[0]?.id ?? '';
+}
+
+describe('every screen', () => {
+  test('has no serious accessibility violations in either theme on desktop or mobile', async () => {
+    const server = await startDemoServer();
+    const { incident } = await server.waitForApprovalRequest();
+    const screens = listScreens(incident, await createDeadLetter(server));
+    const { page } = await browser.open();
+    await signInToConsole(page, server);
+    const { cookies } = await page.context().storageState();
+    const found: string[] = [];
+    for (const width of widths) {
+      const { page: view } = await browser.open({ viewport: { width, height: width === 390 ? 844 : 900 } });
+      await view.context().addCookies(cookies);
+      for (const screen of screens) {
+        await openScreen(view, server, screen);
+        for (const theme of themes) {
+          await switchTheme(view, theme);
+          await view.screenshot({
+            path: join(folder, `${screen.name}-${width}-${theme}.png`),
+            fullPage: screen.name !== 'dialog',
+          });
+          if (width !== 1024)
+            found.push(
+              ...(await findAccessibilityViolations(view, scopeByTheme[theme])).map(
+                (violation) => `${screen.name} ${width} ${theme}: ${violation}`,
+              ),
+            );
+        }
+      }
+      await view.close();
+    }
+    expect(found).toEqual([]);
+    console.info(`Screenshots saved to ${folder}`);
+  }, 600_000);
+});
+
+test('the check detects low contrast and an unlabeled button (positive control)', async () => {
+  const { page } = await browser.open();
+  await page.setContent(
+    '<html lang="en"><title>x</title><main><p style="color:#ccc;background:#fff">hardly</p><button></button></main></html>',
+  );
+  const found = (await findAccessibilityViolations(page)).map((violation) => violation.split(':')[0]);
+  expect(found).toEqual(expect.arrayContaining(['color-contrast', 'button-name']));
+});
+
+describe('the theme', () => {
+  test('follows the system until the user selects one, then persists', async () => {
+    const server = await startDemoServer();
+    const { page } = await browser.open({ colorScheme: 'dark' });
+    await signInToConsole(page, server);
+    const dark = () => isDark(page);
+    expect(await dark()).toBe(true);
+    await page.emulateMedia({ colorScheme: 'light' });
+    await expect.poll(dark, { timeout: 120_000 }).toBe(false);
+    await page.getByRole('button', { name: 'Theme' }).click();
+    await page.getByRole('menuitem', { name: 'Dark' }).click();
+    await expect.poll(dark, { timeout: 120_000 }).toBe(true);
+    await page.reload();
+    await page.getByRole('button', { name: 'Refresh the list' }).waitFor();
+    expect(await dark()).toBe(true);
+  });
+});

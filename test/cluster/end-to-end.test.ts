@@ -1,0 +1,228 @@
+import type { V1Deployment } from '@kubernetes/client-node';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { ApprovalDetails, IncidentResponse, ListResponse } from '../../src/cli/client/api-client.ts';
+import type { Incident } from '../../src/contracts/incidents/incident.ts';
+import {
+  type ControlPlane,
+  createKubeClient,
+  createWorkloadClient,
+  type KubeClient,
+  PATCH_TYPES,
+  pollUntil,
+  readAudit,
+  startControlPlane,
+  stopControlPlane,
+} from '../../tools/k8s/kube.ts';
+import { writeFastConfig } from '../process/fast-config.ts';
+import { createDataPath, type ServerProcess, startServerProcess } from '../process/server-process.ts';
+import { type ClusterFault, CONTAINER, faults, healthyDeployment, SIMULATOR_ANNOTATION_PREFIX } from './faults.ts';
+import {
+  buildAlertPayload,
+  deploymentPath,
+  deployWithFault,
+  filterPersistedWrites,
+  patchDeployment,
+} from './helpers.ts';
+
+/** Injected faults with their expected cause, action and result. */
+const cases: {
+  fault: ClusterFault;
+  cause: string;
+  action: string;
+  getFixedValue: (deployment: V1Deployment) => unknown;
+  expected: unknown;
+}[] = [
+  {
+    fault: faults.oom,
+    cause: 'pod.memory-limit-exceeded',
+    action: 'workload.set-resources',
+    getFixedValue: (resource) => getAppContainer(resource)?.resources?.limits?.memory,
+    // The limit of the last healthy revision.
+    expected: '256Mi',
+  },
+  {
+    fault: faults.pull,
+    cause: 'pod.image-not-found',
+    action: 'workload.set-image',
+    getFixedValue: (resource) => getAppContainer(resource)?.image,
+    expected: 'shop/app:1.4.2',
+  },
+  {
+    fault: faults.exit1,
+    cause: 'pod.variable-missing',
+    action: 'workload.roll-back',
+    getFixedValue: (resource) => getAppContainer(resource)?.env,
+    expected: [{ name: 'DATABASE_URL', value: 'postgres://db' }],
+  },
+  {
+    fault: faults.probe,
+    cause: 'pod.probe-wrong-port',
+    action: 'workload.set-probe',
+    getFixedValue: (resource) => getAppContainer(resource)?.readinessProbe?.httpGet?.port,
+    expected: 8080,
+  },
+  {
+    fault: faults.config,
+    cause: 'pod.reference-missing',
+    action: 'workload.roll-back',
+    getFixedValue: (resource) => getAppContainer(resource)?.envFrom?.[0]?.configMapRef?.name,
+    expected: 'app-config',
+  },
+];
+const getAppContainer = (deployment: V1Deployment) =>
+  deployment.spec?.template.spec?.containers.find((container) => container.name === CONTAINER);
+
+let controlPlane: ControlPlane;
+let admin: KubeClient;
+let server: ServerProcess;
+beforeAll(async () => {
+  controlPlane = await startControlPlane({ nodes: 3 });
+  admin = createKubeClient(controlPlane.kubeconfigs.admin);
+  // Hide the simulator's annotations, which would reveal the injected fault.
+  const configDir = writeFastConfig({
+    diagnosis: { ignoredAnnotations: [SIMULATOR_ANNOTATION_PREFIX, 'kwok.x-k8s.io/'] },
+    // An ineffective plan is rolled back when this deadline passes.
+    recovery: { deadlineSeconds: 60 },
+  });
+  server = await startServerProcess(createDataPath(), [
+    '--kubeconfig',
+    controlPlane.kubeconfigs.mendgate,
+    '--context',
+    'reader',
+    '--dry-run-context',
+    'dry-run',
+    '--executor-context',
+    'executor',
+    '--cluster',
+    'prod',
+    '--default-config',
+    configDir,
+  ]);
+});
+afterAll(async () => {
+  await server?.kill('SIGTERM');
+  if (controlPlane) await stopControlPlane({ dir: controlPlane.dir });
+});
+
+const findIncident = async (namespace: string): Promise<Incident | undefined> =>
+  (await server.get<ListResponse<Incident>>('/api/v1/incidents?limit=100')).items.find(
+    (resource) => resource.namespace === namespace,
+  );
+const waitForApprovalRequest = async (namespace: string): Promise<ApprovalDetails> => {
+  const found = await pollUntil(
+    `an approval request in ${namespace}`,
+    async () =>
+      (await server.get<ListResponse<ApprovalDetails>>('/api/v1/approvals')).items.find(
+        (approvalRequest) => approvalRequest.plan.target.namespace === namespace,
+      ),
+    { timeoutMs: 60_000 },
+  ).catch(async (error: unknown) => {
+    throw new Error(
+      `${error instanceof Error ? error.message : error}: ${JSON.stringify(await findIncident(namespace))}\n${server.output()}`,
+    );
+  });
+  if (!found) throw new Error('No approval request');
+  return found;
+};
+const approve = async (approvalRequest: ApprovalDetails) =>
+  server.send('POST', `/api/v1/approvals/${approvalRequest.name}/decision`, {
+    verdict: 'approved',
+    planHash: approvalRequest.planHash,
+  });
+const waitForIncidentEnd = async (namespace: string, within = 120_000): Promise<Incident> => {
+  const ended = await pollUntil(
+    `the incident in ${namespace} to end`,
+    async () => {
+      const incident = await findIncident(namespace);
+      return incident && ['recovered', 'escalated', 'closed'].includes(incident.status) ? incident : undefined;
+    },
+    { timeoutMs: within },
+  );
+  if (!ended) throw new Error('The incident did not end');
+  return ended;
+};
+describe('end to end on a real control plane', () => {
+  test.for(cases)(
+    '$fault.title: diagnoses, waits for approval, remediates and verifies',
+    async ({ fault, cause, action, getFixedValue, expected }) => {
+      const namespace = `shop-${fault.name}`;
+      await deployWithFault(admin, namespace, fault, 'cart');
+      expect(await server.sendAlert(buildAlertPayload(namespace, 'cart'))).toBe(202);
+
+      const approvalRequest = await waitForApprovalRequest(namespace);
+      const incident = await findIncident(namespace);
+      expect(incident?.diagnosis?.findings[0]).toMatchObject({
+        object: { kind: 'Deployment', namespace, name: 'cart' },
+        cause: { id: cause },
+      });
+      expect(approvalRequest.plan.action.id).toBe(action);
+      expect(approvalRequest.dryRun).toMatchObject({ ok: true });
+      // The Kubernetes audit log must show no writes before approval.
+      expect(filterPersistedWrites(readAudit(controlPlane.dir), namespace)).toEqual([]);
+
+      expect(await approve(approvalRequest)).toMatchObject({ status: 200, body: { status: 'approved' } });
+      const ended = await waitForIncidentEnd(namespace);
+      expect(ended, server.output()).toMatchObject({ status: 'recovered' });
+      const deployment = await createWorkloadClient(admin, namespace).deployment('cart');
+      expect(getFixedValue(deployment)).toEqual(expected);
+      expect(deployment.spec?.replicas).toBe(2);
+      expect(deployment.status).toMatchObject({ availableReplicas: 2, updatedReplicas: 2 });
+      const writes = filterPersistedWrites(readAudit(controlPlane.dir), namespace);
+      expect(writes.map(({ user, verb, resource, code }) => ({ user, verb, resource, code }))).toEqual([
+        { user: 'mendgate-executor', verb: 'patch', resource: 'deployments', code: 200 },
+      ]);
+    },
+  );
+
+  test('rolls back an ineffective plan and preserves a concurrent edit', async () => {
+    const namespace = 'shop-rollback';
+    // The container needs more than its previous limit, so restoring that limit does not help.
+    await deployWithFault(admin, namespace, faults.oom, 'search', [
+      { op: 'replace', path: '/spec/template/metadata/annotations/fault.sim~1needs-memory', value: '900Mi' },
+    ]);
+    expect(await server.sendAlert(buildAlertPayload(namespace, 'search'))).toBe(202);
+    expect(await approve(await waitForApprovalRequest(namespace))).toMatchObject({ status: 200 });
+    const kube = createWorkloadClient(admin, namespace);
+    await pollUntil(
+      'the plan has run',
+      async () => getAppContainer(await kube.deployment('search'))?.resources?.limits?.memory === '256Mi',
+      { timeoutMs: 120_000 },
+    );
+    // Another client edits different fields of the same object.
+    await patchDeployment(admin, namespace, 'search', [
+      { op: 'add', path: '/spec/minReadySeconds', value: 1 },
+      { op: 'add', path: '/metadata/labels', value: { team: 'search' } },
+    ]);
+    const ended = await waitForIncidentEnd(namespace, 170_000);
+    expect(ended, server.output()).toMatchObject({ status: 'escalated' });
+    expect(ended.reason).toContain('rolled back');
+    const after = await kube.deployment('search');
+    expect(getAppContainer(after)?.resources?.limits?.memory).toBe('64Mi');
+    expect(after.spec?.minReadySeconds).toBe(1);
+    expect(after.metadata?.labels).toEqual({ team: 'search' });
+    const { remediations } = await server.get<IncidentResponse>(`/api/v1/incidents/${ended.id}`);
+    expect(remediations.map((resource) => resource.outcome)).toEqual(['rolled_back']);
+  });
+
+  test('the API server denies real writes from the dry-run identity', async () => {
+    const namespace = 'shop-dry-run';
+    const kube = createWorkloadClient(admin, namespace);
+    await kube.create('/api/v1/namespaces', { metadata: { name: namespace } });
+    await pollUntil(
+      'default service account',
+      () => kube.exists(`/api/v1/namespaces/${namespace}/serviceaccounts/default`),
+      { timeoutMs: 120_000 },
+    );
+    await kube.createHealthy(healthyDeployment('web'));
+    const dryRunner = createKubeClient(controlPlane.kubeconfigs.dryRun);
+    const before = await kube.deployment('web');
+    const { code } = await dryRunner(
+      'PATCH',
+      deploymentPath(namespace, 'web'),
+      [{ op: 'replace', path: '/spec/replicas', value: 0 }],
+      { type: PATCH_TYPES.json },
+    );
+    expect(code).toBe(403);
+    expect((await kube.deployment('web')).metadata?.generation).toBe(before.metadata?.generation);
+  });
+});

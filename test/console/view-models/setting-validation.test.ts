@@ -1,0 +1,27 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { validateSettingDraft } from '../../../console/view-models/setting-validation.ts';
+import { SettingName } from '../../../src/contracts/config/settings.ts';
+
+const readDefault = (name: string): string =>
+  readFileSync(join(import.meta.dirname, '..', '..', '..', 'layers', 'default-config', `${name}.json`), 'utf8');
+
+describe.each(SettingName.options)('%s', (name) => {
+  test('accepts the default document', () => {
+    expect(validateSettingDraft(name, readDefault(name))).toBeUndefined();
+  });
+
+  test('rejects incomplete documents', () => {
+    expect(validateSettingDraft(name, readDefault(name).slice(0, 20))).toMatch(/^Invalid JSON/);
+    expect(validateSettingDraft(name, '{}')).toMatch(/\w+: /);
+    expect(validateSettingDraft(name, '[]')).toBeDefined();
+  });
+});
+
+test('names the invalid field', () => {
+  const policy = JSON.parse(readDefault('policy')) as { defaultBand: string };
+  expect(validateSettingDraft('policy', JSON.stringify({ ...policy, defaultBand: 'MISSING' }))).toBe(
+    'defaultBand: unknown band MISSING',
+  );
+});

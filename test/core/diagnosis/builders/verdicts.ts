@@ -1,0 +1,34 @@
+import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
+import { createClusterState } from '../../../../src/core/diagnosis/model/cluster-state/cluster-state.ts';
+import type { Analyzer, Verdict } from '../../../../src/core/diagnosis/model/types.ts';
+import { deployment, type RevisionOptions, template } from './objects.ts';
+
+/** Runs the analyzer on the object named `cart`, or else on the first object of the kind. */
+export function analyzeFixture(analyzer: Analyzer, record: ClusterStateRecord, kind = 'Deployment'): Verdict {
+  const cluster = createClusterState(record);
+  for (const read of record.reads) {
+    if (read.query.verb !== 'list' || read.query.kind !== kind || read.result.is !== 'objects') continue;
+    const candidate = read.result.objects.find((item) => item.metadata.name === 'cart') ?? read.result.objects[0];
+    if (candidate !== undefined) return analyzer.analyze(cluster, candidate);
+  }
+  throw new Error(`no ${kind} to analyze`);
+}
+
+export const verdictFacts = (verdict: Verdict) => (verdict.is === 'finding' ? verdict.analysis.facts : verdict.is);
+export const verdictEvidence = (verdict: Verdict): string =>
+  verdict.is === 'finding' ? verdict.analysis.evidence.map((item) => item.message).join('\n') : '';
+
+/** The `cart` Deployment with a healthy first revision and a second one that has these containers. */
+export const cartWithNewRevision = (
+  containers: Record<string, unknown>[],
+  firstRevision: Partial<RevisionOptions> = {},
+  overrides: Record<string, unknown> = {},
+) =>
+  deployment(
+    'cart',
+    [
+      { number: 1, template: template('cart'), available: 2, ...firstRevision },
+      { number: 2, template: template('cart', containers), age: 600 },
+    ],
+    overrides,
+  );

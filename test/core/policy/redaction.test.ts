@@ -1,0 +1,222 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { redactJson, redactOperation, redactText, redactVariable } from '../../../src/core/policy/redaction.ts';
+
+const jwt = 'eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxMjM0NTY3ODkwIn0.dozjgNryP4J3jVmNHl0w5N_XgL0n3I9PlFUP0THsR8U';
+const pem = '-----BEGIN RSA PRIVATE KEY-----\nMIIEowIBAAKCAQEA7\nq83v\n-----END RSA PRIVATE KEY-----';
+
+/** Each row is a title, a text and the secret in it. */
+const secretCases: [string, string, string][] = [
+  ['bearer token', 'Authorization: Bearer abcdef0123456789abcdef', 'abcdef0123456789abcdef'],
+  ['bearer in a sentence', 'sent bearer abc.def-ghi_123456', 'abc.def-ghi_123456'],
+  ['basic', 'authorization: Basic dXNlcjpwYXNzd29yZA==', 'dXNlcjpwYXNzd29yZA=='],
+  ['password=', 'connect user=app password=hunter2 host=db', 'hunter2'],
+  ['password in quotes', 'password = "correct horse battery"', 'correct horse battery'],
+  ['single quotes', "db_password='it is me' ok", 'it is me'],
+  ['JSON', '{"user":"a","password":"s3cr3t!","x":1}', 's3cr3t!'],
+  ['YAML', 'apiKey: 9f8e7d6c5b4a', '9f8e7d6c5b4a'],
+  ['prefixed name', 'STRIPE_API_KEY=rk_live_123456', 'rk_live_123456'],
+  ['query string', 'GET /x?token=abcd1234&y=1', 'abcd1234'],
+  ['flag', 'starting --db-password s3same --port 80', 's3same'],
+  ['AWS key id', 'using AKIAIOSFODNN7EXAMPLE now', 'AKIAIOSFODNN7EXAMPLE'],
+  [
+    'AWS secret',
+    'aws_secret_access_key = wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY',
+    'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY',
+  ],
+  ['JWT', `session ${jwt} expired`, jwt],
+  ['URL with user and password', 'dial postgres://app:pa55w0rd@db:5432/x failed', 'pa55w0rd'],
+  ['URL with a colon in the password', 'amqp://u:a:b@mq/', 'a:b'],
+  ['private key', `loaded ${pem} done`, 'q83v'],
+  ['truncated private key', 'loaded -----BEGIN PRIVATE KEY-----\nMIIEabcdefg', 'MIIEabcdefg'],
+  ['GitHub token', 'clone with ghp_0123456789abcdefghij0123456789abcdef', 'ghp_0123456789abcdefghij0123456789abcdef'],
+  ['Slack token', 'xoxb-1234567890-abcdefghij', 'xoxb-1234567890-abcdefghij'],
+];
+
+describe('redactText', () => {
+  test.each(secretCases)('redacts: %s', (_, text, secret) => {
+    const redacted = redactText(text);
+    expect(redacted).not.toContain(secret);
+    expect(redacted).toMatch(/secret:[0-9a-f]{8}/);
+    // Redaction is idempotent and deterministic.
+    expect(redactText(redacted)).toBe(redacted);
+    expect(redactText(text)).toBe(redacted);
+  });
+
+  test('the prefilter skips nothing that the patterns match', () => {
+    // Append a secret that triggers the prefilter, far enough away not to affect other matches.
+    const redactWithoutPrefilter = (text: string) => {
+      const end = '\n\n\n\n\n.\nAKIAIOSFODNN7EXAMPLE';
+      return redactText(text + end).slice(0, -end.length + 'AKIAIOSFODNN7EXAMPLE'.length - 'secret:01234567'.length);
+    };
+    const part = fc.oneof(
+      fc.constantFrom(
+        ...['://', 'http', 'a:', ':', '@', '@tcp(', '@db', 'bearer', 'Bearer ', 'authorization', 'Proxy-Authorization'],
+        ...[
+          '"',
+          "'",
+          '=',
+          ': ',
+          '  ',
+          ' ',
+          '\n',
+          '--',
+          '-',
+          '_',
+          '/',
+          '.',
+          'basic ',
+          'token ',
+          'eyJ',
+          'eyJabcde.fghijk.',
+        ],
+        ...['password', 'PASSWD', 'pwd', 'passphrase', 'secret', 'secrets', 'token', 'apikey', 'api-key', 'API_KEY'],
+        ...['access_key', 'privatekey', 'credential', 'credentials', 'hunter2222', 'abcdefgh', 'ghp_', 'sk-', 'xoxb-'],
+        ...['0123456789abcdefghij', 'AKIA', 'ASIA', 'IOSFODNN7EXAMPLE', 'whsec_', 'sk_live_', 'secret:0123abcd'],
+      ),
+      fc.string({ unit: 'binary', maxLength: 3 }),
+    );
+    // A truncated private key would consume the appended suffix.
+    const samples = secretCases.map(([, text]) => text).filter((text) => !text.includes('PRIVATE KEY-'));
+    const phrase = fc.constantFrom(...samples, 'root:hunter2@tcp(db:3306)/x', 'password: abcdef');
+    // Known secrets with a random insertion or deletion.
+    const mutated = fc.tuple(phrase, fc.nat(), fc.nat(3), part).map(([text, offset, deleteCount, insertion]) => {
+      const position = offset % (text.length + 1);
+      return text.slice(0, position) + (deleteCount === 0 ? insertion : '') + text.slice(position + deleteCount);
+    });
+    fc.assert(
+      fc.property(fc.array(fc.oneof({ weight: 3, arbitrary: part }, mutated), { maxLength: 8 }), (options) => {
+        const text = options.join('');
+        expect(redactText(text)).toBe(redactWithoutPrefilter(text));
+      }),
+      { numRuns: 1_000 },
+    );
+    for (const text of fc.sample(mutated, { numRuns: 2_000, seed: 1 }))
+      expect(redactText(text)).toBe(redactWithoutPrefilter(text));
+  });
+
+  test('keeps the surrounding text', () => {
+    expect(redactText('dial postgres://app:pa55w0rd@db:5432/x failed')).toMatch(
+      /^dial postgres:\/\/app:secret:[0-9a-f]{8}@db:5432\/x failed$/,
+    );
+    expect(redactText('password=a1b2c3 host=db')).toMatch(/^password=secret:[0-9a-f]{8} host=db$/);
+  });
+
+  test.each([
+    'config: required environment variable is not set',
+    'API_KEY: undefined',
+    'sh: 1: DB_PASSWORD: parameter not set',
+    'Missing required environment variable: STRIPE_SECRET_KEY',
+    'JWT_SECRET environment variable must be set',
+    'JWT_SECRET is required',
+    'Readiness probe failed: Get "http://10.1.0.7:9090/healthz": dial tcp 10.1.0.7:9090: connect: connection refused',
+    'Failed to pull image "registry.example/shop/token-service:1.2": not found',
+    'secret "db-password" not found',
+    'registry.example/a@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef',
+    "KeyError: 'SECRET_KEY'",
+  ])('keeps diagnostic text: %s', (text) => {
+    expect(redactText(text)).toBe(text);
+  });
+
+  test('is idempotent on arbitrary text and fast on adversarial text', () => {
+    fc.assert(
+      fc.property(fc.string({ unit: 'binary', maxLength: 400 }), (text) => {
+        const redacted = redactText(`${text} password=${text}`);
+        expect(redactText(redacted)).toBe(redacted);
+      }),
+    );
+    // Sized so that quadratic matching exceeds the test timeout.
+    for (const hostile of [
+      'password='.repeat(200_000),
+      'eyJ'.repeat(400_000),
+      '://'.repeat(400_000),
+      '-----BEGIN PRIVATE KEY-----'.repeat(100_000),
+      `${'a_'.repeat(600_000)}token`,
+      'bearer '.repeat(200_000),
+    ])
+      expect(redactText(`${hostile}\n.\npassword=hunter2hunter2`).includes('hunter2')).toBe(false);
+  });
+});
+
+// Split to avoid triggering secret scanners.
+const stripe = `sk_${'live'}_51habcdefghijklmnop`;
+
+describe('redactVariable', () => {
+  test.each([
+    ['DB_PASSWORD', 'hunter2', 'hunter2'],
+    ['STRIPE_SK', stripe, stripe],
+    ['ANYTHING', `prefix ${stripe} suffix`, stripe],
+    ['SESSION', 'k9XbQ2mZp7Lr4TwVs8Nc1YaE', 'k9XbQ2mZp7Lr4TwVs8Nc1YaE'],
+    ['DATABASE_URL', 'postgres://app:hunter2@db/x', 'hunter2'],
+    ['DATABASE_URL', 'postgres://app:hun/ter2@db/x', 'ter2'],
+    ['DATABASE_URL', "postgres://app:hunter's@db/x", 'hunter'],
+    ['DSN', 'app:hunter2@tcp(db:3306)/x', 'hunter2'],
+    ['SOURCE', 'app:hunter2@tcp(db:3306)/x', 'hunter2'],
+    ['SQL_CONNECTION_STRING', 'Server=db;User Id=a;AccountKey=abc', 'abc'],
+    ['X-Api-Key', 'plain', 'plain'],
+    ['Authorization', 'custom', 'custom'],
+  ])('redacts %s=%s', (name, value, secret) => {
+    const redacted = redactVariable(name, value);
+    expect(redacted).toMatch(/secret:[0-9a-f]{8}/);
+    expect(redacted).not.toContain(secret);
+    expect(redactVariable(name, redacted)).toBe(redacted);
+  });
+
+  test.each([
+    ['CART_URL', 'http://cart:8080/x@1'],
+    ['AUTH_URL', 'http://auth:8080'],
+    ['TOKEN_TTL', '300'],
+    ['API_TOKEN', ''],
+    ['LEVEL', 'info'],
+    ['ORDERS_DSN', 'postgres://orders-db:5432/orders'],
+  ])('keeps %s=%s', (name, value) => expect(redactVariable(name, value)).toBe(value));
+
+  test('is idempotent', () => {
+    fc.assert(
+      fc.property(fc.string(), fc.string(), (name, value) => {
+        const once = redactVariable(name, value);
+        expect(redactVariable(name, once)).toBe(once);
+      }),
+    );
+  });
+});
+
+test('redactJson redacts variables at any depth and changes nothing else', () => {
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom('a', 'env', 'value', 'name'), { maxLength: 8 }), (keys) => {
+      const variable = { name: 'DB_PASSWORD', value: 'hunter2', more: 1 };
+      const deep = keys.reduce<unknown>((inner, key) => ({ [key]: [inner, null, true] }), variable);
+      const redacted = JSON.stringify(redactJson(deep));
+      expect(redacted).not.toContain('hunter2');
+      expect(redacted.replace(/secret:[0-9a-f]{8}/, 'hunter2')).toBe(JSON.stringify(deep));
+    }),
+  );
+});
+
+test('redactOperation hides a variable value that is patched without its name', () => {
+  const path = '/spec/template/spec/containers/0/env/0/value';
+  const ref = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
+  const operation = {
+    ordinal: 0,
+    ref,
+    uid: 'u',
+    changes: [{ path, before: 'one-thing', after: 'other-thing' }],
+    patch: [
+      { op: 'test' as const, path, value: 'one-thing' },
+      { op: 'replace' as const, path, value: 'other-thing' },
+    ],
+    inverse: [{ op: 'replace' as const, path, value: 'one-thing' }],
+  };
+  const redacted = redactOperation(operation);
+  expect(JSON.stringify(redacted)).not.toMatch(/one-thing|other-thing/);
+  expect(redacted.changes[0]?.before).not.toBe(redacted.changes[0]?.after);
+  expect(redacted).toMatchObject({
+    ordinal: 0,
+    ref,
+    uid: 'u',
+    patch: [
+      { op: 'test', path },
+      { op: 'replace', path },
+    ],
+  });
+});

@@ -1,0 +1,117 @@
+import { describe, expect, test } from 'vitest';
+import { acceptInvitation } from '../../../src/core/auth/invitations.ts';
+import { addUser } from '../../../src/core/auth/users.ts';
+import type { Item, Ports } from '../../../src/core/ports.ts';
+import { websocketConnect } from '../../../src/core/steps/websocket-connect.ts';
+import { keys } from '../../../src/core/store/keys.ts';
+import { createItem, type ItemSchema, parseItem, schemas, updateItem } from '../../../src/core/store/schemas.ts';
+import { startTestServer } from '../../server/support/http.ts';
+
+const byType = new Map<string, ItemSchema<unknown>>(
+  Object.values(schemas).map((schema) => [schema.type, schema as unknown as ItemSchema<unknown>]),
+);
+
+/** Runs a scenario that writes every item type and returns the items. */
+async function collectStoredItems(): Promise<Item[]> {
+  const stored = new Map<string, Item>();
+  const server = await startTestServer({
+    usersWithEmail: ['ada'],
+    wrapPorts: (ports) => ({
+      ...ports,
+      store: {
+        ...ports.store,
+        async write(writes) {
+          for (const write of writes) if ('put' in write) stored.set(`${write.put.pk} ${write.put.sk}`, write.put);
+          return ports.store.write(writes);
+        },
+      },
+    }),
+  });
+  await server.deliver('not JSON');
+  const { document, version } = (await server.send('GET', '/api/v1/settings/triage', { as: 'owner' })).body;
+  await server.send('PUT', '/api/v1/settings/triage', {
+    as: 'owner',
+    body: document,
+    headers: { 'if-match': `"${version}"` },
+  });
+  for (const stopped of [true, false])
+    await server.send('PUT', '/api/v1/kill-switch', { as: 'owner', body: { stopped } });
+  await server.send('POST', '/api/v1/users/ada/sign-in-link', { as: 'owner', headers: { 'idempotency-key': 'one' } });
+  await inviteAndSignIn(server.ports);
+  // Normally written only when a sweep cannot prune all expired incidents.
+  const cursor = { tenant: 'default', cursor: 'cursor-1' };
+  await server.ports.store.write([createItem(schemas.retentionCursor, keys.retentionCursor('default'), cursor)]);
+  const { body } = await server.send('POST', '/api/v1/live/tickets', { as: 'vera' });
+  await websocketConnect.run(server.ports, { connection: 'c', ticket: String(body.ticket) });
+  const approvalRequest = await server.openApprovalRequest();
+  await server.send('POST', '/api/v1/diagnoses', { as: 'owner', body: { cluster: 'demo' } });
+  await server.decide(approvalRequest, {
+    as: 'ada',
+    body: { verdict: 'approved', planHash: approvalRequest.planHash },
+  });
+  await server.until('the incident to recover', async () => findRecoveredIncident(server));
+  return [...stored.values()];
+}
+/** Invites a user and accepts the invitation through OIDC. */
+async function inviteAndSignIn({ store, clock }: Ports): Promise<void> {
+  const issuer = 'https://login.example.com/pool';
+  const signIn = { kind: 'oidc', issuer, client: 'console' } as const;
+  const site = { getConfig: () => ({ mode: 'aws', demo: false, signIn, webSocketPath: '/live' }) as const };
+  const input = { id: 'eve', name: 'Eve', roles: ['viewer' as const], email: 'eve@example.com' };
+  await addUser({ store, clock, site }, { tenant: 'default', by: { kind: 'system', id: 'test' }, input });
+  const claims = { email: 'eve@example.com', email_verified: true };
+  await acceptInvitation(store, { issuer, subject: 'e-1', claims }, clock.now());
+}
+const findRecoveredIncident = async (server: Awaited<ReturnType<typeof startTestServer>>) =>
+  (await server.incidents()).find((incident) => incident.status === 'recovered');
+
+describe('stored items', () => {
+  test('round-trip through their schemas', async () => {
+    const items = await collectStoredItems();
+    const seen = new Set(items.map((item) => item.type));
+    // The scenario must cover every item type.
+    expect([...byType.keys()].filter((type) => !seen.has(type)).sort()).toEqual([]);
+    for (const item of items) {
+      const schema = byType.get(item.type);
+      if (schema === undefined) throw new Error(`unknown item type ${item.type}`);
+      const { key, rev, value } = parseItem(schema, item);
+      expect({ key, rev }).toEqual({ key: { pk: item.pk, sk: item.sk }, rev: item.rev });
+      expect(createItem(schema, key, value)).toEqual({ put: { ...item, rev: 1 }, when: 'absent' });
+      expect(updateItem(schema, { key, rev, value }, value)).toEqual({ put: { ...item, rev: rev + 1 }, when: rev });
+    }
+  });
+
+  test('are rejected if the type, version or fields do not match', () => {
+    const killSwitch = { tenant: 'default', stopped: true, by: 'ada', at: '2026-03-01T08:00:00.000Z' };
+    const write = createItem(schemas.killSwitch, { pk: 'default#KILLSWITCH', sk: 'KILLSWITCH' }, killSwitch);
+    const item = 'put' in write ? write.put : undefined;
+    if (item === undefined) throw new Error('expected a put');
+    expect(parseItem(schemas.killSwitch, item).value).toEqual(killSwitch);
+    expect(() => parseItem(schemas.correlationKey, item)).toThrow(/is KILLSWITCH v1, expected CORRELATION v1/);
+    expect(() => parseItem(schemas.killSwitch, { ...item, v: 2 })).toThrow(/is KILLSWITCH v2, expected KILLSWITCH v1/);
+    expect(() => parseItem(schemas.killSwitch, { ...item, body: { ...item.body, until: 'noon' } })).toThrow();
+    expect(() => parseItem(schemas.killSwitch, { ...item, body: { tenant: 'default' } })).toThrow();
+  });
+
+  test('omit undefined fields', () => {
+    const write = createItem(schemas.user, { pk: 'p', sk: 's' }, {
+      id: 'ada',
+      tenant: 'default',
+      roles: [],
+      name: 'Ada',
+      nickname: undefined,
+    } as never);
+    expect('put' in write && Object.keys(write.put.body)).toEqual(['id', 'tenant', 'roles', 'name']);
+  });
+
+  test('index approval requests only while they are open', async () => {
+    const server = await startTestServer();
+    const approvalRequest = await server.openApprovalRequest();
+    const getIndexKeys = (status: typeof approvalRequest.status) =>
+      schemas.approvalRequest.list?.({ ...approvalRequest, status });
+    for (const status of ['pending', 'info_needed'] as const)
+      expect(getIndexKeys(status)?.list).toBe('default#APPROVALS');
+    for (const status of ['approved', 'rejected', 'expired', 'superseded', 'withdrawn'] as const)
+      expect(getIndexKeys(status)).toBeUndefined();
+  });
+});

@@ -1,0 +1,172 @@
+import { describe, expect, test } from 'vitest';
+import { type FunctionId, functionIds } from '../../../lib/lambda/function-specs.ts';
+import { encryptionContextKey } from '../../../src/adapters/aws/permissions.ts';
+import { webhookSecretPrefix } from '../../../src/contracts/alerts/webhook.ts';
+import { linkSecretName } from '../../../src/core/approvals/link.ts';
+import type { Key } from '../../../src/core/ports.ts';
+import { keys } from '../../../src/core/store/keys.ts';
+import {
+  findResources,
+  getLogicalId,
+  listStatements,
+  renderValue,
+  type Statement,
+  synthesizeStack,
+  toArray,
+} from '../helpers.ts';
+
+const tenant = 'acme';
+const clusters = [
+  { kind: 'eks', id: 'prod' },
+  { kind: 'kubeconfig', id: 'metal', secret: 'cluster.metal', reader: 'r', dryRun: 'd', executor: 'e' },
+];
+const template = () => synthesizeStack({ tenant, clusters }).template;
+
+/** Returns the statements of a function's role and of the policies attached to it. */
+function roleStatements(id: FunctionId): Statement[] {
+  const lambda = findResources(template(), 'AWS::Lambda::Function').find(
+    ([, item]) => item.Properties.FunctionName === `mendgate-${id}`,
+  );
+  const role = getLogicalId(lambda?.[1].Properties.Role);
+  const resources = Object.entries(template().Resources).filter(
+    ([name, item]) => name === role || item.Properties?.Roles?.map(getLogicalId).includes(role),
+  );
+  return listStatements({ Resources: Object.fromEntries(resources), Outputs: {} })
+    .map(({ statement }) => statement)
+    .filter(({ Resource }) => Resource !== undefined);
+}
+
+/** Matches a value against an IAM pattern, including the escape for a literal asterisk. */
+function isLike(pattern: string, value: string): boolean {
+  const source = pattern.replace(/\$\{\*\}|\W/g, (token) => {
+    if (token.length > 1) return '\\*';
+    return { '*': '.*', '?': '.' }[token] ?? `\\${token}`;
+  });
+  return new RegExp(`^${source}$`).test(value);
+}
+
+/** Evaluates a request against every function's role and returns the functions that may make it. */
+function allowedFunctions(action: string, resource: string, context: Record<string, string> = {}): FunctionId[] {
+  const allows = ({ Action, Resource, Condition = {} }: Statement) =>
+    toArray(Action).some((pattern) => isLike(pattern, action)) &&
+    toArray(Resource).some((pattern) => isLike(renderValue(pattern), resource)) &&
+    Object.entries(Condition as Record<string, object>).every(([operator, conditions]) =>
+      Object.entries(conditions).every(([name, patterns]) => {
+        const value = context[name];
+        if (value === undefined) return operator.startsWith('ForAllValues:');
+        return toArray(patterns)
+          .map(renderValue)
+          .some((pattern) => (operator.endsWith('StringLike') ? isLike(pattern, value) : pattern === value));
+      }),
+    );
+  return functionIds.filter((id) => roleStatements(id).some(allows));
+}
+
+const getArn = (type: string, prefix = '') =>
+  `{${findResources(template(), type).find(([id]) => id.startsWith(prefix))?.[0]}.Arn}`;
+const secretArn = (name: string) =>
+  `arn:{AWS::Partition}:secretsmanager:{AWS::Region}:{AWS::AccountId}:secret:mendgate/${name}-a1b2c3`;
+const secretReaders = (name: string) => allowedFunctions('secretsmanager:GetSecretValue', secretArn(name));
+
+describe('table', () => {
+  const tableArn = () => getArn('AWS::DynamoDB::Table', 'IncidentsTable');
+  const allowedOnKey = (action: string, { pk }: Key) =>
+    allowedFunctions(`dynamodb:${action}`, tableArn(), { 'dynamodb:LeadingKeys': pk });
+
+  test.each(['webhook-receiver', 'public-api'] as const)('%s has read-only access', (id) => {
+    const actions = roleStatements(id).flatMap(({ Action }) => toArray(Action));
+    expect(new Set(actions.filter((action) => action.startsWith('dynamodb:')))).toEqual(
+      new Set(['dynamodb:GetItem', 'dynamodb:Query']),
+    );
+  });
+
+  test('the webhook receiver reads webhooks, but not approvals, users or the index', () => {
+    expect(allowedOnKey('GetItem', keys.webhook('grafana'))).toContain('webhook-receiver');
+    for (const key of [
+      keys.approvalRequest(tenant, 'i', 'a'),
+      keys.user(tenant, 'ada'),
+      keys.user(tenant, keys.webhook('x').pk),
+    ])
+      expect(allowedOnKey('GetItem', key), key.pk).not.toContain('webhook-receiver');
+    expect(allowedFunctions('dynamodb:Query', `${tableArn()}/index/by-list`)).toEqual(
+      functionIds.filter((id) => id !== 'webhook-receiver'),
+    );
+  });
+
+  test.each<[string, Key, FunctionId[]]>([
+    ['policy', keys.setting(tenant, 'policy', 1), ['api']],
+    ['the kill switch', keys.killSwitch(tenant), ['api']],
+    ['users', keys.user(tenant, 'ada'), ['api', 'diagnosis-api', 'webhook-admin-api', 'create-user']],
+    ['webhooks', keys.webhook('grafana'), ['webhook-admin-api', 'create-webhook']],
+    [
+      'approvals',
+      keys.approvalRequest(tenant, 'i', 'a'),
+      [
+        'api',
+        'alert-consumer',
+        'workflow',
+        'cluster-reader',
+        'dry-run',
+        'executor',
+        'rollback',
+        'stream-consumer',
+        'sweeper',
+        'workflow-failure',
+      ],
+    ],
+    ["another tenant's incidents", keys.incident('other', 'i'), []],
+  ])('write access to %s is restricted', (_, key, writers) => {
+    expect(allowedOnKey('PutItem', key)).toEqual(writers);
+    expect(allowedOnKey('DeleteItem', key)).toEqual(writers);
+  });
+});
+
+describe('secrets', () => {
+  const webhookSecret = `${webhookSecretPrefix}grafana`;
+
+  test('the webhook receiver reads webhook secrets and no others', () => {
+    expect(secretReaders(webhookSecret)).toEqual(['webhook-receiver']);
+    expect(secretReaders(linkSecretName)).toEqual(['public-api', 'api', 'stream-consumer', 'sweeper']);
+    expect(secretReaders('anything-else')).toEqual([]);
+  });
+
+  test.each(['secretsmanager:CreateSecret', 'secretsmanager:PutSecretValue'])(
+    '%s covers only webhook secrets',
+    (action) => {
+      expect(allowedFunctions(action, secretArn(webhookSecret))).toEqual(['webhook-admin-api', 'create-webhook']);
+      for (const name of [linkSecretName, 'cluster.metal.reader', 'cluster.metal.executor'])
+        expect(allowedFunctions(action, secretArn(name)), name).toEqual([]);
+    },
+  );
+});
+
+test.each<[string, FunctionId[]]>([
+  ['reader', ['diagnosis-api', 'cluster-reader']],
+  ['dry-run', ['dry-run']],
+  ['executor', ['executor', 'rollback']],
+])('the %s cluster identity is available only to %j', (identity, functions) => {
+  const roleArn = `arn:{AWS::Partition}:iam::{AWS::AccountId}:role/mendgate-{AWS::Region}-${identity}`;
+  expect(allowedFunctions('sts:AssumeRole', roleArn)).toEqual(functions);
+  expect(secretReaders(`cluster.metal.${identity}`)).toEqual(functions);
+});
+
+describe('task tokens', () => {
+  const context = { [`kms:EncryptionContext:${encryptionContextKey}`]: 'an approval request' };
+
+  test('are encrypted and decrypted by different functions, none of which writes secrets', () => {
+    const encrypting = allowedFunctions('kms:Encrypt', getArn('AWS::KMS::Key'), context);
+    const decrypting = allowedFunctions('kms:Decrypt', getArn('AWS::KMS::Key'), context);
+    expect(encrypting).toEqual(['workflow']);
+    expect(decrypting).toEqual(['stream-consumer', 'sweeper']);
+    expect(JSON.stringify([...encrypting, ...decrypting].map(roleStatements))).not.toMatch(
+      /secretsmanager:(Put|Create|Update)/,
+    );
+  });
+
+  test.each(['kms:Encrypt', 'kms:Decrypt', 'kms:GenerateDataKey'])(
+    '%s is denied without an encryption context',
+    (action) => {
+      expect(allowedFunctions(action, getArn('AWS::KMS::Key'))).toEqual([]);
+    },
+  );
+});

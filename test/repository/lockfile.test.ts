@@ -1,0 +1,50 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+
+interface LockedPackage {
+  os?: string[];
+  cpu?: string[];
+  optional?: boolean;
+  resolved?: string;
+  optionalDependencies?: Record<string, string>;
+}
+
+const lockfile = readFileSync(new URL('../../package-lock.json', import.meta.url), 'utf8');
+const { packages } = JSON.parse(lockfile) as { packages: Record<string, LockedPackage> };
+
+/** Returns the paths of the locked packages that match, leaving out the project itself. */
+function findPackages(matches: (entry: LockedPackage, path: string) => boolean): string[] {
+  return Object.entries(packages).flatMap(([path, entry]) => (path !== '' && matches(entry, path) ? [path] : []));
+}
+
+/** Whether one of a package's optional dependencies is a locked binary for the platform. */
+function hasBinary(path: string, os: string, cpu: string): boolean {
+  return Object.keys(packages[path]?.optionalDependencies ?? {}).some((name) => {
+    const parent = path.slice(0, path.lastIndexOf('node_modules/'));
+    const binary = [`${path}/`, parent, ''].map((base) => packages[`${base}node_modules/${name}`]).find(Boolean);
+    return binary?.os?.includes(os) && binary.cpu?.includes(cpu);
+  });
+}
+
+describe('package-lock.json', () => {
+  test('marks every platform-specific package as optional, so npm ci works on any platform', () => {
+    expect(findPackages(({ os, cpu, optional }) => (os ?? cpu) !== undefined && !optional)).toEqual([]);
+  });
+
+  test.each([
+    ['darwin', 'arm64'],
+    ['darwin', 'x64'],
+    ['linux', 'arm64'],
+    ['linux', 'x64'],
+  ])('has the %s/%s binary of every native package', (os, cpu) => {
+    const native = findPackages(({ optionalDependencies = {} }) =>
+      Object.keys(optionalDependencies).some((name) => name.includes('linux-x64')),
+    );
+    expect(native).toContain('node_modules/esbuild');
+    expect(native.filter((path) => !hasBinary(path, os, cpu))).toEqual([]);
+  });
+
+  test('contains no registry URLs', () => {
+    expect(findPackages(({ resolved }) => resolved !== undefined)).toEqual([]);
+  });
+});

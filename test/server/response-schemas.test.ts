@@ -1,0 +1,212 @@
+import { expect, test } from 'vitest';
+import { type Route, type RouteId, routes } from '../../src/contracts/api/routes/registry.ts';
+import { buildOpenApiDocument } from '../../src/contracts/openapi/document.ts';
+import { getSchemaName } from '../../src/contracts/openapi/schemas.ts';
+import { formatApprovalName } from '../../src/core/approvals/requests.ts';
+import { createSchemaLookup } from '../contracts/openapi/validation.ts';
+import {
+  expectProblem,
+  type HttpTestServer,
+  startTestServer,
+  type TestRequest,
+  type TestResponse,
+} from './support/http.ts';
+import { findEndedIncident, findPendingApproval } from './support/test-server.ts';
+
+const getRoute = (id: RouteId): Route => {
+  const route = routes.find((route) => route.id === id);
+  if (route === undefined) throw new Error(`unknown route ${id}`);
+  return route;
+};
+
+const getDocumentedSchema = createSchemaLookup(buildOpenApiDocument(routes));
+
+/** Calls routes by ID, validates each response against the route definition and tracks coverage. */
+function createValidatingClient(server: HttpTestServer) {
+  const covered = new Set<string>();
+  const validate = (id: RouteId, response: TestResponse, status: number = 200): TestResponse => {
+    const route = getRoute(id);
+    expect(response.status, id).toBe(status);
+    expect(route.statuses, id).toContain(response.status);
+    expect(response.headers.etag !== undefined, `${id} ETag`).toBe(route.etag === true);
+    const json = /json/.test(String(response.headers['content-type']));
+    const body = json ? JSON.parse(response.bytes.toString()) : new Uint8Array(response.bytes);
+    const parsed = route.response.safeParse(body);
+    expect(parsed.error?.issues ?? [], id).toEqual([]);
+    // The schema must not strip or coerce any field.
+    if (json) expect(parsed.data, id).toEqual(body);
+    // The OpenAPI document must accept the same response.
+    const name = getSchemaName(route.response);
+    if (name !== undefined)
+      expect(getDocumentedSchema(name).safeParse(body).error?.issues ?? [], `${id} in OpenAPI`).toEqual([]);
+    covered.add(id);
+    return response;
+  };
+  const call = async (
+    id: RouteId,
+    params: Record<string, string> = {},
+    { status, ...request }: TestRequest & { status?: number } = {},
+  ): Promise<TestResponse> => {
+    const { method, path } = getRoute(id);
+    const [resolvedPath = '', query = ''] = [
+      path.replace(/:(\w+)/g, (_, name: string) => params[name] ?? name),
+      params.query,
+    ];
+    return validate(id, await server.send(method, resolvedPath + query, { as: 'owner', ...request }), status);
+  };
+  return { covered, validate, call };
+}
+
+test('every route returns its declared response throughout an incident', async () => {
+  const server = await startTestServer({ usersWithEmail: ['ada'], scenario: 'demo-image' });
+  const { covered, validate, call } = createValidatingClient(server);
+  for (const id of ['health', 'healthz', 'readyz', 'api-health', 'get-config', 'get-openapi', 'get-me'] as const)
+    await call(id);
+  for (const id of ['list-incidents', 'list-approvals', 'list-dead-letters', 'get-kill-switch'] as const)
+    await call(id);
+
+  validate('receive-webhook', await server.deliver(server.alertPayload()), 202);
+  const first = await server.openApprovalRequest();
+  const alternative = { action: 'workload.roll-back', planHash: first.planHash };
+  await call('select-alternative', { approvalRequest: formatApprovalName(first) }, { body: alternative });
+  server.advance(1);
+  const approvalRequest = await server.until('the alternative plan', () => findPendingApproval(server));
+  const { incident } = approvalRequest;
+  const name = `${incident}.${approvalRequest.id}`;
+  const readIncident = async () => {
+    await call('list-incidents', { query: '?limit=1' });
+    const page = await call('get-incident', { incident });
+    await call('get-incident-log', { incident });
+    await call('get-incident-approvals', { incident });
+    await call('list-approvals');
+    await call('get-approval', { approvalRequest: name });
+    return page;
+  };
+  const page = (await readIncident()).body as { alerts: { id: string }[] };
+  await call('create-websocket-ticket');
+
+  // An on-demand diagnosis finds the same problem without an alert.
+  const diagnosis = await call('create-diagnosis', {}, { body: { cluster: 'demo', namespace: 'shop' }, status: 201 });
+  await call('get-diagnosis', { diagnosis: String(diagnosis.body.id) });
+  const reports = (await call('list-diagnoses')).body.items as { id: string; findings: number }[];
+  expect(reports).toMatchObject([{ id: diagnosis.body.id, findings: 1 }]);
+  const [, , pod = ''] = /pod\/(\w+)\/([\w-]+)/.exec(JSON.stringify(diagnosis.body)) ?? [];
+  const state = await call('get-pod', { cluster: 'demo', namespace: 'shop', pod });
+  expect(state.body).toMatchObject({ name: pod, ready: false });
+  await call('get-alert-raw', { incident, alert: page.alerts[0]?.id ?? '' });
+
+  const [, link] = /\/decide#(\S+)/.exec(server.mailbox[0]?.text ?? '') ?? [];
+  const open = () => call('open-link', {}, { as: undefined, body: { link } });
+  await open();
+
+  const question = { verdict: 'need_more_info', planHash: approvalRequest.planHash, reason: 'Who owns this?' };
+  await call('submit-decision', { approvalRequest: name }, { body: question });
+  await readIncident();
+  await call('answer-question', { approvalRequest: name }, { body: { message: 'Ada does.' } });
+  await readIncident();
+  const refused = await server.send('POST', `/api/v1/proposals/${incident}.${approvalRequest.proposal}/run`, {
+    as: 'owner',
+  });
+  expectProblem(refused, 403, 'Forbidden');
+  // This route has no success response.
+  expect(getRoute('run-proposal').statuses).toEqual([]);
+  covered.add('run-proposal');
+  const staleDecision = {
+    verdict: 'rejected',
+    approvalRequests: [{ approvalRequest: name, planHash: '0'.repeat(64) }],
+  };
+  await call('submit-batch-decision', { incident }, { body: staleDecision });
+  server.advance(1);
+  await call(
+    'submit-decision',
+    { approvalRequest: name },
+    { body: { verdict: 'approved', planHash: approvalRequest.planHash } },
+  );
+  await server.until('the incident to end', () => findEndedIncident(server));
+  await readIncident();
+  await open();
+
+  for (const setting of ['policy', 'workflow', 'recovery', 'diagnosis', 'guardrails', 'triage', 'emails']) {
+    const { body, headers } = await call('get-setting', { name: setting });
+    const edit = { body: body.document, headers: { 'if-match': String(headers.etag) } };
+    expect(getRoute('put-setting').body?.safeParse(body.document).success, setting).toBe(true);
+    await call('put-setting', { name: setting }, edit);
+    expect((await call('get-setting', { name: setting })).body.version).toBe(1);
+  }
+  await call('put-kill-switch', {}, { body: { stopped: true } });
+  await call('put-kill-switch', {}, { body: { stopped: true } });
+  await call('get-kill-switch');
+
+  await server.deliver('{"alerts": [');
+  await server.drain();
+  const [deadLetter] = (await call('list-dead-letters')).body.items as { id: string }[];
+  const deadLetterParams = { deadLetter: deadLetter?.id ?? '' };
+  await call('get-dead-letter', deadLetterParams);
+  await call('replay-dead-letter', deadLetterParams, { body: server.alertPayload(), status: 202 });
+  await call('get-dead-letter', deadLetterParams);
+
+  await call('list-users');
+  const ada = await call('get-user', { user: 'ada' });
+  await call(
+    'update-user',
+    { user: 'ada' },
+    { body: { email: 'ada@example.com' }, headers: { 'if-match': String(ada.headers.etag) } },
+  );
+  const eve = { id: 'eve', name: 'Eve', roles: ['viewer'] };
+  await call('add-user', {}, { body: eve, status: 201 });
+  const signIn = (await call('create-sign-in-link', { user: 'eve' }, { status: 201 })).body as { link: string };
+  const consoleHeaders = { origin: server.address, 'x-mendgate': 'console' };
+  const code = signIn.link.split('#')[1];
+  const { headers } = await call('create-session', {}, { body: { code }, headers: consoleHeaders });
+  const [cookie = ''] = String(headers['set-cookie']).split(';');
+  await call('delete-session', {}, { as: undefined, headers: { ...consoleHeaders, cookie } });
+  await call('delete-session');
+  const created = await call('create-token', {}, { body: { user: 'ada', name: 'ci' }, status: 201 });
+  await call('list-tokens');
+  await call('revoke-token', { token: String(created.body.id) });
+  const webhook = { id: 'dogs', source: 'alertmanager', auth: { kind: 'bearer' }, cluster: 'demo' };
+  await call('add-webhook', {}, { body: webhook, status: 201 });
+  await call('rotate-webhook-secret', { webhook: 'dogs' });
+  await call('list-webhooks');
+
+  const uncovered = routes.map((route) => route.id).filter((id) => !covered.has(id));
+  expect(uncovered, 'add a call for each of these routes').toEqual([]);
+});
+
+test('readiness checks return 503 if the store is unreachable', async () => {
+  let broken = false;
+  const server = await startTestServer({
+    wrapPorts: (ports) => ({
+      ...ports,
+      store: {
+        ...ports.store,
+        get: (key) => (broken ? Promise.reject(new Error('disk failure')) : ports.store.get(key)),
+      },
+    }),
+  });
+  const { call } = createValidatingClient(server);
+  broken = true;
+  const { body } = await call('readyz', {}, { status: 503 });
+  expect(body).toMatchObject({ ok: false, dependencies: { store: expect.stringContaining('disk failure') } });
+  await call('api-health', {}, { status: 503 });
+  await call('healthz');
+});
+
+test('lists return a cursor until the last page', async () => {
+  const server = await startTestServer();
+  const { validate } = createValidatingClient(server);
+  for (const body of ['[', '{', '"']) await server.deliver(body);
+  await server.drain();
+  const seen: string[] = [];
+  let cursor: string | null = '';
+  while (cursor !== null) {
+    const query = cursor === '' ? '?limit=2' : `?limit=2&cursor=${encodeURIComponent(cursor)}`;
+    const { body } = validate(
+      'list-dead-letters',
+      await server.send('GET', `/api/v1/dead-letters${query}`, { as: 'vera' }),
+    );
+    seen.push(...(body.items as { id: string }[]).map(({ id }) => id));
+    cursor = body.cursor as string | null;
+  }
+  expect(new Set(seen).size).toBe(3);
+});

@@ -1,0 +1,221 @@
+import { createHash } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
+import { onTestFinished } from 'vitest';
+import { createAesEncryptor } from '../../../src/adapters/crypto/aes-encryptor.ts';
+import { type DemoCluster, openDemoCluster, type ScenarioName } from '../../../src/adapters/demo/index.ts';
+import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
+import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
+import { createSocketRegistry, type SocketRegistry } from '../../../src/adapters/websocket/connections.ts';
+import type { Role } from '../../../src/contracts/auth/user.ts';
+import { addSeconds } from '../../../src/contracts/common/time.ts';
+import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
+import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
+import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
+import { listPendingApprovals } from '../../../src/core/approvals/requests.ts';
+import type { EmailMessage, EmailSender, Ports } from '../../../src/core/ports.ts';
+import { incidentPartition, indexes, keys, prefixes } from '../../../src/core/store/keys.ts';
+import { loadItems } from '../../../src/core/store/read.ts';
+import { createItem, parseItem, schemas } from '../../../src/core/store/schemas.ts';
+import { defaultTenant, getDefaultWebhooks, upsertWebhook } from '../../../src/runtime/local/bootstrap.ts';
+import { createLocalClusters } from '../../../src/runtime/local/clusters.ts';
+import { composeServer } from '../../../src/runtime/local/compose.ts';
+import type { Worker } from '../../../src/runtime/local/worker.ts';
+
+export const tenant = defaultTenant;
+export const webhookSecret = 'a-secret-of-these-tests';
+/** The public URL that emails link to. */
+export const siteUrl = 'https://mendgate.test';
+export const defaultConfigDir = fileURLToPath(new URL('../../../layers/default-config', import.meta.url));
+const startTime = '2026-03-01T08:00:00.000Z';
+
+/** The users of a test server and their roles. Each has a token. */
+export const testUsers = { owner: 'owner', ada: 'approver', bob: 'approver', vera: 'viewer' } as const satisfies Record<
+  string,
+  Role
+>;
+export type TestUserName = keyof typeof testUsers;
+export const emailFor = (name: string): string => `${name}@example.com`;
+export const tokenFor = (name: string): string => `token-of-${name}-on-the-test-server`;
+
+export interface TestServer {
+  readonly ports: Ports;
+  readonly worker: Worker;
+  readonly demo: DemoCluster;
+  readonly sockets: SocketRegistry;
+  /** Errors reported by background jobs and request handlers. */
+  readonly errors: string[];
+  readonly published: AuditEntry[];
+  /** Emails that were sent successfully. */
+  readonly mailbox: EmailMessage[];
+  now(): string;
+  advance(seconds: number): void;
+  /** Runs jobs until none is due. */
+  drain(): Promise<void>;
+  /** Runs jobs and advances virtual time until `probe` returns a value. Throws if it never does. */
+  until<T>(description: string, probe: () => Promise<T | undefined>): Promise<T>;
+  /** Row count per table, for asserting that a request stored nothing. */
+  rowCounts(): Record<string, number>;
+  /** The Alertmanager payload of the demo scenario. */
+  alertPayload(): unknown;
+  incidents(): Promise<Incident[]>;
+  incident(): Promise<Incident>;
+  log(incident: string): Promise<AuditEntry[]>;
+  approvalRequest(): Promise<ApprovalRequest>;
+  appliedCount(): number;
+}
+
+export interface TestServerOptions {
+  scenario?: ScenarioName;
+  config?: (defaults: DefaultConfig) => DefaultConfig;
+  wrapPorts?: (ports: Ports) => Ports;
+  /** Overrides the WebSocket connection limit. */
+  maxConnections?: number;
+  /** By default, no user has an email address. */
+  usersWithEmail?: readonly TestUserName[];
+  /** Overrides the delivery result, which defaults to `sent`. */
+  email?: EmailSender['send'];
+  /** Set if sending never settles, so that `drain` does not wait for it. */
+  emailHangs?: boolean;
+}
+
+/** Creates an in-memory server with a virtual clock, the real state machines and the default configuration. */
+export async function createTestServer(options: TestServerOptions = {}): Promise<TestServer> {
+  const scenario = options.scenario ?? 'demo-memory';
+  let now = startTime;
+  let serial = 0;
+  const clock = { now: () => now };
+  const database = openDatabase(':memory:');
+  const demo = openDemoCluster({ path: ':memory:', clock, scenarios: [scenario] });
+  onTestFinished(() => {
+    demo.close();
+    database.close();
+  });
+  now = addSeconds(now, 60);
+  const defaults = readDefaultConfig(defaultConfigDir, defaultConfigDir).config;
+  const sockets = createSocketRegistry({
+    clock,
+    ...(options.maxConnections !== undefined && { maxConnections: options.maxConnections }),
+  });
+  const errors: string[] = [];
+  const published: AuditEntry[] = [];
+  const mailbox: EmailMessage[] = [];
+  const secretValues = new Map<string, string[]>();
+  const { ports, worker } = composeServer({
+    tenant,
+    database,
+    clock,
+    clusters: createLocalClusters(demo, []),
+    encryptor: createAesEncryptor(new Uint8Array(32).fill(7)),
+    secrets: { read: async (name) => secretValues.get(name) ?? [webhookSecret] },
+    secretWriter: {
+      put: async (name, value) => void secretValues.set(name, [value, ...(secretValues.get(name) ?? [])].slice(0, 2)),
+    },
+    site: {
+      getConfig: () => ({
+        mode: 'local',
+        ...(options.usersWithEmail && { url: siteUrl }),
+        demo: true,
+        signIn: { kind: 'link' },
+        webSocketPath: '/live',
+      }),
+    },
+    websockets: sockets,
+    email: {
+      async send(email) {
+        const result = (await options.email?.(email)) ?? 'sent';
+        if (result === 'sent') mailbox.push(email);
+        return result;
+      },
+    },
+    config: options.config?.(defaults) ?? defaults,
+    ids: {
+      next: () => `01KTEST000${String(++serial).padStart(16, '0')}`,
+      secret: () => createHash('sha256').update(`secret ${++serial}`).digest('base64url'),
+    },
+    random: () => 0.5,
+    ...(options.wrapPorts && { wrapPorts: options.wrapPorts }),
+    onLogEntry: ({ item }) => void published.push(schemas.log.schema.parse(item.body)),
+    onError: (description, error) =>
+      void errors.push(`${description}: ${error instanceof Error ? error.message : error}`),
+  });
+  for (const webhook of getDefaultWebhooks('demo')) await upsertWebhook(ports.store, webhook);
+  const usersWithEmail: readonly string[] = options.usersWithEmail ?? [];
+  await ports.store.write([createItem(schemas.owners, keys.owners(tenant), { tenant, users: ['owner'] })]);
+  for (const [id, role] of Object.entries(testUsers)) {
+    const contact = usersWithEmail.includes(id) ? { email: emailFor(id) } : {};
+    const sha256 = createHash('sha256').update(tokenFor(id)).digest('hex');
+    await ports.store.write([
+      createItem(schemas.user, keys.user(tenant, id), { id, tenant, roles: [role], name: id, ...contact }),
+      createItem(schemas.token, keys.token(sha256), { sha256, tenant, user: id, origin: 'user' }),
+    ]);
+  }
+
+  const drain = async (): Promise<void> => {
+    for (let turn = 0; turn < 5000; turn++) {
+      const [job] = worker.due();
+      if (job === undefined) return;
+      if (options.emailHangs && job.name === 'notify') void job.run();
+      else await job.run();
+    }
+    throw new Error(`the worker never became idle; recent errors: ${errors.slice(-3).join(' | ')}`);
+  };
+  const incidents = async (): Promise<Incident[]> =>
+    (await ports.store.queryIndex({ list: indexes.incidents(tenant), limit: 200 })).items.map(
+      (item) => parseItem(schemas.incident, item).value,
+    );
+  const expectOne = <T>(found: readonly T[], description: string): T => {
+    const [first] = found;
+    if (first === undefined || found.length > 1) throw new Error(`expected one ${description}, found ${found.length}`);
+    return first;
+  };
+  return {
+    ports,
+    worker,
+    demo,
+    sockets,
+    errors,
+    published,
+    mailbox,
+    now: () => now,
+    advance(seconds) {
+      now = addSeconds(now, seconds);
+    },
+    drain,
+    async until(description, probe) {
+      for (let wake = 0; wake < 2000; wake++) {
+        await drain();
+        const value = await probe();
+        if (value !== undefined) return value;
+        const next = worker.nextWake();
+        now = next === undefined || next <= now ? addSeconds(now, 1) : next;
+      }
+      throw new Error(`timed out waiting for ${description}; recent errors: ${errors.slice(-3).join(' | ')}`);
+    },
+    rowCounts: () =>
+      Object.fromEntries(
+        database
+          .all<{ name: string }>("SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite_%'")
+          .map(({ name }) => [name, database.first<{ n: number }>(`SELECT count(*) AS n FROM ${name}`)?.n ?? 0]),
+      ),
+    alertPayload: () => demo.buildAlert(scenario, now),
+    incidents,
+    incident: async () => expectOne(await incidents(), 'incident'),
+    log: async (incident) =>
+      (await loadItems(ports.store, schemas.log, incidentPartition(tenant, incident), prefixes.log)).map(
+        ({ value }) => value,
+      ),
+    approvalRequest: async () => expectOne(await listPendingApprovals(ports.store, tenant), 'pending approval request'),
+    appliedCount: () => demo.calls().filter((call) => call.outcome === 'applied').length,
+  };
+}
+
+/** A probe for `until` that returns the incident once it has ended. */
+export const findEndedIncident = async (server: TestServer): Promise<Incident | undefined> => {
+  const [incident] = await server.incidents();
+  return incident && ['recovered', 'escalated', 'closed'].includes(incident.status) ? incident : undefined;
+};
+
+/** A probe for `until` that returns the first pending approval request. */
+export const findPendingApproval = async (server: TestServer): Promise<ApprovalRequest | undefined> =>
+  (await listPendingApprovals(server.ports.store, tenant))[0];

@@ -1,0 +1,105 @@
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type ControlPlane, startControlPlane, stopControlPlane } from '../../../tools/k8s/kube.ts';
+import { deploy } from '../../../tools/stack/deploy.ts';
+import { startMiniStack } from '../../../tools/stack/up.ts';
+import { ensureMiniStackVenv } from '../../../tools/stack/venv.ts';
+import { SIMULATOR_ANNOTATION_PREFIX } from '../../cluster/faults.ts';
+import { writeFastConfig } from '../../process/fast-config.ts';
+import { type Issuer, startIssuer } from './issuer.ts';
+
+export interface Timing {
+  readonly label: string;
+  readonly ms: number;
+}
+
+/** Appends a duration to a file, because tests and global setup run in different processes. */
+export const recordTiming = (file: string, label: string, ms: number): void =>
+  appendFileSync(file, `${JSON.stringify({ label, ms } satisfies Timing)}\n`);
+
+export const readTimings = (file: string): Timing[] =>
+  readFileSync(file, 'utf8')
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => JSON.parse(line) as Timing);
+
+/** Connection details of the deployed stack. Must be serializable, because tests run in other processes. */
+export interface DeploymentInfo {
+  readonly endpoint: string;
+  readonly outputs: Readonly<Record<string, string>>;
+  readonly controlPlane: Pick<ControlPlane, 'dir' | 'kubeconfigs'>;
+  readonly issuer: Issuer;
+  /** The file that `recordTiming` appends to. */
+  readonly timings: string;
+}
+export interface RunningDeployment {
+  readonly deployed: DeploymentInfo;
+  /** Returns the tail of the emulator's log, including function output. */
+  log(): string;
+  close(): Promise<void>;
+}
+
+export const emailFrom = 'mendgate@example.com';
+
+/** Starts a control plane, an OIDC issuer and the emulator, then deploys the stack. Cleans up on failure. */
+export async function startDeployment(config: Parameters<typeof writeFastConfig>[0] = {}): Promise<RunningDeployment> {
+  const cleanups: (() => Promise<void>)[] = [];
+  const close = async (): Promise<void> => {
+    for (const cleanup of cleanups.splice(0).reverse()) await cleanup().catch((error) => console.error(error));
+  };
+  try {
+    const folder = mkdtempSync(join(tmpdir(), 'mendgate-deployed-'));
+    cleanups.push(async () => rmSync(folder, { recursive: true, force: true }));
+    const timings = join(folder, 'timings');
+    const startTime = performance.now();
+    ensureMiniStackVenv();
+    recordTiming(timings, 'venv', performance.now() - startTime);
+    const issuerServer = await startIssuer();
+    cleanups.push(issuerServer.close);
+    const controlPlane = await startControlPlane({ nodes: 3 });
+    cleanups.push(async () => void (await stopControlPlane({ dir: controlPlane.dir })));
+    recordTiming(timings, 'control plane', controlPlane.readyMs);
+    const stack = await startMiniStack();
+    cleanups.push(() => stack.close());
+    recordTiming(timings, 'MiniStack up', stack.readyMs);
+    // Hide the simulator's annotations, which would reveal the injected fault.
+    const defaultConfig = writeFastConfig({
+      ...config,
+      diagnosis: { ignoredAnnotations: [SIMULATOR_ANNOTATION_PREFIX, 'kwok.x-k8s.io/'] },
+    });
+    cleanups.push(async () => rmSync(defaultConfig, { recursive: true, force: true }));
+    const { issuer } = issuerServer;
+    // Without this override, functions would post WebSocket messages to AWS.
+    const webSocketEndpoint = `${stack.endpoint}/_aws/execute-api/{api}/live`;
+    const deployment = await deploy(stack, { ...buildContext(controlPlane, issuer), defaultConfig, webSocketEndpoint });
+    recordTiming(timings, 'cdk bootstrap', deployment.bootstrapMs);
+    recordTiming(timings, 'cdk deploy', deployment.deployMs);
+    const { dir, kubeconfigs } = controlPlane;
+    const { endpoint } = stack;
+    const log = () => readFileSync(join(stack.dir, 'ministack.log'), 'utf8').split('\n').slice(-150).join('\n');
+    return {
+      deployed: { endpoint, outputs: deployment.outputs, controlPlane: { dir, kubeconfigs }, issuer, timings },
+      log,
+      close,
+    };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+/** Uses only documented context keys. */
+function buildContext(controlPlane: ControlPlane, issuer: Issuer): Record<string, string> {
+  const identities = { reader: 'reader', dryRun: 'dry-run', executor: 'executor' };
+  return {
+    removal: 'destroy',
+    start: 'latest',
+    clusters: JSON.stringify([
+      { kind: 'kubeconfig', id: 'prod', path: controlPlane.kubeconfigs.mendgate, ...identities },
+    ]),
+    issuer: issuer.url,
+    audience: issuer.audience,
+    emailFrom,
+  };
+}
