@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 import { SlowFirstSequencer } from './test/sequencer.ts';
 
 // `unit` is what `npm test` runs. `cluster` starts a real Kubernetes control plane, `stack` an AWS emulator, `deployed`
-// both of them with the CDK app deployed, and `browser` Chromium.
+// both of them with the CDK app deployed, `browser` Chromium, and `models` real models and OpenSearch.
 //
 // In CI, the suites that depend on external processes retry a failed test once. `tools/summarize-tests.ts` lists every
 // test that needed the retry.
@@ -16,6 +16,12 @@ const experimental = { viteModuleRunner: false };
 // On macOS the temporary directory is behind a symbolic link, and Node reports resolved paths.
 process.env.TMPDIR = realpathSync(tmpdir());
 
+// Servers that tests start must not download a model.
+process.env.MENDGATE_EMBEDDINGS = 'off';
+
+// Tests must not send data to the developer's own LLM provider.
+for (const name of Object.keys(process.env)) if (name.startsWith('LLM_')) delete process.env[name];
+
 export default defineConfig({
   test: {
     sequence: { sequencer: SlowFirstSequencer },
@@ -25,7 +31,13 @@ export default defineConfig({
           name: 'unit',
           experimental,
           include: ['test/**/*.test.ts'],
-          exclude: ['test/cluster/**', 'test/stack/**', 'test/browser/**', 'test/simulation/mutants.test.ts'],
+          exclude: [
+            'test/cluster/**',
+            'test/stack/**',
+            'test/browser/**',
+            'test/models/**',
+            'test/simulation/mutants.test.ts',
+          ],
           testTimeout: 120_000,
           hookTimeout: 120_000,
           // Files share worker processes because loading the code takes longer than most tests. test/setup.ts fails a
@@ -71,6 +83,7 @@ export default defineConfig({
           retry,
           include: ['test/stack/deployed/**/*.test.ts'],
           globalSetup: ['test/stack/deployed/setup.ts'],
+          setupFiles: ['test/stack/deployed/check-writes.ts'],
           testTimeout: 240_000,
           hookTimeout: 300_000,
           fileParallelism: false,
@@ -85,6 +98,18 @@ export default defineConfig({
           testTimeout: 120_000,
           hookTimeout: 60_000,
           maxWorkers: 3,
+        },
+      },
+      {
+        test: {
+          name: 'models',
+          experimental,
+          retry,
+          include: ['test/models/**/*.test.ts'],
+          testTimeout: 600_000,
+          // The first run downloads the servers and models.
+          hookTimeout: 900_000,
+          fileParallelism: false,
         },
       },
       // Mutation tests: each disables a safety check and expects the simulation to detect it.

@@ -8,7 +8,9 @@ import { root, startServer } from './support/server.ts';
 /** Measures the sizes of the bundle and the npm package. */
 export async function benchmarkPackageSize(): Promise<Measurement[]> {
   const load = await sampleSystemLoad();
-  const all = findReachableChunks(join(root, 'dist', 'mendgate.js'));
+  const all = [
+    ...new Set(['mendgate.js', 'onnx-worker.js'].flatMap((entry) => findReachableChunks(join(root, 'dist', entry)))),
+  ];
   const atStart = await listStartupChunks();
   const packed = await measurePackage(all);
   const size = (id: string, description: string, bytes: number, notes: string[]): Measurement =>

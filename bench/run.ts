@@ -8,7 +8,10 @@ import { benchmarkConsoleSize } from './console-size.ts';
 import { benchmarkLargeCluster } from './diagnose-large-cluster.ts';
 import { benchmarkSmallCluster } from './diagnose-small-cluster.ts';
 import { benchmarkIdleMemory } from './idle-memory.ts';
+import { benchmarkLogIngestion } from './knowledge-ingestion.ts';
 import { benchmarkPackageSize } from './package-size.ts';
+import { benchmarkSearchLatency } from './retrieval/latency.ts';
+import { benchmarkRetrievalQuality } from './retrieval/quality.ts';
 import { benchmarkStartup } from './startup.ts';
 import type { Measurement } from './support/measurement.ts';
 import { createReport, formatReport } from './support/report.ts';
@@ -22,6 +25,11 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>
   'large-cluster': benchmarkLargeCluster,
   size: benchmarkPackageSize,
   console: async () => [...(await benchmarkConsoleSize()), ...(await benchmarkConsoleScroll())],
+  retrieval: async () => [
+    await benchmarkSearchLatency(),
+    ...(await benchmarkRetrievalQuality()),
+    await benchmarkLogIngestion(),
+  ],
   stack: benchmarkAlertToApproval,
 };
 

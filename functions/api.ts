@@ -1,14 +1,17 @@
 import { approvalHandlers, decisionHandlers, feedbackHandlers } from '../src/core/routes/approvals.ts';
 import { deadLetterHandlers } from '../src/core/routes/dead-letters.ts';
 import { incidentHandlers } from '../src/core/routes/incidents.ts';
+import { investigationHandlers } from '../src/core/routes/investigations.ts';
 import { killSwitchHandlers } from '../src/core/routes/kill-switch.ts';
+import { llmUsageHandlers } from '../src/core/routes/llm-usage.ts';
 import { proposalHandlers } from '../src/core/routes/proposals.ts';
+import { questionHandlers } from '../src/core/routes/questions.ts';
 import { settingHandlers } from '../src/core/routes/settings.ts';
 import { currentUserHandlers, userHandlers } from '../src/core/routes/users.ts';
 import { webSocketTicketHandlers } from '../src/core/routes/websocket-tickets.ts';
 import { createRouteHandler } from '../src/runtime/aws/handlers/http.ts';
 import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
-import { alerts } from '../src/runtime/aws/ports/messaging.ts';
+import { alerts, llmJobs } from '../src/runtime/aws/ports/messaging.ts';
 import { objects } from '../src/runtime/aws/ports/s3.ts';
 import { secrets } from '../src/runtime/aws/ports/secrets.ts';
 import { clock, ids, site } from '../src/runtime/aws/ports/system.ts';
@@ -27,6 +30,9 @@ export const handler = createRouteHandler(
     currentUserHandlers,
     userHandlers,
     webSocketTicketHandlers,
+    investigationHandlers,
+    questionHandlers,
+    llmUsageHandlers,
   ],
-  { store, objects, clock, secrets, settings, ids, alerts, site },
+  { store, objects, clock, secrets, settings, ids, alerts, llmJobs, site },
 );

@@ -1,6 +1,8 @@
 import { createStreamHandler } from '../src/runtime/aws/handlers/stream.ts';
 import { audit, settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { knowledgeJobs, llmJobs } from '../src/runtime/aws/ports/messaging.ts';
 import { email, websockets } from '../src/runtime/aws/ports/notifications.ts';
+import { uploads } from '../src/runtime/aws/ports/s3.ts';
 import { secrets } from '../src/runtime/aws/ports/secrets.ts';
 import { clock, site } from '../src/runtime/aws/ports/system.ts';
 import { encryptor, workflows } from '../src/runtime/aws/ports/workflows.ts';
@@ -16,5 +18,8 @@ export const handler = createStreamHandler({
   site,
   email,
   audit,
+  uploads,
+  knowledgeJobs,
+  llmJobs,
   websockets,
 });

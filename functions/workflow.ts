@@ -1,3 +1,4 @@
+import { applyReasoning } from '../src/core/steps/apply-reasoning.ts';
 import { closeIncident } from '../src/core/steps/close-incident.ts';
 import { closeRemediation } from '../src/core/steps/close-remediation.ts';
 import { diagnoseIncident } from '../src/core/steps/diagnose-incident.ts';
@@ -17,6 +18,7 @@ export const handler = createStepHandler(
   [
     triageIncident,
     diagnoseIncident,
+    applyReasoning,
     startRemediations,
     closeIncident,
     escalateIncident,

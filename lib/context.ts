@@ -20,6 +20,12 @@ const json = <T extends z.ZodType>(schema: T) =>
     }
   }, schema);
 
+const ModelId = z.string().regex(/^(?!arn:)[\w.:/@-]{1,100}$/, 'must be a model or inference profile ID, not an ARN');
+const HttpsUrl = z
+  .url()
+  .max(150)
+  .regex(/^https:\/\/[^@?#]+$/, 'must be an HTTPS URL without credentials or a query');
+
 /** Deployment options and their defaults. */
 export const DeployContext = z
   .strictObject({
@@ -55,6 +61,31 @@ export const DeployContext = z
       .string()
       .regex(/^([^\s@]+@)?([a-z0-9-]+\.)+[a-z]{2,}$/i, 'must be an email address or a domain')
       .optional(),
+    llm: z.enum(['bedrock', 'openai', 'anthropic', 'off']).default('bedrock'),
+    /** The strong tier. It also serves the cheap tier unless `llmCheapModel` is set. */
+    llmModel: ModelId.optional(),
+    llmCheapModel: ModelId.optional(),
+    llmBaseUrl: HttpsUrl.optional(),
+    embeddings: z.enum(['bedrock', 'openai', 'off']).default('bedrock'),
+    embeddingModel: ModelId.optional(),
+    embeddingBaseUrl: HttpsUrl.optional(),
+    /** An existing Serverless collection or managed domain. If omitted, the stack creates a collection. */
+    openSearch: json(
+      z.strictObject({
+        endpoint: HttpsUrl,
+        arn: z
+          .string()
+          .regex(
+            /^arn:[\w-]+:(aoss:[\w-]+:\d{12}:collection|es:[\w-]+:\d{12}:domain)\/[\w-]+$/,
+            'must be the ARN of a collection or domain',
+          ),
+      }),
+    ).optional(),
+    /** The capacity limit of the stack's own collection, for search and for indexing. */
+    openSearchMaxOcu: z.coerce
+      .number()
+      .pipe(z.literal([2, 4, 8, 16, 32, 48, 64, 80, 96]))
+      .default(2),
     /** Removal policy. With `destroy` (for tests), deleting the stack deletes all incidents and the audit log. */
     removal: z.enum(['retain', 'destroy']).default('retain'),
     /** State machine revision to start. Use `latest` only on emulators that do not support aliases. */
@@ -71,6 +102,20 @@ export const DeployContext = z
         'must be a URL that contains {api} and has no trailing slash',
       )
       .optional(),
+  })
+  .superRefine((value, context) => {
+    const reject = (key: keyof typeof value, message: string) =>
+      context.addIssue({ code: 'custom', path: [key], message });
+    if ((value.llm === 'openai' || value.llm === 'anthropic') && value.llmModel === undefined)
+      reject('llmModel', `is required with mendgate:llm=${value.llm}`);
+    if (value.llm === 'bedrock' && value.llmBaseUrl !== undefined)
+      reject('llmBaseUrl', 'requires mendgate:llm=openai or anthropic');
+    for (const key of ['embeddingModel', 'embeddingBaseUrl'] as const) {
+      if (value.embeddings === 'openai' && value[key] === undefined)
+        reject(key, 'is required with mendgate:embeddings=openai');
+      if (value.embeddings === 'bedrock' && value[key] !== undefined)
+        reject(key, 'requires mendgate:embeddings=openai');
+    }
   })
   .superRefine((value, context) => {
     if ((value.issuer === undefined) !== (value.audience === undefined))

@@ -17,13 +17,14 @@ import { EmailSubscription } from 'aws-cdk-lib/aws-sns-subscriptions';
 import type { Queue } from 'aws-cdk-lib/aws-sqs';
 import type { StateMachine } from 'aws-cdk-lib/aws-stepfunctions';
 import { Construct } from 'constructs';
+import type { JobQueue } from './events/queues.ts';
 import type { FunctionId } from './lambda/function-specs.ts';
 import type { Functions } from './lambda/functions.ts';
 import type { StateMachineName } from './workflows/definitions.ts';
 
 /**
- * Functions with their own error and throttle alarms. Failures of the others surface as failed executions or as API
- * Gateway 5xx responses.
+ * Functions with their own error and throttle alarms. Failures of the others surface as failed executions, failed jobs
+ * or API Gateway 5xx responses.
  */
 const monitoredFunctions: readonly FunctionId[] = [
   'webhook-receiver',
@@ -43,6 +44,7 @@ interface OperatorAlarmsProps {
   deadLetters: Queue;
   undeliveredOutbox: Queue;
   undeliveredEvents: Queue;
+  jobQueues: Readonly<Record<string, JobQueue>>;
   api: HttpApi;
   topic: Topic;
 }
@@ -89,6 +91,8 @@ const queueDepth = (queue: Queue): Metric =>
 function buildAlarmSpecs(props: OperatorAlarmsProps): Record<string, AlarmSpec> {
   const perFunction = (getMetric: (lambda: Lambda) => Metric) =>
     Object.fromEntries(monitoredFunctions.map((id) => [id, getMetric(props.functions.get(id))]));
+  const perJobQueue = (getMetric: (jobs: JobQueue) => Metric) =>
+    Object.fromEntries(Object.entries(props.jobQueues).map(([name, jobs]) => [name, getMetric(jobs)]));
   return {
     'dead-letters': {
       description: 'Alerts failed processing and are in the dead-letter queue.',
@@ -112,6 +116,16 @@ function buildAlarmSpecs(props: OperatorAlarmsProps): Record<string, AlarmSpec> 
       },
       threshold: 300,
       evaluationPeriods: 3,
+    },
+    'failed-jobs': {
+      description: 'Background jobs failed repeatedly and are in a dead-letter queue.',
+      metrics: perJobQueue(({ deadLetterQueue }) => queueDepth(deadLetterQueue)),
+      threshold: 0,
+    },
+    'job-queue-age': {
+      description: 'The oldest background job is more than two hours old.',
+      metrics: perJobQueue(({ queue }) => queue.metricApproximateAgeOfOldestMessage({ period: fiveMinutes })),
+      threshold: Duration.hours(2).toSeconds(),
     },
     'stream-iterator-age': {
       description: 'The stream consumer is more than five minutes behind.',

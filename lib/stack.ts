@@ -4,7 +4,7 @@ import { type DeployContext, readContext } from './context.ts';
 import { configurationSetName, EmailSender, getEmailArns } from './email.ts';
 import { CloudWatchAlarmRule } from './events/cloudwatch-alarm-rule.ts';
 import { OutboxStream } from './events/outbox-stream.ts';
-import { AlertsEventSource, AlertsQueue, DeadLetterQueue } from './events/queues.ts';
+import { AlertsEventSource, AlertsQueue, DeadLetterQueue, JobQueue } from './events/queues.ts';
 import { SweepSchedule } from './events/sweep-schedule.ts';
 import {
   ClusterRoles,
@@ -13,9 +13,11 @@ import {
   getClusterCredentialArns,
 } from './iam/cluster-access.ts';
 import { DefaultConfigLayer, type FunctionCode, Functions } from './lambda/functions.ts';
+import { resolveModels } from './models.ts';
 import { OperatorAlarms, OperatorTopic } from './monitoring.ts';
-import { DeploymentKey, LinkSigningKey } from './storage/keys.ts';
-import { ObjectsBucket } from './storage/objects-bucket.ts';
+import { ObjectsBucket, UploadsBucket } from './storage/buckets.ts';
+import { DeploymentKey, LinkSigningKey, RedactionKey } from './storage/keys.ts';
+import { KnowledgeIndex } from './storage/knowledge-index.ts';
 import { AuditTable, IncidentsTable } from './storage/tables.ts';
 import { Authentication } from './web/authentication.ts';
 import { ConsoleSite } from './web/console-site.ts';
@@ -39,12 +41,19 @@ export class MendgateStack extends Stack {
     const audit = new AuditTable(this, 'AuditTable', storageProps);
     const { bucket } = new ObjectsBucket(this, 'ObjectsBucket', storageProps);
     const alerts = new AlertsQueue(this, 'AlertsQueue', { key });
+    const uploads = new UploadsBucket(this, 'UploadsBucket', storageProps).bucket;
+    const knowledge = new KnowledgeIndex(this, 'KnowledgeIndex', { context, removalPolicy });
+    const jobQueues = {
+      knowledge: new JobQueue(this, 'KnowledgeQueue', { key, consumer: 'knowledge-worker' }),
+      llm: new JobQueue(this, 'LlmQueue', { key, consumer: 'llm-worker' }),
+    };
     const undeliveredOutbox = new DeadLetterQueue(this, 'UndeliveredOutbox', { key }).queue;
     const undeliveredEvents = new DeadLetterQueue(this, 'UndeliveredEvents', { key }).queue;
     const { layer } = new DefaultConfigLayer(this, 'DefaultConfig');
     const investigation = stateMachineArn(this, 'investigation');
     const remediation = stateMachineArn(this, 'remediation');
     const secretsPrefix = this.stackName;
+    const models = resolveModels(this, secretsPrefix, context);
     const clusters = filterEksClusters(context.clusters);
     const aliasSuffix = context.start === 'alias' ? `:${aliasName}` : '';
 
@@ -69,6 +78,11 @@ export class MendgateStack extends Stack {
         CLIENT_ID: authentication.audience,
         WEBSOCKET_ENDPOINT: eventStream.endpoint(context.webSocketEndpoint),
         AUDIT_TABLE: audit.table.tableName,
+        UPLOADS_BUCKET: uploads.bucketName,
+        KNOWLEDGE_QUEUE_URL: jobQueues.knowledge.queue.queueUrl,
+        LLM_QUEUE_URL: jobQueues.llm.queue.queueUrl,
+        ...knowledge.environment,
+        ...models.environment,
         ...(context.emailFrom !== undefined && {
           EMAIL_FROM: context.emailFrom,
           SES_CONFIGURATION_SET: configurationSetName(this),
@@ -99,6 +113,11 @@ export class MendgateStack extends Stack {
         WebSocketStage: eventStream.stageArn,
         AuditTable: audit.table.tableArn,
         ...getClusterCredentialArns(this, secretsPrefix, context.clusters),
+        UploadsBucket: uploads.bucketArn,
+        KnowledgeQueue: jobQueues.knowledge.queue.queueArn,
+        LlmQueue: jobQueues.llm.queue.queueArn,
+        ...knowledge.arns,
+        ...models.arns,
         region: this.region,
         tenant: context.tenant,
       },
@@ -115,6 +134,8 @@ export class MendgateStack extends Stack {
     functions.setSiteUrl(distribution.url);
     authentication.setRedirectUrls(distribution.url);
 
+    knowledge.grantDataAccess(functions);
+    for (const jobs of Object.values(jobQueues)) jobs.addEventSource(functions);
     new AlertsEventSource(this, 'AlertsEventSource', {
       alerts: alerts.queue,
       handler: functions.get('alert-consumer'),
@@ -142,6 +163,7 @@ export class MendgateStack extends Stack {
     if (clusters.length > 0) new ClusterRoles(this, 'Clusters', { clusters, functions });
     const operator = new OperatorTopic(this, 'Operator', { key, email: context.operator });
     const { topic } = operator;
+    new RedactionKey(this, 'RedactionKey', { prefix: secretsPrefix });
     new LinkSigningKey(this, 'LinkSigningKey', { prefix: secretsPrefix });
     if (context.emailFrom !== undefined)
       new EmailSender(this, 'Email', { from: context.emailFrom, identity: context.emailIdentity, operator });
@@ -152,6 +174,7 @@ export class MendgateStack extends Stack {
       deadLetters: alerts.deadLetterQueue,
       undeliveredOutbox,
       undeliveredEvents,
+      jobQueues,
       api,
       topic,
     });
@@ -172,6 +195,11 @@ export class MendgateStack extends Stack {
       DeadLetterQueueUrl: alerts.deadLetterQueue.queueUrl,
       UndeliveredOutboxUrl: undeliveredOutbox.queueUrl,
       UndeliveredEventsUrl: undeliveredEvents.queueUrl,
+      FailedKnowledgeJobsUrl: jobQueues.knowledge.deadLetterQueue.queueUrl,
+      FailedLlmJobsUrl: jobQueues.llm.deadLetterQueue.queueUrl,
+      UploadsBucketName: uploads.bucketName,
+      OpenSearchEndpoint: knowledge.environment.OPENSEARCH_ENDPOINT,
+      OpenSearchIndex: knowledge.indexName,
       InvestigationArn: `${investigation}${aliasSuffix}`,
       RemediationArn: `${remediation}${aliasSuffix}`,
       KeyArn: key.keyArn,

@@ -18,7 +18,9 @@ const keepOldChunksMs = 7 * 24 * 3600_000;
 /** esbuild options shared by the release bundle and the bundle size tests. */
 export const bundleOptions = {
   absWorkingDir: root,
-  entryPoints: { mendgate: 'src/cli/main.ts' },
+  entryPoints: { mendgate: 'src/cli/main.ts', 'onnx-worker': 'src/adapters/onnx/worker.ts' },
+  // These load binaries from their own package directories.
+  external: ['onnxruntime-web', 'sqlite-vec'],
   outdir: dist,
   bundle: true,
   platform: 'node',

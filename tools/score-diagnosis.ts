@@ -1,9 +1,10 @@
-// Usage: npm run score:diagnosis -- [--verbose] [--write]
+// Usage: npm run score:diagnosis -- [--verbose] [--write] [--llm [--no-rules]] [--limit COUNT]
 // Measures diagnosis accuracy on the recorded incidents.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Command } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import * as z from 'zod';
+import { MendgateError } from '../src/contracts/common/errors.ts';
 import { ClusterStateRecord } from '../src/contracts/diagnosis/cluster-state.ts';
 import { analyzers } from '../src/core/diagnosis/analyzers/registry.ts';
 import { diagnose } from '../src/core/diagnosis/engine/diagnose.ts';
@@ -14,19 +15,32 @@ import {
   listHeldOutIncidents,
   listRecordedIncidents,
 } from './incidents/dataset.ts';
+import { investigateIncident } from './incidents/investigate.ts';
 import { aggregateScores, type Score, scoreIncident, type Totals } from './incidents/score.ts';
 
 const options = new Command('score-diagnosis.ts')
   .option('--verbose', 'list every incident in the development set', false)
   .option('--write', 'write the precision of each cause to src/core/diagnosis/engine/precision.json', false)
+  .addOption(new Option('--llm', 'also score the investigation agent with the model in LLM_MODEL').conflicts('write'))
+  .option('--no-rules', 'with --llm, hide the rule-based findings to score the model alone')
+  .addOption(
+    new Option('--limit <count>', 'score only this many evenly spaced incidents')
+      .argParser(parseCount)
+      .conflicts('write'),
+  )
   .parse()
-  .opts<{ verbose: boolean; write: boolean }>();
+  .opts<{ verbose: boolean; write: boolean; llm?: true; rules: boolean; limit?: number }>();
 
 const heldOut = listHeldOutIncidents();
 const scores: Score[] = [];
-for (const name of listRecordedIncidents()) {
+const llmScores: Score[] = [];
+const llmTotals = { runs: 0, failed: 0, tokens: 0, costUsd: 0 };
+const allNames = listRecordedIncidents();
+const limit = options.limit ?? allNames.length;
+for (const name of allNames.filter((_, index) => (index * limit) % allNames.length < limit)) {
   const { incident, diagnosis } = await diagnoseIncident(name);
   scores.push(scoreIncident(name, incident, diagnosis));
+  if (options.llm) llmScores.push(scoreIncident(name, incident, await diagnoseWithLlm(name)));
 }
 const development = scores.filter((item) => !heldOut.has(item.name));
 
@@ -44,6 +58,35 @@ console.log(
 for (const item of listed)
   console.log([`  ${item.name}`, ...listMistakes(item).map((mistake) => `      ${mistake}`)].join('\n'));
 if (options.write) writePrecision();
+if (options.llm) {
+  printTotals('Rules alone, both sets', aggregateScores(scores));
+  printTotals(`${options.rules ? 'Rules and LLM' : 'LLM alone'}, both sets`, aggregateScores(llmScores));
+  const { runs, failed, tokens, costUsd } = llmTotals;
+  console.log(
+    `  investigations           ${runs} (${failed} failed), ${tokens} tokens, $${costUsd.toFixed(2)} for priced models`,
+  );
+}
+
+function parseCount(text: string): number {
+  if (!/^[1-9]\d{0,5}$/.test(text)) throw new InvalidArgumentError('Use a positive integer.');
+  return Number(text);
+}
+
+async function diagnoseWithLlm(name: string) {
+  const { diagnosis, investigation } = await investigateIncident(name, options).catch((error: unknown) => {
+    if (!(error instanceof MendgateError)) throw error;
+    console.error(`${error.message}. ${error.hint}`);
+    process.exit(2);
+  });
+  if (investigation === undefined) return diagnosis;
+  const { status, steps, notes, usage } = investigation;
+  llmTotals.runs += 1;
+  llmTotals.failed += Number(status === 'failed');
+  llmTotals.tokens += usage.total.inputTokens + usage.total.outputTokens;
+  llmTotals.costUsd += usage.total.costUsd;
+  console.error([`${name}: ${steps.length} steps, $${llmTotals.costUsd.toFixed(2)} so far`, ...notes].join('\n  '));
+  return diagnosis;
+}
 
 function printTotals(title: string, totals: Totals): void {
   const formatRatio = (share: number): string => share.toFixed(3);

@@ -16,7 +16,7 @@ export interface Measurement {
   load: SystemLoad;
   notes: string[];
 }
-export type Unit = 'ms' | 'MB' | 'KB' | 'per s';
+export type Unit = 'ms' | 'MB' | 'KB' | 'per s' | '%';
 
 /** System load sampled before the benchmark started. */
 export interface SystemLoad {
@@ -25,8 +25,8 @@ export interface SystemLoad {
   oneMinute: number;
 }
 
-/** An upper limit on the value or on its ratio to the baseline. */
-export type Target = { max: number } | { maxRatio: number };
+/** A limit on the value or on its ratio to the baseline. */
+export type Target = { max: number } | { maxRatio: number } | { minRatio: number };
 
 interface MeasurementInput {
   id: string;
@@ -82,6 +82,7 @@ function checkTarget(
 ): { label: string; met: boolean } {
   if ('max' in target) return { label: `<= ${target.max} ${unit}`, met: value <= target.max };
   if (ratio === undefined) throw new Error('A ratio target requires a baseline');
+  if ('minRatio' in target) return { label: `>= ${target.minRatio} x baseline`, met: ratio >= target.minRatio };
   return { label: `<= ${target.maxRatio} x baseline`, met: ratio <= target.maxRatio };
 }
 

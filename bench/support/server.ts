@@ -21,7 +21,7 @@ export async function startServer(
   { nodeArgs = [], env = {} }: { nodeArgs?: readonly string[]; env?: Record<string, string> } = {},
 ): Promise<BenchServer> {
   const args = [...nodeArgs, launcher, 'start', '--demo', '--data', data, '--port', '0'];
-  const child = spawnNode(args, { env: { ...process.env, ...env } });
+  const child = spawnNode(args, { env: { ...process.env, MENDGATE_EMBEDDINGS: 'off', ...env } });
   try {
     // Read the address from the file. It is printed only after the demo alert has been accepted.
     const address = await pollUntil('the server address', () => readAddress(data), {

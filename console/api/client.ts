@@ -16,7 +16,7 @@ export class ApiError extends Error {
   }
 }
 
-/** Options for an API request. A body that is not a string is sent as JSON. */
+/** Options for an API request. A body that is not a string or blob is sent as JSON. */
 export interface RequestOptions {
   method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   body?: unknown;
@@ -99,7 +99,9 @@ async function send(path: string, { method = 'GET', body, headers, signal }: Req
         ...sessionHeaders,
         ...headers,
       },
-      ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
+      ...(body !== undefined && {
+        body: typeof body === 'string' || body instanceof Blob ? body : JSON.stringify(body),
+      }),
       ...(signal !== undefined && { signal }),
     });
   } catch (error) {

@@ -1,4 +1,5 @@
 import { type QueryClient, useQuery, useQueryClient } from '@tanstack/react-query';
+import type * as z from 'zod';
 import { ApprovalList } from '../../src/contracts/api/approvals.ts';
 import { AuditLogPage, IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { KillSwitchState, Setting } from '../../src/contracts/api/settings.ts';
@@ -19,7 +20,34 @@ export const queryKeys = {
   deadLetters: ['dead-letters'],
   deadLetter: (id: string) => ['dead-letter', id],
   link: (link: string) => ['link', link],
+  knowledge: (...parts: unknown[]) => ['knowledge', ...parts],
+  llmUsage: (days: string) => ['llm-usage', days],
+  // These extend the incident's key, so that its events refresh them.
+  llmCalls: (id: string) => ['incident', id, 'llm-calls'],
+  questions: (id: string) => ['incident', id, 'questions'],
 } as const;
+
+/** Returns the `useInfiniteQuery` options for a paginated list. Empty pages, which a filter can cause, are skipped. */
+export const buildPagedQuery = <Page extends { items: unknown[]; cursor?: string | null }>(
+  schema: z.ZodType<Page>,
+  path: string,
+  params: Record<string, string> = {},
+) => ({
+  initialPageParam: '',
+  getNextPageParam: (page: Page) => page.cursor,
+  async queryFn({ pageParam, signal }: { pageParam: string; signal: AbortSignal }): Promise<Page> {
+    for (let cursor = pageParam; ; ) {
+      const query = new URLSearchParams({ ...params, ...(cursor !== '' && { cursor }) });
+      const { value } = await fetchJson(schema, `${path}?${query}`, { signal });
+      if (value.items.length > 0 || !value.cursor) return value;
+      cursor = value.cursor;
+    }
+  },
+});
+
+/** Returns the items of all loaded pages. */
+export const listItems = <T>(data: { pages: { items: T[] }[] } | undefined): T[] =>
+  data?.pages.flatMap(({ items }) => items) ?? [];
 
 /** Polls an incident and its related records. */
 export const useIncident = (id: string, pollIntervalMs: number) =>
@@ -27,8 +55,15 @@ export const useIncident = (id: string, pollIntervalMs: number) =>
     queryKey: queryKeys.incident(id),
     queryFn: async ({ signal }) =>
       (await fetchJson(IncidentDetails, `/api/v1/incidents/${encodeURIComponent(id)}`, { signal })).value,
-    refetchInterval: pollIntervalMs,
+    refetchInterval: ({ state }) => (isSummaryExpected(state.data) ? 3000 : pollIntervalMs),
   });
+
+/** An LLM writes the summary shortly after an incident ends, and no event announces it. */
+const isSummaryExpected = (details: IncidentDetails | undefined): boolean =>
+  details !== undefined &&
+  details.summary === undefined &&
+  ['recovered', 'escalated', 'closed'].includes(details.incident.status) &&
+  Date.now() - Date.parse(details.incident.updatedAt) < 60_000;
 
 /** Polls an incident's audit log. The log is append-only, so only new entries are fetched. */
 export function useIncidentLog(id: string, pollIntervalMs: number) {

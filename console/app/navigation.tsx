@@ -7,6 +7,8 @@ import { usePollIntervalMs } from './event-stream-provider.tsx';
 const links = [
   ['/incidents', 'Incidents'],
   ['/approvals', 'Approvals'],
+  ['/knowledge', 'Knowledge'],
+  ['/llm-usage', 'LLM usage'],
   ['/dead-letters', 'Dead letters'],
   ['/settings', 'Settings'],
 ] as const;

@@ -25,6 +25,13 @@ const DeadLetterListPage = lazy(() =>
 const DeadLetterDetailPage = lazy(() =>
   import('../dead-letters/dead-letter-detail-page.tsx').then((module) => ({ default: module.DeadLetterDetailPage })),
 );
+const KnowledgePage = lazy(() =>
+  import('../knowledge/knowledge-page.tsx').then((module) => ({ default: module.KnowledgePage })),
+);
+const DocumentPage = lazy(() =>
+  import('../knowledge/document-page.tsx').then((module) => ({ default: module.DocumentPage })),
+);
+const LlmUsagePage = lazy(() => import('../llm/usage-page.tsx').then((module) => ({ default: module.LlmUsagePage })));
 const SettingsPage = lazy(() =>
   import('../settings/settings-page.tsx').then((module) => ({ default: module.SettingsPage })),
 );
@@ -88,6 +95,9 @@ const Pages = (): ReactNode => (
     <Route path="/incidents" component={IncidentListPage} />
     <Route path="/incidents/:incident/:tab?" component={IncidentPage} />
     <Route path="/approvals" component={ApprovalsPage} />
+    <Route path="/knowledge/documents/:id" component={DocumentPage} />
+    <Route path="/knowledge/:tab?" component={KnowledgePage} />
+    <Route path="/llm-usage" component={LlmUsagePage} />
     <Route path="/dead-letters" component={DeadLetterListPage} />
     <Route path="/dead-letters/:id" component={DeadLetterDetailPage} />
     <Route path="/settings/:name?" component={SettingsPage} />

@@ -4,7 +4,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useEffect, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
-import { RiskLabel } from '../components/labels.tsx';
+import { LlmLabel, RiskLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
@@ -21,6 +21,7 @@ export function ApprovalPanel({ approvalRequest }: { approvalRequest: ApprovalDe
       <SpaceBetween size="s">
         <SpaceBetween direction="horizontal" size="xs" alignItems="center">
           <RiskLabel risk={approvalRequest.plan.action.risk} />
+          {approvalRequest.plan.origin === 'llm' && <LlmLabel />}
           <RouterLink href={`/incidents/${approvalRequest.incident}/resolution`} fontSize="heading-m">
             <InlineText text={approvalRequest.plan.title} />
           </RouterLink>

@@ -80,6 +80,7 @@ function ApprovalCard({ approvalRequest }: { approvalRequest: ApprovalDetails })
             plan={approvalRequest.plan}
             planHash={approvalRequest.planHash}
             dryRun={approvalRequest.dryRun}
+            citations={approvalRequest.citations}
             policy={approvalRequest.policy}
           />
         </ExpandableSection>

@@ -11,7 +11,7 @@ import { type ApprovalDetails, DecisionResponse } from '../../src/contracts/api/
 import { fetchJson, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
-import { RiskLabel } from '../components/labels.tsx';
+import { LlmLabel, RiskLabel } from '../components/labels.tsx';
 import { type BulkDecisionResult, summarizeDecisions } from '../view-models/approvals.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
@@ -86,7 +86,8 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
           {requests.map(({ id, plan, planHash }) => (
             <li key={id}>
               <span>
-                <RiskLabel risk={plan.action.risk} /> {toDisplayLine(plan.title, 160)}
+                <RiskLabel risk={plan.action.risk} /> {plan.origin === 'llm' && <LlmLabel />}{' '}
+                {toDisplayLine(plan.title, 160)}
               </span>
               <code>{planHash.slice(0, 16)}…</code>
             </li>

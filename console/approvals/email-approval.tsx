@@ -67,6 +67,7 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
           plan={approvalRequest.plan}
           planHash={approvalRequest.planHash}
           dryRun={approvalRequest.dryRun}
+          citations={approvalRequest.citations}
           policy={approvalRequest.policy}
         />
       </Container>

@@ -1,4 +1,5 @@
 import Badge, { type BadgeProps } from '@cloudscape-design/components/badge';
+import Icon from '@cloudscape-design/components/icon';
 import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { Severity } from '../../src/contracts/alerts/alert.ts';
@@ -31,6 +32,12 @@ export const BandLabel = ({ band }: { band: string }): ReactNode => (
 );
 /** Badge that marks data from the demo cluster. */
 export const DemoLabel = (): ReactNode => <Badge color="green">demo cluster</Badge>;
+/** Badge that marks content written by a model. */
+export const LlmLabel = (): ReactNode => (
+  <span className="mg-badge mg-badge-llm">
+    <Icon name="gen-ai" size="small" /> LLM-generated
+  </span>
+);
 
 const statuses = {
   open: ['in-progress', 'investigating'],

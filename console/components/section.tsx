@@ -130,3 +130,19 @@ export function LazyDetails({ title, children }: { title: string; children: () =
     </details>
   );
 }
+
+interface PagedQueryState {
+  hasNextPage: boolean;
+  isFetchingNextPage: boolean;
+  fetchNextPage(): unknown;
+}
+
+/** A button that loads the next page of a list, if there is one. */
+export const LoadMore = ({ query }: { query: PagedQueryState }): ReactNode =>
+  query.hasNextPage && (
+    <Box textAlign="center" padding={{ top: 's' }}>
+      <Button loading={query.isFetchingNextPage} onClick={() => void query.fetchNextPage()}>
+        Load more
+      </Button>
+    </Box>
+  );

@@ -25,3 +25,22 @@ export function TextBlock({ text, label }: { text: string; label: string }): Rea
     </>
   );
 }
+
+/** Renders untrusted prose as plain text. Markdown is not rendered, because its links and images could leak data. */
+export function Paragraph({ text, maxLength = maxDisplayLength }: { text: string; maxLength?: number }): ReactNode {
+  const [limit, setLimit] = useState(maxLength);
+  const visible = toDisplayText(text.replace(/\n{3,}/g, '\n\n'), limit);
+  return (
+    <div className="mg-paragraph">
+      <bdi>{visible.text}</bdi>
+      {visible.omitted > 0 && (
+        <>
+          …{' '}
+          <Button variant="inline-link" onClick={() => setLimit(limit + maxDisplayLength)}>
+            Show more
+          </Button>
+        </>
+      )}
+    </div>
+  );
+}

@@ -4,10 +4,11 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { EvidenceLines } from '../components/evidence-lines.tsx';
+import { LlmLabel } from '../components/labels.tsx';
 import { EmptyState, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
-import { EvidenceLines } from '../plan/plan-view.tsx';
 import { formatPercent, formatTarget } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
@@ -24,6 +25,7 @@ export function EvidenceTab({ details: { incident, findings, evidence } }: { det
         diagnosis.findings.map((finding) => (
           <Section
             key={finding.rank}
+            info={finding.origin === 'llm' && <LlmLabel />}
             title={`${finding.rank}. ${toDisplayLine(finding.cause.title, 160)}`}
             description={`${formatTarget(finding.object)} · ${formatPercent(finding.confidence)} confidence · ${finding.cause.id}`}
           >

@@ -9,6 +9,7 @@ import { ApprovalPanel } from '../approvals/approval-panel.tsx';
 import { BandLabel, DemoLabel, SeverityLabel, StatusLabel } from '../components/labels.tsx';
 import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
+import { ReasoningNotes } from '../llm/reasoning.tsx';
 import { describeNextStep, listPendingApprovals } from '../view-models/approvals.ts';
 import { formatPercent } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -21,6 +22,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
   const finding = incident.diagnosis?.findings[0];
   const proposal = proposals.find(({ id }) => id === approvalRequests[0]?.proposal) ?? proposals.at(-1);
   const confidence = finding?.confidence ?? incident.triage?.confidence;
+  const warnings = details.reasoning?.notes.filter(({ level }) => level === 'warning') ?? [];
   return (
     <Container
       header={
@@ -49,7 +51,10 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
               label: 'Policy band',
               value: proposal?.policy ? <BandLabel band={proposal.policy.band} /> : 'not evaluated',
             },
-            { label: 'Confidence', value: confidence === undefined ? 'unknown' : formatPercent(confidence) },
+            {
+              label: finding?.origin === 'llm' ? 'Confidence (LLM)' : 'Confidence',
+              value: confidence === undefined ? 'unknown' : formatPercent(confidence),
+            },
             {
               label: 'Location',
               value: toDisplayLine(
@@ -63,6 +68,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
             { label: 'Next step', value: <Box variant="strong">{describeNextStep(details, now)}</Box> },
           ]}
         />
+        {warnings.length > 0 && <ReasoningNotes notes={warnings} />}
         {approvalRequests.map((approvalRequest) => (
           <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} />
         ))}

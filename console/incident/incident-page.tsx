@@ -15,6 +15,7 @@ import { LoadError } from '../components/section.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 import { EvidenceTab } from './evidence-tab.tsx';
 import { IncidentHeader } from './incident-header.tsx';
+import { LlmTab } from './llm-tab.tsx';
 import { OverviewTab } from './overview-tab.tsx';
 import { ResolutionTab } from './resolution-tab.tsx';
 import { TimelineTab } from './timeline-tab.tsx';
@@ -28,6 +29,7 @@ const tabs: readonly { id: string; label: string; render(props: TabProps): React
   { id: 'triage', label: 'Triage', render: (props) => <TriageTab {...props} /> },
   { id: 'resolution', label: 'Resolution', render: (props) => <ResolutionTab {...props} /> },
   { id: 'evidence', label: 'Evidence', render: (props) => <EvidenceTab {...props} /> },
+  { id: 'llm', label: 'LLM', render: (props) => <LlmTab {...props} /> },
   { id: 'timeline', label: 'Timeline', render: (props) => <TimelineTab {...props} /> },
 ];
 

@@ -5,16 +5,22 @@ import type { ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { useIncidentLog } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
+import { LlmLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
+import { PassageList, SolutionList } from '../knowledge/citations.tsx';
+import { CitedTextView, LlmSetupHint } from '../llm/reasoning.tsx';
 import { formatPercent, formatTarget } from '../view-models/format.ts';
 import { ProgressSteps } from './progress-steps.tsx';
 
 /** Shows an incident's workflow progress, findings and status. */
 export function OverviewTab({ details }: { details: IncidentDetails }): ReactNode {
-  const { incident } = details;
+  const { incident, summary } = details;
   const log = useIncidentLog(incident.id, usePollIntervalMs());
+  const isUnexplained =
+    incident.diagnosis?.healthy === false &&
+    incident.diagnosis.findings.every(({ cause }) => cause.id === 'workload.cause-unknown');
   return (
     <div className="mg-columns">
       <Section title="Progress">
@@ -23,6 +29,12 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
         </QueryContent>
       </Section>
       <SpaceBetween size="l">
+        {summary && (
+          <Section title="Summary" info={<LlmLabel />}>
+            <CitedTextView {...summary} />
+          </Section>
+        )}
+        {isUnexplained && <LlmSetupHint />}
         <Section title="Findings">
           <Findings details={details} />
         </Section>
@@ -38,6 +50,7 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
             )}
           </SpaceBetween>
         </Section>
+        <SimilarFixes details={details} />
       </SpaceBetween>
     </div>
   );
@@ -67,7 +80,8 @@ function Findings({ details: { incident } }: { details: IncidentDetails }): Reac
             <InlineText text={finding.cause.title} />
           </RouterLink>
           <Box>
-            {formatTarget(finding.object)} · {formatPercent(finding.confidence)} confidence
+            {formatTarget(finding.object)} · {formatPercent(finding.confidence)} confidence{' '}
+            {finding.origin === 'llm' && <LlmLabel />}
           </Box>
           {finding.evidence.slice(0, 2).map(({ id, message }) => (
             <Box key={id} color="text-body-secondary">
@@ -80,5 +94,18 @@ function Findings({ details: { incident } }: { details: IncidentDetails }): Reac
         </SpaceBetween>
       ))}
     </ColumnLayout>
+  );
+}
+
+function SimilarFixes({ details: { reasoning } }: { details: IncidentDetails }): ReactNode {
+  const { solutions = [], similarFixes = [] } = reasoning ?? {};
+  if (solutions.length + similarFixes.length === 0) return null;
+  return (
+    <Section title="Similar past fixes">
+      <SpaceBetween size="m">
+        {solutions.length > 0 && <SolutionList solutions={solutions} />}
+        {similarFixes.length > 0 && <PassageList passages={similarFixes} />}
+      </SpaceBetween>
+    </Section>
   );
 }

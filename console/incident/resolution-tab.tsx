@@ -8,6 +8,7 @@ import type { OperationRecord, Proposal, Remediation } from '../../src/contracts
 import { EmptyState, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
+import { ManualSteps } from '../llm/reasoning.tsx';
 import { PlanView } from '../plan/plan-view.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 
@@ -25,20 +26,22 @@ const outcomes = {
 
 /** Shows each remediation with its plans, decisions and executed operations. */
 export function ResolutionTab({ details }: { details: IncidentDetails }): ReactNode {
-  if (details.remediations.length === 0)
-    return (
-      <Section title="Resolution">
-        <EmptyState title="No plan">
-          {details.incident.status === 'open'
-            ? 'A plan is created after the cause is identified.'
-            : 'No supported action applies to this incident. See the timeline for details.'}
-        </EmptyState>
-      </Section>
-    );
   return (
     <SpaceBetween size="l">
+      {details.remediations.length === 0 && (
+        <Section title="Resolution">
+          <EmptyState title="No plan">
+            {details.incident.status === 'open'
+              ? 'A plan is created after the cause is identified.'
+              : 'No supported action applies to this incident. See the timeline for details.'}
+          </EmptyState>
+        </Section>
+      )}
       {details.remediations.map((remediation) => (
         <RemediationSection key={remediation.id} details={details} remediation={remediation} />
+      ))}
+      {details.incident.diagnosis?.findings.map((finding) => (
+        <ManualSteps key={finding.rank} finding={finding} />
       ))}
     </SpaceBetween>
   );
@@ -74,6 +77,7 @@ function RemediationSection({
           <>
             <PlanView
               plan={current.plan}
+              citations={current.citations}
               planHash={current.planHash}
               dryRun={current.dryRun ?? null}
               policy={current.policy ?? null}
@@ -92,6 +96,7 @@ function RemediationSection({
           >
             <PlanView
               plan={proposal.plan}
+              citations={proposal.citations}
               planHash={proposal.planHash}
               dryRun={proposal.dryRun ?? null}
               policy={proposal.policy ?? null}

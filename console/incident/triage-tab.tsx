@@ -13,16 +13,27 @@ import { SeverityLabel } from '../components/labels.tsx';
 import { EmptyState, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
+import { PassageList } from '../knowledge/citations.tsx';
+import { LlmTriageSection, ReasoningNotes } from '../llm/reasoning.tsx';
 import { formatPercent, formatTimestamp } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 /** Shows the triage result and the incident's alerts. */
 export function TriageTab({ details }: { details: IncidentDetails }): ReactNode {
+  const { reasoning } = details;
+  const notes = reasoning?.notes.filter(({ level }) => level === 'info') ?? [];
   return (
     <SpaceBetween size="l">
       <Section title="Triage">
         <TriageSummary details={details} />
       </Section>
+      {reasoning?.triage && <LlmTriageSection triage={reasoning.triage} />}
+      {notes.length > 0 && <ReasoningNotes notes={notes} />}
+      {reasoning && reasoning.citations.length > 0 && (
+        <Section title="Related knowledge" description="Passages that match the alert and its cause.">
+          <PassageList passages={reasoning.citations} />
+        </Section>
+      )}
       <Section title="Alerts" info={<Box variant="small">{details.alerts.length}</Box>}>
         <AlertList details={details} />
       </Section>

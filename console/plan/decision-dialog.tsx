@@ -8,7 +8,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { type ReactNode, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { RiskLabel } from '../components/labels.tsx';
+import { LlmLabel, RiskLabel } from '../components/labels.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { formatBlastRadius, formatTarget } from '../view-models/format.ts';
 import { type Verdict, verdictLabels } from './verdicts.ts';
@@ -80,6 +80,7 @@ export function DecisionDialog({
               value: (
                 <SpaceBetween direction="horizontal" size="xs" alignItems="center">
                   <RiskLabel risk={approvalRequest.plan.action.risk} />
+                  {approvalRequest.plan.origin === 'llm' && <LlmLabel />}
                   <span>{formatBlastRadius(approvalRequest.plan.blastRadius)}</span>
                 </SpaceBetween>
               ),

@@ -1,45 +1,41 @@
+import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import ExpandableSection from '@cloudscape-design/components/expandable-section';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import type { EvidenceLine } from '../../src/contracts/diagnosis/evidence.ts';
+import type { Citation } from '../../src/contracts/knowledge/citation.ts';
 import type { DryRunResult, Plan } from '../../src/contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../src/contracts/remediation/policy.ts';
 import { Diff } from '../components/diff.tsx';
+import { EvidenceLines } from '../components/evidence-lines.tsx';
 import { BandLabel, RiskLabel } from '../components/labels.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
+import { PassageList } from '../knowledge/citations.tsx';
 import { formatBlastRadius, formatPercent, formatTarget } from '../view-models/format.ts';
 import { DryRunView } from './dry-run-view.tsx';
-
-/** Lists evidence messages with their sources. */
-export const EvidenceLines = ({ evidence }: { evidence: readonly EvidenceLine[] }): ReactNode => (
-  <ul className="mg-evidence">
-    {evidence.map((line) => (
-      <li key={line.id}>
-        <code>
-          {line.id} · <InlineText text={line.from} />
-        </code>
-        <InlineText text={line.message} maxLength={1000} />
-      </li>
-    ))}
-  </ul>
-);
 
 interface PlanViewProps {
   plan: Plan;
   planHash: string;
   dryRun: DryRunResult | null;
   policy: PolicyDecision | null;
+  citations: readonly Citation[] | undefined;
   createdAt?: string | undefined;
 }
 
 /** Shows a plan for review: cause, evidence, diff, dry-run result, rollback and policy decision. */
-export function PlanView({ plan, planHash, dryRun, policy, createdAt }: PlanViewProps): ReactNode {
+export function PlanView({ plan, planHash, dryRun, policy, citations = [], createdAt }: PlanViewProps): ReactNode {
   return (
     <SpaceBetween size="l">
+      {plan.origin === 'llm' && (
+        <Alert type="warning" header="LLM-generated plan">
+          A model chose this cause and action, and it may be wrong. Check the evidence and the change. The plan runs
+          only if it is approved.
+        </Alert>
+      )}
       <KeyValuePairs
         columns={3}
         items={[
@@ -73,6 +69,12 @@ export function PlanView({ plan, planHash, dryRun, policy, createdAt }: PlanView
             <BandLabel band={policy.band} />
             <InlineText text={policy.reason} maxLength={600} />
           </SpaceBetween>
+        </div>
+      )}
+      {citations.length > 0 && (
+        <div>
+          <Box variant="h4">Related knowledge</Box>
+          <PassageList passages={citations} />
         </div>
       )}
       <ExpandableSection headerText="Additional details">

@@ -8,12 +8,15 @@ import { useSetting } from '../api/queries.ts';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
 import { SettingEditor } from './setting-editor.tsx';
 
-const descriptions: Readonly<Partial<Record<SettingName, string>>> = {
+const descriptions: Readonly<Record<SettingName, string>> = {
   policy: 'Policy bands and the ordered conditions that determine which plans need approval.',
   workflow: 'Workflow delays and timeouts.',
   recovery: 'Recovery criteria and verification periods.',
   diagnosis: 'Scope and limits of evidence collection.',
   guardrails: 'Limits on the changes that actions can make.',
+  llm: 'LLM budgets, prices, agent limits and the model tier of each task.',
+  prompts: 'The system prompt of each LLM task.',
+  knowledge: 'Chunk sizes, search weights and relevance thresholds.',
   emails: 'Email notifications for approval requests.',
   triage: 'Category keywords and alerts to ignore.',
 };
@@ -23,7 +26,7 @@ export function SettingsPage(): ReactNode {
   const { name = 'policy' } = useParams();
   const [, navigate] = useLocation();
   const selected = SettingName.safeParse(name).data;
-  const options = SettingName.options.map((value) => ({ value, label: value, description: descriptions[value] ?? '' }));
+  const options = SettingName.options.map((value) => ({ value, label: value, description: descriptions[value] }));
   return (
     <SpaceBetween size="l">
       <Header variant="h1" description="Versioned configuration documents. Each decision records the version it used.">

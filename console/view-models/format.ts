@@ -1,5 +1,6 @@
 import { sanitizeLine } from '../../src/contracts/common/text.ts';
 import { type Instant, toMillis } from '../../src/contracts/common/time.ts';
+import type { LlmCharge } from '../../src/contracts/llm/call.ts';
 import type { BlastRadius, Target } from '../../src/contracts/remediation/plan.ts';
 
 /** Formats a resource, for example `Deployment shop/cart, container app`. */
@@ -10,7 +11,12 @@ export function formatTarget(target: Target): string {
   );
 }
 
-const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+/** Formats a number with thousands separators. */
+export const formatCount = (count: number): string => count.toLocaleString('en');
+
+/** Formats a count with a regular noun, for example `2 files`. */
+export const pluralize = (count: number, noun: string): string =>
+  `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 /** Formats a plan's impact, for example `1 workload, 2 replicas, service cart`. */
 export function formatBlastRadius(radius: BlastRadius): string {
@@ -56,3 +62,23 @@ export function formatDuration(seconds: number): string {
   if (m > 0) return s > 0 && m < 10 ? `${m} min ${s} s` : `${m} min`;
   return `${s} s`;
 }
+
+const usdFormat = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD' });
+const smallUsdFormat = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD', maximumSignificantDigits: 3 });
+
+/** Formats US dollars. Small amounts keep their significant digits, because a call often costs less than a cent. */
+export const formatUsd = (usd: number): string =>
+  (usd !== 0 && Math.abs(usd) < 0.1 ? smallUsdFormat : usdFormat).format(usd);
+
+/** Formats the cost of LLM calls without presenting a model that has no price as free. */
+export function formatCost({ costUsd, unpricedTokens }: LlmCharge): string {
+  if (unpricedTokens === 0) return formatUsd(costUsd);
+  return costUsd === 0 ? 'no price set' : `at least ${formatUsd(costUsd)}`;
+}
+
+/** Removes the document title from a heading path such as `Title > Section`. */
+export const formatSectionTitle = (documentTitle: string, heading: string): string =>
+  heading
+    .split(' > ')
+    .filter((part) => part !== documentTitle)
+    .join(' > ');

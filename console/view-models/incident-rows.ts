@@ -36,7 +36,10 @@ export function toIncidentRow(incident: Incident): IncidentRow {
     confidence: finding?.confidence ?? incident.triage?.confidence,
     location,
     cluster: toDisplayLine(incident.cluster, 80),
-    cause: finding === undefined ? undefined : toDisplayLine(finding.cause.title, 200),
+    cause:
+      finding === undefined
+        ? undefined
+        : toDisplayLine(`${finding.origin === 'llm' ? 'LLM-generated: ' : ''}${finding.cause.title}`, 200),
     reason: toDisplayLine(incident.reason, 200),
     openedAt: incident.openedAt,
     updatedAt: incident.updatedAt,

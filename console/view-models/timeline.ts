@@ -22,6 +22,8 @@ const titles: Readonly<Partial<Record<EventName, string>>> = {
   incident_triaged: 'Triaged',
   evidence_collected: 'Evidence collected',
   incident_diagnosed: 'Diagnosed',
+  knowledge_retrieved: 'Knowledge retrieved',
+  reasoning_applied: 'Knowledge and LLM results recorded',
   remediation_opened: 'Remediation opened',
   remediations_started: 'Remediation started',
   plan_created: 'Plan created',

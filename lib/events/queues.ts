@@ -3,7 +3,8 @@ import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { EventSourceMapping, type Function as Lambda } from 'aws-cdk-lib/aws-lambda';
 import { Queue, QueueEncryption } from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
-import { functionSpecs } from '../lambda/function-specs.ts';
+import { type FunctionId, functionSpecs } from '../lambda/function-specs.ts';
+import type { Functions } from '../lambda/functions.ts';
 
 /** An encrypted dead-letter queue with the maximum retention period. */
 export class DeadLetterQueue extends Construct {
@@ -60,6 +61,38 @@ export class AlertsEventSource extends Construct {
       batchSize: 10,
       reportBatchItemFailures: true,
       maxConcurrency: 20,
+    });
+  }
+}
+
+/** A queue of background jobs, each of which runs in its own invocation. */
+export class JobQueue extends Construct {
+  readonly queue: Queue;
+  readonly deadLetterQueue: Queue;
+  private readonly consumer: FunctionId;
+
+  constructor(scope: Construct, id: string, props: { key: IKey; consumer: FunctionId }) {
+    super(scope, id);
+    this.consumer = props.consumer;
+    this.deadLetterQueue = new DeadLetterQueue(this, 'DeadLetters', props).queue;
+    this.queue = new Queue(this, 'Queue', {
+      encryption: QueueEncryption.KMS,
+      encryptionMasterKey: props.key,
+      enforceSSL: true,
+      // This is also the delay before a retry, so the usual six timeouts would be too long.
+      visibilityTimeout: Duration.seconds(functionSpecs[props.consumer].timeoutSeconds + 30),
+      deadLetterQueue: { queue: this.deadLetterQueue, maxReceiveCount: 6 },
+    });
+  }
+
+  /** Delivers jobs to the consumer. Low concurrency leaves Lambda and Bedrock quota for alerts. */
+  addEventSource(functions: Functions): void {
+    new EventSourceMapping(this, 'Mapping', {
+      target: functions.get(this.consumer),
+      eventSourceArn: this.queue.queueArn,
+      batchSize: 1,
+      reportBatchItemFailures: true,
+      maxConcurrency: 2,
     });
   }
 }

@@ -128,7 +128,8 @@ export function getClusterCredentialArns(
   };
 }
 
-const secretArn = (stack: Stack, name: string): string =>
+/** Returns the ARN pattern that matches the secret with this full name. */
+export const secretArn = (stack: Stack, name: string): string =>
   stack.formatArn({
     service: 'secretsmanager',
     resource: 'secret',

@@ -24,6 +24,15 @@ const partitions = {
   tickets: (_, id) => keys.ticket(id),
   sockets: (_, id) => keys.socket(id),
   connections: (tenant, id) => keys.connection(tenant, id, 0),
+  documents: keys.document,
+  contentHashes: keys.contentHash,
+  knowledgeJobs: keys.knowledgeJob,
+  embeddingRun: keys.embeddingRun,
+  graph: (tenant, id) => keys.fixHistory(tenant, id, id),
+  /** An incident's LLM calls, questions and results. Results take effect only after `apply-reasoning` validates them. */
+  llmResults: keys.llmIncidentUsage,
+  llmBudget: keys.llmDayUsage,
+  llmHealth: keys.llmHealth,
 } satisfies Record<string, (tenant: string, id: string) => Key>;
 /** A kind of table partition that a function can be allowed to read or write. */
 export type Partition = keyof typeof partitions;

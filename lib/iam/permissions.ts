@@ -1,6 +1,6 @@
-import { type IamPermission, portPermissions } from '../../src/adapters/aws/permissions.ts';
+import { type IamPermission, type OptionalResourceName, portPermissions } from '../../src/adapters/aws/permissions.ts';
 import { webhookSecretPrefix } from '../../src/contracts/alerts/webhook.ts';
-import type { ClusterIdentity } from '../../src/contracts/deployment/clusters.ts';
+import { type ClusterIdentity, redactionSecretName } from '../../src/contracts/deployment/clusters.ts';
 import { linkSecretName } from '../../src/core/approvals/link.ts';
 import { type FunctionId, functionSpecs, getFunctionPorts } from '../lambda/function-specs.ts';
 import type { Partition } from './partitions.ts';
@@ -8,7 +8,7 @@ import type { Partition } from './partitions.ts';
 /** The IAM role or the kubeconfig secrets of a cluster identity. */
 export type ClusterCredential = `${'Reader' | 'DryRun' | 'Executor'}${'Role' | 'Kubeconfigs'}`;
 /** A resource that exists only in some deployments. Permissions on an absent resource are omitted. */
-export type OptionalResource = ClusterCredential | 'EmailIdentity' | 'EmailConfiguration';
+export type OptionalResource = ClusterCredential | OptionalResourceName;
 /** The logical name of a resource that a function can access. */
 export type StackResource =
   | IamPermission['resource']
@@ -30,14 +30,13 @@ export interface FunctionPermission {
   readonly partitions?: readonly Partition[];
 }
 
+const consumeActions = ['sqs:ReceiveMessage', 'sqs:DeleteMessage', 'sqs:GetQueueAttributes'];
+
 /** Permissions required by a function's event source and failure destination. */
 const triggerPermissions: Readonly<Partial<Record<FunctionId, readonly FunctionPermission[]>>> = {
-  'alert-consumer': [
-    {
-      actions: ['sqs:ReceiveMessage', 'sqs:DeleteMessage', 'sqs:GetQueueAttributes'],
-      resource: 'AlertsQueue',
-    },
-  ],
+  'alert-consumer': [{ actions: consumeActions, resource: 'AlertsQueue' }],
+  'knowledge-worker': [{ actions: consumeActions, resource: 'KnowledgeQueue' }],
+  'llm-worker': [{ actions: consumeActions, resource: 'LlmQueue' }],
   'stream-consumer': [
     {
       actions: ['dynamodb:DescribeStream', 'dynamodb:GetRecords', 'dynamodb:GetShardIterator', 'dynamodb:ListStreams'],
@@ -51,12 +50,19 @@ const triggerPermissions: Readonly<Partial<Record<FunctionId, readonly FunctionP
 
 const logPermission: FunctionPermission = { actions: ['logs:CreateLogStream', 'logs:PutLogEvents'], resource: 'Logs' };
 
+/** Functions that collect evidence derive pseudonyms from this secret. */
+const redactionKeyPermission: FunctionPermission = {
+  actions: ['secretsmanager:GetSecretValue'],
+  resource: 'Secrets',
+  scope: { named: redactionSecretName },
+};
+
 const tableReadActions: readonly string[] = ['dynamodb:GetItem', 'dynamodb:Query'];
 const conditionCheckAction = 'dynamodb:ConditionCheckItem';
 
 /** Restricts a permission that a port implies to what the function's spec allows. */
 function restrict(id: FunctionId, permission: FunctionPermission): FunctionPermission[] {
-  const { reads, writes, secrets, taskTokens, unusedActions = [] } = functionSpecs[id];
+  const { reads, writes, secrets, taskTokens, knowledge, unusedActions = [] } = functionSpecs[id];
   const actions = permission.actions.filter((action) => !unusedActions.includes(action));
   const missing = (field: string) => new Error(`Function ${id} must set "${field}" in lib/lambda/function-specs.ts.`);
   switch (permission.resource) {
@@ -72,6 +78,9 @@ function restrict(id: FunctionId, permission: FunctionPermission): FunctionPermi
     case 'EncryptionKey':
       if (taskTokens === undefined) throw missing('taskTokens');
       return [{ ...permission, actions: [taskTokens === 'encrypt' ? 'kms:Encrypt' : 'kms:Decrypt'] }];
+    case 'DomainWrite':
+      if (knowledge === undefined) throw missing('knowledge');
+      return knowledge === 'write' ? [permission] : [];
     case 'IncidentsTable': {
       // The index exposes items of every partition.
       if (permission.scope !== undefined) return reads === undefined ? [permission] : [];
@@ -167,6 +176,7 @@ export function getClusterPermissions(id: FunctionId): FunctionPermission[] {
   return [
     { actions: ['sts:AssumeRole', 'sts:SetSourceIdentity'], resource: role },
     { actions: ['secretsmanager:GetSecretValue'], resource: kubeconfigs },
+    ...(identity === 'reader' ? [redactionKeyPermission] : []),
   ];
 }
 

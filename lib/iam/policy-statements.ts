@@ -72,6 +72,8 @@ function buildConditions({ resource, viaService, partitions }: FunctionPermissio
 /** Justifications for wildcard resources. cdk-nag reports any wildcard that is not listed here. */
 const wildcardReasons: Readonly<Partial<Record<StackResource, string>>> = {
   ObjectsBucket: 'Object keys are content hashes generated at run time. Access is limited to one prefix.',
+  UploadsBucket: 'Object keys are generated at run time. The bucket holds only uploads.',
+  LlmModels: 'An inference profile routes to its model in several Regions. Access is limited to that model.',
   InvestigationMachine: 'Execution names are generated at run time. Access is limited to one state machine.',
   RemediationMachine: 'Execution names are generated at run time. Access is limited to one state machine.',
   WebSocketStage: 'API Gateway generates connection IDs at run time. Access is limited to one stage.',

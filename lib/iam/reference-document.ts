@@ -12,7 +12,7 @@ const describeResource = ({ resource, scope, viaService, partitions }: FunctionP
       : 'index' in scope
         ? `${resource}, index \`${scope.index}\``
         : 'under' in scope
-          ? `${resource}, prefix \`${scope.under}\``
+          ? `${resource}, \`${scope.under}*\``
           : 'named' in scope
             ? `${resource}, only \`${scope.named}\``
             : `${resource} executions`;
@@ -56,7 +56,8 @@ export function renderIamReference(): string {
 Each function has its own role with exactly these permissions. No action contains a wildcard. Resources are named after
 their constructs. \`Logs\` is the function's own log group, \`Secrets\` the secrets under the deployment's prefix,
 \`ReaderKubeconfigs\` (and similar) the kubeconfig secrets of that identity. Roles and kubeconfigs are granted
-only if a cluster of that kind is configured.
+only if a cluster of that kind is configured. Likewise, a deployment has either \`Collection\` (OpenSearch Serverless) or the
+\`Domain\` paths, and either Bedrock models or an API key.
 
 | role | actions | resource |
 | --- | --- | --- |

@@ -22,6 +22,8 @@ export interface FunctionSpec {
   /** The secrets that its ports may access. Cluster credentials follow from `clusterIdentity` instead. */
   readonly secrets?: 'webhooks' | 'link-key';
   readonly taskTokens?: 'encrypt' | 'decrypt';
+  /** Its access to the search index. */
+  readonly knowledge?: 'read' | 'write';
   /** IAM actions that its ports imply but its handlers never call. */
   readonly unusedActions?: readonly string[];
 }
@@ -31,6 +33,11 @@ const apiTimeoutSeconds = 25;
 
 /** Written when a user is added, and when an invited user makes their first authenticated request. */
 const userPartitions = ['users', 'owners', 'oidcSubjects', 'invitations', 'tenantAuditLog'] as const;
+
+/** All that a function with LLM access may write. Incidents, plans and approvals are in other partitions. */
+const llmPartitions = ['llmResults', 'llmBudget', 'llmHealth'] as const;
+/** Uploads are not yet redacted, so only the function that ingests them can read them. */
+const uploadConsumerActions = ['s3:GetObject', 's3:DeleteObject', 's3:ListBucket'];
 
 const specs = {
   'webhook-receiver': {
@@ -59,9 +66,23 @@ const specs = {
       'me',
       'users',
       'websocket-tickets',
+      'investigations',
+      'questions',
+      'llm-usage',
     ],
     timeoutSeconds: apiTimeoutSeconds,
-    writes: [...userPartitions, 'idempotencyKeys', 'incidents', 'settings', 'killSwitch', 'deadLetters', 'tickets'],
+    writes: [
+      ...userPartitions,
+      'idempotencyKeys',
+      'incidents',
+      'settings',
+      'killSwitch',
+      'deadLetters',
+      'tickets',
+      'fingerprints',
+      'correlationKeys',
+      'llmResults',
+    ],
     secrets: 'link-key',
   },
   'diagnosis-api': {
@@ -75,6 +96,13 @@ const specs = {
     timeoutSeconds: apiTimeoutSeconds,
     writes: [...userPartitions, 'idempotencyKeys', 'webhooks'],
     secrets: 'webhooks',
+  },
+  'knowledge-api': {
+    routes: ['knowledge'],
+    timeoutSeconds: apiTimeoutSeconds,
+    writes: [...userPartitions, 'idempotencyKeys', 'documents', 'knowledgeJobs', 'embeddingRun'],
+    knowledge: 'read',
+    unusedActions: uploadConsumerActions,
   },
   websocket: {
     steps: ['websocket-connect', 'websocket-disconnect', 'websocket-default'],
@@ -90,6 +118,7 @@ const specs = {
     steps: [
       'triage-incident',
       'diagnose-incident',
+      'apply-reasoning',
       'start-remediations',
       'close-incident',
       'escalate-incident',
@@ -108,6 +137,37 @@ const specs = {
     timeoutSeconds: 290,
     writes: ['incidents'],
     clusterIdentity: 'reader',
+  },
+  'knowledge-reader': {
+    steps: ['retrieve-knowledge'],
+    timeoutSeconds: 55,
+    writes: ['incidents'],
+    knowledge: 'read',
+  },
+  'knowledge-worker': {
+    steps: ['process-knowledge-job'],
+    timeoutSeconds: 900,
+    writes: ['documents', 'contentHashes', 'knowledgeJobs', 'embeddingRun'],
+    knowledge: 'write',
+  },
+  'llm-triage': {
+    steps: ['triage-with-llm'],
+    timeoutSeconds: 110,
+    writes: llmPartitions,
+  },
+  'llm-investigator': {
+    steps: ['investigate-with-llm'],
+    timeoutSeconds: 590,
+    writes: llmPartitions,
+    clusterIdentity: 'reader',
+    knowledge: 'read',
+    unusedActions: ['s3:PutObject'],
+  },
+  'llm-worker': {
+    steps: ['process-llm-job'],
+    timeoutSeconds: 300,
+    writes: llmPartitions,
+    knowledge: 'read',
   },
   'dry-run': {
     steps: ['dry-run-plan'],
@@ -132,14 +192,16 @@ const specs = {
   'stream-consumer': {
     steps: ['deliver-outbox', 'publish-event', 'send-hello'],
     timeoutSeconds: 60,
-    writes: ['incidents', 'sockets', 'connections'],
+    writes: ['incidents', 'sockets', 'connections', 'graph', 'knowledgeJobs'],
+    unusedActions: uploadConsumerActions,
     secrets: 'link-key',
     taskTokens: 'decrypt',
   },
   sweeper: {
     steps: ['sweep'],
     timeoutSeconds: 300,
-    writes: ['incidents', 'tickets', 'auditAnchor', 'retentionCursor'],
+    writes: ['incidents', 'tickets', 'auditAnchor', 'retentionCursor', 'graph', 'knowledgeJobs', 'llmResults'],
+    unusedActions: uploadConsumerActions,
     secrets: 'link-key',
     taskTokens: 'decrypt',
   },

@@ -1,6 +1,6 @@
 import { Annotations, Duration, RemovalPolicy, Stack } from 'aws-cdk-lib';
 import { type IRole, PolicyDocument, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
-import { Architecture, Code, Function as Lambda, LayerVersion, Runtime } from 'aws-cdk-lib/aws-lambda';
+import { Architecture, Code, Function as Lambda, LayerVersion, RecursiveLoop, Runtime } from 'aws-cdk-lib/aws-lambda';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
 import {
@@ -35,9 +35,9 @@ const needsVariable = (id: FunctionId, name: string): boolean =>
   !portSpecificVariables.has(name as EnvironmentName) ||
   getFunctionPorts(id).some((port) => environmentByPort[port]?.includes(name as EnvironmentName));
 
-/** Functions that load cluster state need more memory, and Lambda allocates CPU in proportion to it. */
+/** Functions that load cluster state or parse files need more memory, and Lambda allocates CPU in proportion to it. */
 const getMemorySize = (id: FunctionId): number =>
-  id === 'workflow' || getFunctionPorts(id).includes('clusters') ? 1024 : 512;
+  id === 'workflow' || id === 'knowledge-worker' || getFunctionPorts(id).includes('clusters') ? 1024 : 512;
 
 /** The Lambda functions of `functionSpecs`, each with its own least-privilege role and log group. */
 export class Functions extends Construct {
@@ -115,6 +115,8 @@ export class Functions extends Construct {
           value !== undefined && needsVariable(name, variable) ? [[variable, value]] : [],
         ),
       ),
+      // Each slice of a job queues the next. By default, Lambda stops such a chain after 16 invocations.
+      ...(name === 'knowledge-worker' && { recursiveLoop: RecursiveLoop.ALLOW }),
       layers: [props.layer],
       role,
       logGroup,

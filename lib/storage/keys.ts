@@ -3,6 +3,7 @@ import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { Key } from 'aws-cdk-lib/aws-kms';
 import { Secret } from 'aws-cdk-lib/aws-secretsmanager';
 import { Construct } from 'constructs';
+import { redactionSecretName } from '../../src/contracts/deployment/clusters.ts';
 import { linkSecretName } from '../../src/core/approvals/link.ts';
 
 /**
@@ -60,6 +61,24 @@ export class LinkSigningKey extends Construct {
     Validations.of(secret).acknowledge({
       id: 'AwsSolutions-SMG4',
       reason: 'Links expire within hours and cannot approve a plan without sign-in. Manual rotation takes one command.',
+    });
+  }
+}
+
+/** The secret from which the pseudonyms in cluster evidence are derived. */
+export class RedactionKey extends Construct {
+  constructor(scope: Construct, id: string, props: { prefix: string }) {
+    super(scope, id);
+    const secret = new Secret(this, 'Secret', {
+      secretName: `${props.prefix}/${redactionSecretName}`,
+      description: `${Stack.of(this).stackName}: derives the pseudonyms of credentials in evidence`,
+      generateSecretString: { passwordLength: 48, excludePunctuation: true },
+      // Stored evidence stays readable without it.
+      removalPolicy: RemovalPolicy.DESTROY,
+    });
+    Validations.of(secret).acknowledge({
+      id: 'AwsSolutions-SMG4',
+      reason: 'The key grants no access, and rotating it can invalidate the preconditions of pending plans.',
     });
   }
 }

@@ -10,6 +10,8 @@ import { registerConfigCommands } from './commands/config.ts';
 import { registerDeadLetterCommands } from './commands/dead-letters.ts';
 import { registerDiagnoseCommands } from './commands/diagnose.ts';
 import { registerIncidentCommands } from './commands/incidents.ts';
+import { registerKnowledgeCommands } from './commands/knowledge.ts';
+import { registerLlmCommands } from './commands/llm.ts';
 import { registerStartCommand } from './commands/start.ts';
 import { registerKillSwitchCommands } from './commands/stop.ts';
 import { registerTokenCommands } from './commands/tokens.ts';
@@ -39,6 +41,7 @@ export function buildProgram(): Command {
   registerWatchCommand(program);
   registerApprovalCommands(program);
   registerDiagnoseCommands(program);
+  registerKnowledgeCommands(program);
   registerAlertCommands(program);
   registerAuditCommands(program);
   registerClusterCommands(program);
@@ -47,6 +50,7 @@ export function buildProgram(): Command {
   registerTokenCommands(program);
   registerKillSwitchCommands(program);
   registerConfigCommands(program);
+  registerLlmCommands(program);
   registerCatalogCommand(program);
   registerDeadLetterCommands(program);
   return program;

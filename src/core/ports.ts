@@ -2,11 +2,15 @@ import type { SnsMessage } from '../contracts/alerts/sns.ts';
 import type { SiteConfig } from '../contracts/api/system.ts';
 import type { Json, PatchOp } from '../contracts/common/json.ts';
 import type { Instant } from '../contracts/common/time.ts';
+import type { LlmSettings } from '../contracts/config/llm.ts';
 import type { SettingName, SettingValue } from '../contracts/config/settings.ts';
 import type { ClusterIdentity } from '../contracts/deployment/clusters.ts';
 import type { SignalItem, SignalType } from '../contracts/diagnosis/signals.ts';
 import type { AuditEntry } from '../contracts/incidents/audit-log.ts';
+import type { Chunk } from '../contracts/knowledge/document.ts';
+import type { SearchFilter } from '../contracts/knowledge/search.ts';
 import type { Kind, KubeObject, ObjectRef } from '../contracts/kubernetes/core.ts';
+import type { LlmFailure, LlmMessage, LlmTier } from '../contracts/llm/call.ts';
 import type { SettingRef } from '../contracts/remediation/policy.ts';
 
 /** All I/O interfaces of the core. Ports return expected outcomes as values and throw only `MendgateError`. */
@@ -15,10 +19,17 @@ export interface Ports {
   ids: IdGenerator;
   store: Store;
   objects: ObjectStore;
+  uploads: UploadStore;
   alerts: Queue;
+  knowledgeJobs: Queue;
+  llmJobs: Queue;
   workflows: Workflows;
   clusters: Clusters;
+  llm: Llm;
   settings: Settings;
+  knowledge: KnowledgeIndex;
+  embedder: Embedder;
+  reranker: Reranker;
   secrets: Secrets;
   encryptor: Encryptor;
   site: Site;
@@ -97,9 +108,17 @@ export interface ObjectStore {
   get(sha256: string): Promise<Uint8Array | undefined>;
 }
 
+/** Temporary storage for files that are being ingested. Keys are safe file names. Entries expire after three days. */
+export interface UploadStore {
+  put(key: string, bytes: Uint8Array): Promise<void>;
+  get(key: string): Promise<Uint8Array | undefined>;
+  /** Deletes an entry permanently. Unknown keys are ignored. */
+  remove(key: string): Promise<void>;
+}
+
 /** A queue with at-least-once, unordered delivery. A message is durable once `send` resolves. */
 export interface Queue {
-  send(body: string): Promise<void>;
+  send(body: string, options?: { delaySeconds: number }): Promise<void>;
 }
 
 /** Starts, resumes and inspects state machine executions. */
@@ -129,6 +148,15 @@ export interface Clusters {
    */
   open(id: string, identity: ClusterIdentity, attribution?: Attribution): Promise<Cluster>;
 }
+/** Replaces the secrets in cluster data with pseudonyms. */
+export interface EvidenceRedactor {
+  /** Redacts an object or signal, and remembers its secrets. */
+  json<T>(value: T): T;
+  /** Redacts a log or message, including remembered secrets. */
+  text(text: string): string;
+  /** Redacts remembered secrets in a result of `json`. Call it once all objects have been seen. */
+  repeats<T>(value: T): T;
+}
 /** Options for `Cluster.list`. */
 export interface ListOptions {
   /** Allows the adapter to drop `metadata.managedFields`. */
@@ -151,6 +179,8 @@ export interface Cluster {
   readonly missingLists?: readonly { kind: Kind; namespace: string; reason: string }[];
   /** Adjusts a time for the cluster's observed clock skew, for computing the age of objects. */
   toClusterTime?(at: Instant): Instant;
+  /** Returns the key for pseudonyms. Without one, they are comparable only within one collection. */
+  getRedactionKey?(): Promise<string>;
   list(kind: Kind, namespace?: string, options?: ListOptions): Promise<KubeObject[]>;
   get(ref: ObjectRef): Promise<KubeObject | undefined>;
   /** Returns undefined if the log does not exist, for example because the container never started. */
@@ -282,4 +312,108 @@ export interface AuditTrail {
    * @throws MendgateError `Conflict` if a different entry has the same sequence number, which indicates tampering.
    */
   append(entry: AuditEntry): Promise<void>;
+}
+
+/** A request for a JSON reply. */
+export interface CompletionRequest {
+  model: string;
+  system: string;
+  messages: readonly LlmMessage[];
+  /** The JSON Schema of the reply, with an object at its root. A provider may enforce only part of it. */
+  schema: Record<string, unknown>;
+  temperature?: number | undefined;
+  maxTokens: number;
+  /** The time limit for one attempt. */
+  timeoutSeconds: number;
+  /** The time limit for all attempts and the delays between them. */
+  deadlineSeconds: number;
+  retry: LlmSettings['retry'];
+  /** Called before each retry. Returning false ends the call with this failure. */
+  beforeRetry(failed: FailedCompletion): Promise<boolean>;
+}
+/** A model's reply, not yet validated. */
+export interface Completion {
+  ok: true;
+  text: string;
+  /** Whether the reply was cut off at `maxTokens`. */
+  truncated: boolean;
+  /** Undefined if the provider does not report it. */
+  usage?: { inputTokens: number; outputTokens: number } | undefined;
+}
+/** A request that produced no reply. */
+export interface FailedCompletion {
+  ok: false;
+  failure: LlmFailure;
+  /** Whether the provider may have processed the request anyway, as after a timeout. */
+  mayBeBilled: boolean;
+}
+/** An LLM provider. Use it only through `callLlm`, which applies redaction and the budget. */
+export interface Llm {
+  /** The model of each tier. Undefined if no LLM is configured. */
+  readonly models: Readonly<Record<LlmTier, string>> | undefined;
+  /** Sends a request and retries transient errors. */
+  complete(request: CompletionRequest): Promise<Completion | FailedCompletion>;
+}
+
+/** A vector and the model that produced it. Vectors of different models are never compared. */
+export interface Embedding {
+  model: string;
+  vector: Float32Array;
+}
+/** A chunk in the search index. It has no embedding until the ingestion job has computed one. */
+export interface IndexedChunk {
+  chunk: Chunk;
+  embedding?: Embedding;
+}
+/** The candidates of each retriever, best first. Scores are BM25 for `keyword` and cosine similarity for `vector`. */
+export type SearchCandidates = Record<'keyword' | 'vector', (IndexedChunk & { score: number })[]>;
+
+/**
+ * The keyword and vector index of the knowledge base. A write may take several seconds to become visible.
+ *
+ * @throws MendgateError `Unavailable` if the index is unreachable or still starting, and `Unprocessable` for a vector of
+ * the wrong size.
+ */
+export interface KnowledgeIndex {
+  /** Adds or updates chunks by ID. A chunk that is given without an embedding keeps the one that it has. */
+  upsert(tenant: string, chunks: readonly IndexedChunk[]): Promise<void>;
+  /** Removes chunks. Unknown IDs are ignored. */
+  remove(tenant: string, chunkIds: readonly string[]): Promise<void>;
+  /** Lists chunks by document and position. `notEmbeddedWith` selects those without a vector of that model. */
+  list(
+    tenant: string,
+    query: { document?: string; notEmbeddedWith?: string; limit: number; cursor?: string },
+  ): Promise<{ items: IndexedChunk[]; cursor?: string }>;
+  /** Runs the retrievers whose input is given. `limit` applies to each. */
+  search(
+    tenant: string,
+    query: { text?: string; embedding?: Embedding; filter?: SearchFilter; limit: number; timeoutSeconds: number },
+  ): Promise<SearchCandidates>;
+}
+
+/**
+ * Computes text embeddings.
+ *
+ * @throws MendgateError `Unavailable` or `Throttled` if the call may succeed later.
+ */
+export interface Embedder {
+  /** Identifies the model. Undefined if embeddings are disabled; search then uses keywords only. */
+  readonly model: string | undefined;
+  /** Returns one unit-length vector per text, for at most 50 texts. Text beyond the model's limit is ignored. */
+  embed(
+    texts: readonly string[],
+    options: { purpose: 'query' | 'passage'; timeoutSeconds: number },
+  ): Promise<Float32Array[]>;
+}
+
+/**
+ * Scores passages against a query with a cross-encoder.
+ *
+ * @throws MendgateError `Unavailable` if the model is not ready in time.
+ */
+export interface Reranker {
+  /** Undefined if reranking is disabled. */
+  readonly model: string | undefined;
+  /** Returns one score per passage. Higher is more relevant. */
+  score(query: string, passages: readonly string[], options: { timeoutSeconds: number }): Promise<number[]>;
 }

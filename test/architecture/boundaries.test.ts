@@ -10,12 +10,14 @@ const coreFeatures = [
   'auth',
   'event-stream',
   'policy',
+  'knowledge',
   'alerts',
   'triage',
   'diagnosis/model',
   'diagnosis/analyzers',
   'diagnosis/engine',
   'planning',
+  'llm',
   'approvals',
   'notifications',
   'execution',
@@ -41,10 +43,11 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'src/runtime/local/': [contracts, 'src/core/', 'src/adapters/', 'src/asl/', 'statemachines/'],
   'src/cli/': [contracts, 'src/runtime/local/', 'package.json'],
   'functions/': ['src/core/steps/', 'src/core/routes/', 'src/runtime/aws/'],
-  // IAM conditions are derived from the table's keys and the name of the link signing key.
+  // IAM conditions are derived from the table's keys and the names of the search index and the link signing key.
   'lib/': [
     ...ports,
     'src/adapters/aws/permissions.ts',
+    'src/adapters/opensearch/mapping.ts',
     'src/core/store/keys.ts',
     'src/core/approvals/link.ts',
     'statemachines/',

@@ -3,6 +3,7 @@ import type { Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
 import { type DemoServer, signInToConsole, startDemoServer } from './demo-server.ts';
+import { startDemoServerWithLlm } from './scripted-model.ts';
 
 const browser = setUpBrowser();
 const folder = getScreenshotDir();
@@ -29,6 +30,35 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
     { name: 'resolution', path: tabPath('resolution'), ready: /Not covered by the dry run/ },
     { name: 'evidence', path: tabPath('evidence'), ready: /Evidence gaps|Stored evidence/ },
     { name: 'timeline', path: tabPath('timeline'), ready: /Approval requested/ },
+    {
+      name: 'llm',
+      path: tabPath('llm'),
+      ready: /cited by/,
+      after: (page) => page.getByText('Prompt and reply').first().click(),
+    },
+    { name: 'llm-usage', path: '/llm-usage', ready: /By model tier/ },
+    { name: 'search', path: '/knowledge/search?q=OOMKilled', ready: /best match first/ },
+    {
+      name: 'document',
+      path: '/knowledge/search?q=OOMKilled',
+      ready: /best match first/,
+      after: async (page) => {
+        await page.getByRole('tabpanel').getByRole('link').first().click();
+        await page.locator('[aria-current="location"]').waitFor();
+      },
+    },
+    { name: 'documents', path: '/knowledge/documents?type=incident', ready: /postmortems/ },
+    {
+      name: 'upload',
+      path: '/knowledge/upload',
+      ready: /Drop files here/,
+      after: (page) =>
+        page
+          .getByText(/: completed/)
+          .first()
+          .click(),
+    },
+    { name: 'known-fixes', path: '/knowledge/fixes', ready: /No fixes yet/ },
     { name: 'unknown', path: '/incidents/01KNOTHING', ready: /Incident not found/ },
     { name: 'approvals', path: '/approvals', ready: /pending for/ },
     {
@@ -81,8 +111,9 @@ async function createDeadLetter(server: DemoServer): Promise<string> {
 
 describe('every screen', () => {
   test('has no serious accessibility violations in either theme on desktop or mobile', async () => {
-    const server = await startDemoServer();
+    const server = await startDemoServerWithLlm();
     const { incident } = await server.waitForApprovalRequest();
+    await server.send('POST', `/api/v1/incidents/${incident}/questions`, { text: 'Why does it restart?' });
     const screens = listScreens(incident, await createDeadLetter(server));
     const { page } = await browser.open();
     await signInToConsole(page, server);
@@ -111,7 +142,7 @@ describe('every screen', () => {
     }
     expect(found).toEqual([]);
     console.info(`Screenshots saved to ${folder}`);
-  }, 600_000);
+  }, 900_000);
 });
 
 test('the check detects low contrast and an unlabeled button (positive control)', async () => {

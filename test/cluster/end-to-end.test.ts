@@ -1,5 +1,5 @@
 import type { V1Deployment } from '@kubernetes/client-node';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { ApprovalDetails, IncidentResponse, ListResponse } from '../../src/cli/client/api-client.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import {
@@ -81,8 +81,6 @@ beforeAll(async () => {
   // Hide the simulator's annotations, which would reveal the injected fault.
   const configDir = writeFastConfig({
     diagnosis: { ignoredAnnotations: [SIMULATOR_ANNOTATION_PREFIX, 'kwok.x-k8s.io/'] },
-    // An ineffective plan is rolled back when this deadline passes.
-    recovery: { deadlineSeconds: 60 },
   });
   server = await startServerProcess(createDataPath(), [
     '--kubeconfig',
@@ -141,6 +139,13 @@ const waitForIncidentEnd = async (namespace: string, within = 120_000): Promise<
   if (!ended) throw new Error('The incident did not end');
   return ended;
 };
+async function setVerificationDeadline(deadlineSeconds: number): Promise<void> {
+  const path = '/api/v1/settings/recovery';
+  const { version, document } = await server.get<{ version: number; document: object }>(path);
+  const response = await server.send('PUT', path, { ...document, deadlineSeconds }, { 'if-match': `"${version}"` });
+  expect(response.status).toBe(200);
+}
+
 describe('end to end on a real control plane', () => {
   test.for(cases)(
     '$fault.title: diagnoses, waits for approval, remediates and verifies',
@@ -193,6 +198,9 @@ describe('end to end on a real control plane', () => {
       { op: 'add', path: '/spec/minReadySeconds', value: 1 },
       { op: 'add', path: '/metadata/labels', value: { team: 'search' } },
     ]);
+    // Verification must not give up before the edit, however slow the machine is.
+    await setVerificationDeadline(20);
+    onTestFinished(() => setVerificationDeadline(600));
     const ended = await waitForIncidentEnd(namespace, 170_000);
     expect(ended, server.output()).toMatchObject({ status: 'escalated' });
     expect(ended.reason).toContain('rolled back');

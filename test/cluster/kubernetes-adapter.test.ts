@@ -11,6 +11,7 @@ import { loadSnapshot } from '../../src/adapters/snapshot/reader.ts';
 import { writeSnapshot } from '../../src/adapters/snapshot/writer.ts';
 import type { ClusterConfig } from '../../src/contracts/deployment/clusters.ts';
 import { Kind, type KubeObject, kinds, type ObjectRef } from '../../src/contracts/kubernetes/core.ts';
+import { createEvidenceRedactor } from '../../src/core/policy/evidence-redactor.ts';
 import type { Cluster, Clusters } from '../../src/core/ports.ts';
 import {
   type ControlPlane,
@@ -223,7 +224,10 @@ test('rejects an untrusted certificate with a hint', async () => {
 
 test('a snapshot matches the cluster and redacts secrets', async () => {
   const dir = join(controlPlane.dir, 'snapshot');
-  const written = await writeSnapshot(reader, dir, { at: '2026-01-01T00:00:00.000Z' });
+  const written = await writeSnapshot(reader, dir, {
+    redactor: createEvidenceRedactor(),
+    at: '2026-01-01T00:00:00.000Z',
+  });
   expect(written.logs).toBeGreaterThan(0);
   const { cluster, at, unreadable } = await loadSnapshot(dir);
   expect(at).toBe('2026-01-01T00:00:00.000Z');
@@ -235,7 +239,7 @@ test('a snapshot matches the cluster and redacts secrets', async () => {
   );
   for (const kind of ['Deployment', 'Service', 'ReplicaSet', 'EndpointSlice'] as const)
     expect(names(await cluster.list(kind))).toEqual(names(await reader.list(kind)));
-  expect(JSON.stringify(await cluster.get(cart))).toContain('<secret-1>');
+  expect(JSON.stringify(await cluster.get(cart))).toMatch(/secret:\d{8}/);
   expect(JSON.stringify(await cluster.list('Pod'))).not.toContain('correct-horse');
 });
 const names = (objects: KubeObject[]): unknown[] => objects.map(({ metadata }) => [metadata.namespace, metadata.name]);

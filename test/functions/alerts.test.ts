@@ -197,7 +197,18 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'alert i
 
 /** Defers port lookup until `beforeAll` has created the deployment. */
 function deferFactories(factories: () => TestDeployment['factories']) {
-  const rest = ['clock', 'settings', 'secrets', 'site', 'email', 'websockets', 'audit'] as const;
+  const rest = [
+    'clock',
+    'settings',
+    'secrets',
+    'site',
+    'email',
+    'websockets',
+    'audit',
+    'uploads',
+    'knowledgeJobs',
+    'llmJobs',
+  ] as const;
   return {
     store: () => factories().store(),
     workflows: () => factories().workflows(),

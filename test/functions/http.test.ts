@@ -161,6 +161,6 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'HTTP ha
       deployment.factories,
     )(httpEvent({ routeKey: 'GET /readyz' }));
     expect(response.statusCode).toBe(200);
-    expect(JSON.parse(response.body)).toEqual({ ok: true, dependencies: { store: 'ok' } });
+    expect(JSON.parse(response.body)).toEqual({ ok: true, dependencies: { store: 'ok', llm: 'disabled' } });
   });
 });

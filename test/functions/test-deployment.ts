@@ -70,6 +70,10 @@ export async function createTestDeployment() {
     store: () => store,
     objects: () => objects,
     alerts: () => ({ send: async (body: string) => void sent.push(body) }),
+    // Background jobs are covered by test/stack/deployed.
+    knowledgeJobs: () => ({ send: async () => {} }),
+    llmJobs: () => ({ send: async () => {} }),
+    uploads: () => ({ put: async () => {}, get: async () => undefined, remove: async () => {} }),
     workflows: () => workflows,
     settings: () => createSettingsReader(store, readLayerConfig(join(root, 'layers', 'default-config'))),
     sns: () => sns,

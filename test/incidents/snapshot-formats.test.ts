@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { writeSnapshot } from '../../src/adapters/snapshot/writer.ts';
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
+import { createEvidenceRedactor } from '../../src/core/policy/evidence-redactor.ts';
 import { diagnoseOffline } from '../../src/runtime/local/offline-diagnosis.ts';
 import { diagnoseIncident, incidentsFolder } from '../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../tools/incidents/replay.ts';
@@ -49,7 +50,7 @@ test.for([
   expect(expected.findings.length).toBeGreaterThan(0);
   const nativeSnapshot = join(await createTempDir(), 'snapshot');
   const { cluster, incident } = loadIncident(incidentsFolder, name);
-  await writeSnapshot(cluster, nativeSnapshot, { at: incident.evidence.at });
+  await writeSnapshot(cluster, nativeSnapshot, { redactor: createEvidenceRedactor(), at: incident.evidence.at });
   expect({
     mendgate: summarize(await diagnoseDirectory(nativeSnapshot)),
     supportBundle: summarize(await diagnoseFiles(supportBundle(contents))),

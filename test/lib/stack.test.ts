@@ -119,7 +119,7 @@ const isDestination = (text: string, id: string): boolean =>
 
 describe('queues', () => {
   test('every source queue has a dead-letter queue', () => {
-    expect(findResources(template, 'AWS::SQS::Queue')).toHaveLength(4);
+    expect(findResources(template, 'AWS::SQS::Queue')).toHaveLength(8);
     expect(findQueuesWithoutDlq(template)).toEqual([]);
   });
 
@@ -158,9 +158,9 @@ describe('functions', () => {
         rows.length === 0 || (rows.some(([port]) => ports.includes(port)) && !(behindGateway && name === 'SITE_URL'))
       );
     });
-    // Email is not configured in this template.
-    const withoutEmail = configured.filter((name) => name !== 'EMAIL_FROM' && name !== 'SES_CONFIGURATION_SET');
-    expect(Object.keys(Properties.Environment.Variables).toSorted()).toEqual(withoutEmail.toSorted());
+    // Email and custom model endpoints are not configured in this template.
+    const expected = configured.filter((name) => !/^EMAIL_|^SES_|_BASE_URL$/.test(name));
+    expect(Object.keys(Properties.Environment.Variables).toSorted()).toEqual(expected.toSorted());
   });
 
   test('reports functions with no bundle', () => {
@@ -405,6 +405,7 @@ describe('email', () => {
     expect(Object.values(template.Resources).filter(({ Type }) => Type.startsWith('AWS::SES::'))).toEqual([]);
     const secrets = findResources(template, 'AWS::SecretsManager::Secret').map(([, item]) => item.Properties);
     expect(secrets).toEqual([
+      expect.objectContaining({ Name: 'mendgate/redaction' }),
       expect.objectContaining({
         Name: 'mendgate/links',
         GenerateSecretString: { ExcludePunctuation: true, PasswordLength: 48 },

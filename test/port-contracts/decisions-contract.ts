@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { readLayerConfig } from '../../src/adapters/filesystem/default-config.ts';
+import { createMemoryUploadStore } from '../../src/adapters/filesystem/upload-store.ts';
 import type { User } from '../../src/contracts/auth/user.ts';
 import { toMendgateError } from '../../src/contracts/common/errors.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
@@ -197,6 +198,9 @@ export async function checkConcurrentDecisions(store: Store, numRuns: number): P
           const never = async (): Promise<never> => Promise.reject(new Error('unexpected call'));
           return deliverOutbox.run(
             {
+              uploads: createMemoryUploadStore(),
+              knowledgeJobs: { send: never },
+              llmJobs: { send: never },
               store: scheduledStore,
               clock: { now: () => beforeExpiry },
               secrets,

@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, '..', '..');
 /** Allowlist of published files. Anything else, such as sources, tests or a data directory, fails the test. */
 const shipped = [
   /^bin\/(mendgate|node24)\.js$/,
-  /^dist\/mendgate\.js$/,
+  /^dist\/(mendgate|onnx-worker)\.js$/,
   /^dist\/chunks\/[\w-]+\.js$/,
   /^dist\/(chunks\/)?[\w-]+\.js\.LEGAL\.txt$/,
   /^dist\/THIRD-PARTY-LICENSES\.txt$/,
@@ -20,8 +20,10 @@ const shipped = [
   /^dist\/console\/assets\/[\w.-]+\.(js|css|woff2)$/,
   /^dist\/console\/\.(built-from|vite\/manifest\.json)$/,
   /^layers\/default-config\/[\w-]+\.json$/,
+  /^layers\/default-config\/prompts\/[\w-]+\.md$/,
   /^statemachines\/[\w-]+\.asl\.json$/,
   /^events\/[\w-]+\/[\w-]+\.json$/,
+  /^examples\/knowledge\/[\w/-]+\.(md|html|txt|csv|json|log)$/,
   /^(README\.md|LICENSE|package\.json)$/,
 ];
 
@@ -65,8 +67,8 @@ describe('the bundle', () => {
     );
   });
 
-  test('imports only Node built-ins at run time', () => {
-    const builtin = new Set([...builtinModules, ...optional]);
+  test('imports only Node built-ins and packages with binaries at run time', () => {
+    const builtin = new Set([...builtinModules, ...optional, ...bundleOptions.external]);
     expect([...new Set(externals)].filter((path) => !path.startsWith('node:') && !builtin.has(path))).toEqual([]);
   });
 
@@ -78,7 +80,7 @@ describe('the bundle', () => {
   test('excludes tests and AWS code', () => {
     const excluded = [
       /^(test|tools|bench|lib|functions)\//,
-      /^src\/(adapters|runtime)\/aws\//,
+      /^src\/(adapters|runtime)\/aws\/(?!errors|response-limit)/,
       /^src\/adapters\/(api-gateway|cloudwatch|dynamodb|eks|kms|s3|secrets-manager|ses|sqs|step-functions)\//,
     ];
     expect(inputs.filter((path) => excluded.some((pattern) => pattern.test(path)))).toEqual([]);

@@ -56,7 +56,11 @@ const invalidRequests: Readonly<
   'invalid query parameter': (route) =>
     route.query === undefined
       ? undefined
-      : { request: withAuth(route), path: `${pathWithUnknownIds(route)}?limit=many`, codes: ['InvalidInput'] },
+      : {
+          request: withAuth(route),
+          path: `${pathWithUnknownIds(route)}?limit=many&days=many&cause=*`,
+          codes: ['InvalidInput'],
+        },
   'invalid Idempotency-Key': (route) =>
     route.idempotency === undefined || route.idempotency === 'inherent'
       ? undefined

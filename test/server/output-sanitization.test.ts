@@ -121,7 +121,7 @@ test('redacts workload secrets from API responses, emails and terminal output', 
   const before = await fetchAllRoutes(server, approvalRequest);
   for (const [path, text] of before) expectNoSecret(text, path);
   for (const path of ['/api/v1/approvals', '/api/v1/incidents/:incident']) {
-    expect(before.get(path)).toMatch(/"name":"DB_PASSWORD","value":"secret:[0-9a-f]{8}"/);
+    expect(before.get(path)).toMatch(/"name":"DB_PASSWORD","value":"secret:redacted"/);
     expect(before.get(path)).toContain(approvalRequest.planHash);
   }
   for (const entry of server.published) expectNoSecret(formatEvent(entry, proposal, 'mendgate') ?? '', entry.event);
@@ -130,7 +130,7 @@ test('redacts workload secrets from API responses, emails and terminal output', 
   expect(server.mailbox).toHaveLength(2);
   const link = /\/decide#(\S+)/.exec(server.mailbox[0]?.text ?? '')?.[1];
   const opened = await server.send('POST', '/api/v1/links/open', { body: { link } });
-  expect(opened.bytes.toString()).toMatch(/"name":"DB_PASSWORD","value":"secret:[0-9a-f]{8}"/);
+  expect(opened.bytes.toString()).toMatch(/"name":"DB_PASSWORD","value":"secret:redacted"/);
   expectNoSecret(opened.bytes.toString(), 'the approval link response');
 
   const decided = await server.decide(approvalRequest, {

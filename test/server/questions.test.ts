@@ -103,6 +103,6 @@ test('serves health and readiness checks without authentication', async () => {
   for (const path of ['/readyz', '/api/v1/health'])
     expect(await server.send('GET', path)).toMatchObject({
       status: 200,
-      body: { ok: true, dependencies: { store: 'ok' } },
+      body: { ok: true, dependencies: { store: 'ok', llm: 'disabled' } },
     });
 });

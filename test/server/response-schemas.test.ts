@@ -77,6 +77,8 @@ test('every route returns its declared response throughout an incident', async (
     await call('list-incidents', { query: '?limit=1' });
     const page = await call('get-incident', { incident });
     await call('get-incident-log', { incident });
+    await call('list-llm-calls', { incident });
+    await call('get-llm-usage');
     await call('get-incident-approvals', { incident });
     await call('list-approvals');
     await call('get-approval', { approvalRequest: name });
@@ -126,6 +128,11 @@ test('every route returns its declared response throughout an incident', async (
   await readIncident();
   await open();
 
+  await call('ask-question', { incident }, { body: { text: 'What changed?' }, status: 202 });
+  await call('list-questions', { incident });
+  await call('get-knowledge-graph');
+  await call('create-incident', {}, { body: { title: 'Slow checkout', cluster: 'demo' }, status: 202 });
+
   for (const setting of ['policy', 'workflow', 'recovery', 'diagnosis', 'guardrails', 'triage', 'emails']) {
     const { body, headers } = await call('get-setting', { name: setting });
     const edit = { body: body.document, headers: { 'if-match': String(headers.etag) } };
@@ -168,6 +175,24 @@ test('every route returns its declared response throughout an incident', async (
   await call('add-webhook', {}, { body: webhook, status: 201 });
   await call('rotate-webhook-secret', { webhook: 'dogs' });
   await call('list-webhooks');
+
+  const part = await call('upload-knowledge-part', {}, { body: 'Restart the ledger.', status: 201 });
+  const job = await call(
+    'create-knowledge-job',
+    {},
+    { body: { files: [{ path: 'a.md', parts: [part.body.id] }] }, status: 202 },
+  );
+  await call('add-knowledge-document', {}, { body: { path: 'b.md', text: 'Drain the node.' }, status: 202 });
+  await server.drain();
+  await call('list-knowledge-jobs');
+  await call('get-knowledge-job', { job: String(job.body.id) });
+  await call('search-knowledge', {}, { body: { text: 'ledger' } });
+  const [{ id: document }] = (await call('list-knowledge-documents')).body.items as [{ id: string }];
+  await call('get-knowledge-document', { document });
+  await call('list-knowledge-chunks', { document });
+  await call('remove-knowledge-document', { document }, { status: 202 });
+  await call('start-knowledge-embeddings', {}, { status: 202 });
+  await call('get-knowledge-embeddings');
 
   const uncovered = routes.map((route) => route.id).filter((id) => !covered.has(id));
   expect(uncovered, 'add a call for each of these routes').toEqual([]);

@@ -85,7 +85,10 @@ describe('CloudWatch alarms through SNS', () => {
     const [alert] = body.alerts as { id: string; contentType: string }[];
     expect(alert?.contentType).toBe('text/plain; charset=UTF-8');
     const raw = await server.send('GET', `/api/v1/incidents/${id}/alerts/${alert?.id}/raw`, { as: 'vera' });
-    expect(raw.bytes.toString()).toBe(JSON.stringify(payload));
+    expect(JSON.parse(raw.bytes.toString())).toEqual({
+      ...JSON.parse(JSON.stringify(payload)),
+      Signature: 'secret:redacted',
+    });
   });
 
   test('deduplicates replayed ALARM and OK messages', async () => {

@@ -32,6 +32,14 @@ test('no route exposes resources to an owner of another tenant', async () => {
   const scope = { cluster: 'demo', namespace: 'shop' };
   const diagnosis = await server.send('POST', '/api/v1/diagnoses', { as: 'owner', body: scope });
   const [, pod = ''] = /pod\/shop\/([\w-]+)/.exec(JSON.stringify(diagnosis.body)) ?? [];
+  const job = await server.send('POST', '/api/v1/knowledge/documents', {
+    as: 'owner',
+    body: { path: 'a.md', text: 'Restart it.' },
+  });
+  await server.drain();
+  const [document] = (await server.send('GET', '/api/v1/knowledge/documents', { as: 'owner' })).body.items as {
+    id: string;
+  }[];
   const resourceIds: Record<string, string> = {
     diagnosis: String(diagnosis.body.id),
     ...scope,
@@ -41,6 +49,8 @@ test('no route exposes resources to an owner of another tenant', async () => {
     approvalRequest: formatApprovalName(approvalRequest),
     proposal: `${approvalRequest.incident}.${approvalRequest.proposal}`,
     deadLetter: deadLetter?.id ?? '',
+    job: String(job.body.id),
+    document: document?.id ?? '',
     user: 'ada',
     webhook: 'alertmanager',
     token: String(created.body.id),
@@ -54,6 +64,7 @@ test('no route exposes resources to an owner of another tenant', async () => {
       verdict: 'approved',
       approvalRequests: [{ approvalRequest: formatApprovalName(approvalRequest), planHash: approvalRequest.planHash }],
     },
+    'ask-question': { text: 'why?' },
     'answer-question': { message: 'because' },
     'select-alternative': { action: 'workload.roll-back', planHash: '0'.repeat(64) },
     'update-user': { roles: [] },
@@ -78,6 +89,8 @@ test('no route exposes resources to an owner of another tenant', async () => {
   expect(server.rowCounts()).toEqual(before);
   const foreign = { headers: { authorization: `Bearer ${token}` }, body: scope };
   expect((await server.send('POST', '/api/v1/diagnoses', foreign)).status, 'cluster of another tenant').toBe(404);
+  const foreignAlert = { ...foreign, body: { ...scope, title: 'Cart is down' } };
+  expect((await server.send('POST', '/api/v1/incidents', foreignAlert)).status, 'cluster of another tenant').toBe(404);
 
   const lists = allRoutes.filter(
     ({ method, auth, path }) => method === 'GET' && auth === 'user' && !path.includes(':'),

@@ -10,6 +10,7 @@ import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { formatApprovalName, listPendingApprovals } from '../../src/core/approvals/requests.ts';
 import { buildWebhookHeaders } from '../../src/core/auth/webhooks.ts';
+import { listSolutions } from '../../src/core/knowledge/graph.ts';
 import type { Cluster, EmailMessage, Ports, Secrets, Store } from '../../src/core/ports.ts';
 import type { ApiRequest, ApiResponse } from '../../src/core/routes/handler.ts';
 import { routeGroups } from '../../src/core/routes/registry.ts';
@@ -72,6 +73,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   demo.seed(config.scenario);
   now = addSeconds(now, 60);
   const alertBody = new TextEncoder().encode(JSON.stringify(demo.buildAlert(config.scenario, now)));
+  const alertCount = (JSON.parse(new TextDecoder().decode(alertBody)) as { alerts: object[] }).alerts.length;
   const { config: defaultConfig } = readDefaultConfig(config.defaultConfig, config.defaultConfig);
   const tokens: string[] = [];
   const violations = new Set<string>();
@@ -174,6 +176,9 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const submitDecision = async () => {
     const [approvalRequest] = await listPendingApprovals(store, defaultTenant);
     if (approvalRequest === undefined || config.decision === 'none') return;
+    // A rejection closes the incident at once. An alert that a crash has left in the queue was not investigated, so it
+    // would correctly open a second incident, which this simulation does not model.
+    if (config.decision === 'rejected' && ((await getCurrentIncident())?.alerts ?? 0) < alertCount) return;
     await callRoute('submit-decision', {
       params: { approvalRequest: formatApprovalName(approvalRequest) },
       headers: { 'content-type': 'application/json' },
@@ -349,6 +354,8 @@ async function checkAtEnd(
   if (writes !== expected.writes) violations.add(`the cluster received ${writes} patches, expected ${expected.writes}`);
   if (incident.status !== expected.status)
     violations.add(`the incident ended ${incident.status} (${incident.reason}), expected ${expected.status}`);
+  const uses = (await listSolutions(store, defaultTenant)).reduce((sum, solution) => sum + solution.uses, 0);
+  if (uses !== Math.min(1, expected.writes)) violations.add(`the knowledge graph counts ${uses} uses of the fix`);
   const closings = log.filter((entry) => entry.event === 'remediation_closed').length;
   if (closings !== 1) violations.add(`the remediation was closed ${closings} times`);
 }

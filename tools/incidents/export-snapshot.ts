@@ -1,10 +1,12 @@
 // Usage: node tools/incidents/export-snapshot.ts NUMBER DIR
 // Exports a recorded incident for `mendgate diagnose --snapshot DIR`.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { writeSnapshot } from '../../src/adapters/snapshot/writer.ts';
 import { listRequiredLogs } from '../../src/core/diagnosis/engine/collect/collect.ts';
+import { createEvidenceRedactor } from '../../src/core/policy/evidence-redactor.ts';
 import { collectionSettings, incidentsFolder, listRecordedIncidents } from './dataset.ts';
 import { loadIncident } from './replay.ts';
 
@@ -14,6 +16,7 @@ if (name === undefined) throw new Error(`Recorded incident ${number} not found`)
 const { incident, cluster, signals } = loadIncident(incidentsFolder, name);
 const { at, application: source } = incident.evidence;
 await writeSnapshot(cluster, dir, {
+  redactor: createEvidenceRedactor(),
   at,
   selectLogs: (listed) => listRequiredLogs({ cluster: listed, source, at, scope: {}, settings: collectionSettings }),
 });

@@ -1,4 +1,4 @@
-// Usage: node tools/stack/up.ts [--dir DIR]
+// Usage: node tools/stack/up.ts [--dir DIR] [--opensearch URL] [--models URL]
 // Starts the MiniStack AWS emulator in the background and prints shell exports for it. Stop it with down.ts.
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, mkdtempSync, openSync, writeFileSync } from 'node:fs';
@@ -31,9 +31,15 @@ export const account = '000000000000';
 export async function startMiniStack({
   dir,
   detached = false,
+  opensearch,
+  models,
 }: {
   dir?: string;
   detached?: boolean;
+  /** The URL of the OpenSearch that serves Serverless collections. */
+  opensearch?: string;
+  /** The base URL of the OpenAI-compatible API that serves Bedrock calls. */
+  models?: string;
 } = {}): Promise<Stack> {
   const directory = dir === undefined ? mkdtempSync(join(tmpdir(), 'mendgate-stack-')) : resolve(dir);
   mkdirSync(join(directory, 'tmp'), { recursive: true, mode: 0o700 });
@@ -62,6 +68,8 @@ export async function startMiniStack({
       MINISTACK_REGION: region,
       STATE_DIR: join(directory, 'state'),
       S3_DATA_DIR: join(directory, 's3'),
+      MENDGATE_OPENSEARCH_URL: opensearch,
+      MENDGATE_MODELS_URL: models,
       ...(detached ? {} : { MENDGATE_STACK_OWNED: '1' }),
     },
   });
@@ -99,8 +107,10 @@ export async function startMiniStack({
 }
 
 if (import.meta.main) {
-  const { values } = parseArgs({ options: { dir: { type: 'string', default: '.stack' } } });
-  const stack = await startMiniStack({ dir: values.dir, detached: true });
+  const { values } = parseArgs({
+    options: { dir: { type: 'string', default: '.stack' }, opensearch: { type: 'string' }, models: { type: 'string' } },
+  });
+  const stack = await startMiniStack({ ...values, detached: true });
   process.stderr.write(`MiniStack started on ${stack.endpoint} in ${stack.readyMs} ms\n`);
   for (const [name, value] of Object.entries(stack.environment)) process.stdout.write(`export ${name}=${value}\n`);
 }

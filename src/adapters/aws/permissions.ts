@@ -24,8 +24,22 @@ export type ResourceName =
   | 'EncryptionKey'
   | 'WebSocketStage'
   | 'AuditTable'
+  | 'UploadsBucket'
+  | 'KnowledgeQueue'
+  | 'LlmQueue'
+  | OptionalResourceName;
+
+/** The resources that exist only in some deployments. */
+export type OptionalResourceName =
   | 'EmailIdentity'
-  | 'EmailConfiguration';
+  | 'EmailConfiguration'
+  | 'Collection'
+  | 'DomainSearch'
+  | 'DomainWrite'
+  | 'LlmModels'
+  | 'LlmApiKey'
+  | 'EmbeddingModel'
+  | 'EmbeddingApiKey';
 
 /** Append only. No function reads the audit table, and its resource policy denies updates and deletes. */
 const auditPermissions: readonly IamPermission[] = [{ actions: ['dynamodb:PutItem'], resource: 'AuditTable' }];
@@ -97,6 +111,15 @@ export const workflowPermissions: readonly IamPermission[] = (
   { actions: ['states:DescribeExecution'], resource, executions: true },
 ]);
 
+/** The permissions for the search index in the data access policy of a Serverless collection. */
+export const collectionDataActions = {
+  read: ['aoss:ReadDocument'],
+  write: ['aoss:ReadDocument', 'aoss:WriteDocument', 'aoss:CreateIndex', 'aoss:DescribeIndex', 'aoss:UpdateIndex'],
+} as const;
+
+/** The secrets that hold the API keys of providers other than Bedrock. */
+export const modelSecretNames = { llm: 'llm-api-key', embedding: 'embedding-api-key' } as const;
+
 /**
  * The IAM permissions that each port requires. Cluster access uses Kubernetes RBAC instead (see
  * `../kubernetes/permissions.ts`). Settings are read from the store and from the Lambda layer.
@@ -119,6 +142,27 @@ export const portPermissions: Readonly<Record<PortName, readonly IamPermission[]
   email: emailPermissions,
   // Uses only public HTTPS endpoints.
   sns: [],
+  uploads: [
+    { actions: ['s3:GetObject', 's3:PutObject', 's3:DeleteObject'], resource: 'UploadsBucket', prefix: '' },
+    { actions: ['s3:ListBucket'], resource: 'UploadsBucket' },
+  ],
+  knowledgeJobs: [{ actions: ['sqs:SendMessage'], resource: 'KnowledgeQueue' }],
+  llmJobs: [{ actions: ['sqs:SendMessage'], resource: 'LlmQueue' }],
+  knowledge: [
+    { actions: ['aoss:APIAccessAll'], resource: 'Collection' },
+    { actions: ['es:ESHttpPost'], resource: 'DomainSearch' },
+    { actions: ['es:ESHttpGet', 'es:ESHttpPost', 'es:ESHttpPut'], resource: 'DomainWrite' },
+  ],
+  embedder: [
+    { actions: ['bedrock:InvokeModel'], resource: 'EmbeddingModel' },
+    { actions: ['secretsmanager:GetSecretValue'], resource: 'EmbeddingApiKey' },
+  ],
+  reranker: [],
+  // Converse has no IAM action of its own.
+  llm: [
+    { actions: ['bedrock:InvokeModel'], resource: 'LlmModels' },
+    { actions: ['secretsmanager:GetSecretValue'], resource: 'LlmApiKey' },
+  ],
 };
 
 /**

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { type DefaultConfig, SettingName, settingSchemas } from '../../contracts/config/settings.ts';
+import { LlmTask } from '../../contracts/llm/call.ts';
 
 /**
  * Reads the default configuration from a Lambda layer. There is no fallback, because a layer contains every file.
@@ -15,6 +16,7 @@ export function readLayerConfig(folder: string): DefaultConfig {
 }
 
 function readLayerDocument(folder: string, name: SettingName): unknown {
+  if (name === 'prompts') return readPrompts(folder, folder);
   const path = join(folder, `${name}.json`);
   let value: unknown;
   try {
@@ -42,6 +44,10 @@ export function readDefaultConfig(folder: string, fallback: string): { config: D
   const defaulted: string[] = [];
   const config: { [name: string]: unknown } = {};
   for (const name of SettingName.options) {
+    if (name === 'prompts') {
+      config[name] = readPrompts(folder, fallback);
+      continue;
+    }
     const override = readOptionalFile(join(folder, `${name}.json`));
     if (override === undefined) defaulted.push(name);
     const text = override ?? readOptionalFile(join(fallback, `${name}.json`));
@@ -55,6 +61,19 @@ export function readDefaultConfig(folder: string, fallback: string): { config: D
   }
   // Each document was validated against its own schema.
   return { config: config as DefaultConfig, defaulted };
+}
+
+/** Prompts are one Markdown file per task, because long text is hard to edit in JSON. */
+function readPrompts(folder: string, fallback: string): unknown {
+  const entries = LlmTask.options.map((task) => {
+    const file = join('prompts', `${task}.md`);
+    const text = readOptionalFile(join(folder, file)) ?? readOptionalFile(join(fallback, file));
+    const prompt = settingSchemas.prompts.valueType.safeParse(text);
+    if (prompt.success) return [task, prompt.data];
+    const problem = text === undefined ? 'the file is missing' : prompt.error.issues[0]?.message;
+    throw new MendgateError('Unprocessable', `${file}: ${problem}`, `Correct the file in ${folder}.`);
+  });
+  return Object.fromEntries(entries);
 }
 
 function readOptionalFile(path: string): string | undefined {

@@ -12,6 +12,7 @@ export const getDataLayout = (path: string) => ({
   ownerToken: join(path, 'owner.token'),
   encryptionKey: join(path, 'encryption.key'),
   database: join(path, 'mendgate.db'),
+  knowledge: join(path, 'knowledge.db'),
   secrets: join(path, 'secrets'),
 });
 /** The paths of the files in a data directory. */

@@ -7,10 +7,9 @@ import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
 import { highVolumeKinds, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
-import type { Cluster } from '../../core/ports.ts';
+import type { Cluster, EvidenceRedactor } from '../../core/ports.ts';
 import { getApiVersion, getListFileName } from './kinds.ts';
 import { beginSnapshot, finishSnapshot, MANIFEST_FILE, type SnapshotManifest } from './manifest.ts';
-import { createSnapshotRedactor } from './redaction.ts';
 import { signalFiles } from './signals.ts';
 
 /** The objects of one kind and the namespaces in which they were listed. */
@@ -66,6 +65,7 @@ export interface SnapshotProgress {
 interface SnapshotOptions {
   namespaces?: readonly string[];
   at: Instant;
+  redactor: EvidenceRedactor;
   onProgress?: (progress: SnapshotProgress) => void;
   /** Selects additional logs to include. Calls to `list` are served from memory. */
   selectLogs?: (cluster: Pick<Cluster, 'list' | 'get' | 'logs'>) => Promise<readonly LogRef[]>;
@@ -84,6 +84,7 @@ export async function writeSnapshot(
   dir: string,
   options: SnapshotOptions,
 ): Promise<{ objects: number; logs: number; unreadable: EvidenceGap[] }> {
+  const { redactor } = options;
   const namespaceFilter = options.namespaces?.filter(isSafeName);
   const { run } = await beginSnapshot(dir, namespaceFilter);
   const manifest: SnapshotManifest = {
@@ -99,7 +100,7 @@ export async function writeSnapshot(
     } catch (error) {
       const failure = toMendgateError(error);
       if (failure.code === 'Internal') throw failure;
-      manifest.unreadable.push({ source, reason: failure.message });
+      manifest.unreadable.push({ source, reason: redactor.text(failure.message) });
       return undefined;
     }
   };
@@ -109,10 +110,10 @@ export async function writeSnapshot(
     options.onProgress?.({ phase: 'lists', done: listed, total: Kind.options.length });
   });
 
-  const redactor = createSnapshotRedactor(run);
   const folders = new Set<string>();
   // Collect all secrets before writing, so that a password from one Pod is redacted in every log.
-  for (const kind of Kind.options) for (const object of lists.get(kind)?.objects ?? []) redactor.learn(object);
+  for (const listing of Kind.options.flatMap((kind) => lists.get(kind) ?? []))
+    listing.objects = redactor.json(listing.objects);
   const namespaces = namespaceFilter ?? listNamespaces([...lists.values()].flatMap(({ objects }) => objects));
   let objects = 0;
   for (const kind of Kind.options) {
@@ -140,7 +141,7 @@ export async function writeSnapshot(
   /** Writes one object per line, so that snapshots are easy to diff. */
   async function writeList(folder: string, kind: Kind, items: readonly KubeObject[]): Promise<void> {
     objects += items.length;
-    const rows = items.map((item) => JSON.stringify(redactor.object(item))).join(',\n');
+    const rows = items.map((item) => JSON.stringify(redactor.repeats(item))).join(',\n');
     const head = `{"apiVersion":"${getApiVersion(kind)}","kind":"${kind}List","items":[`;
     await writeAtomically(join(folder, getListFileName(kind)), `${head}\n${rows}\n]}\n`);
   }
@@ -207,7 +208,7 @@ export async function writeSnapshot(
     const found = await attempt(formatQuery({ verb: 'signals', of: signal }), async () => ({
       items: await cluster.signals?.read(signal, { at: options.at, budget: SIGNAL_BUDGET }),
     }));
-    const rows = found?.items?.map((item) => JSON.stringify(redactor.signal(item))).join(',\n');
+    const rows = found?.items?.map((item) => JSON.stringify(redactor.repeats(redactor.json(item)))).join(',\n');
     if (rows !== undefined)
       await writeAtomically(signalFiles[signal], signal === 'calls' ? `{"edges": [\n${rows}\n]}\n` : `[\n${rows}\n]\n`);
   }

@@ -23,14 +23,33 @@ export interface Database {
 const APPLICATION_ID = 0x4d454e44;
 const BUSY_TIMEOUT_MS = 2_000;
 
+interface OpenOptions {
+  /** The path of a SQLite extension to load. */
+  extension?: string;
+  /** The check reads the whole file, which takes too long for a large one. */
+  skipIntegrityCheck?: boolean;
+}
+
 /** Opens or creates the database at `path`, which may be `:memory:`, and applies pending migrations. */
-export function openDatabase(path: string, steps: readonly string[] = migrations): Database {
+export function openDatabase(
+  path: string,
+  steps: readonly string[] = migrations,
+  { extension, skipIntegrityCheck }: OpenOptions = {},
+): Database {
   let sqlite: DatabaseSync | undefined;
   try {
     // SQLite would create a world-readable file.
     if (path !== ':memory:') closeSync(openSync(path, 'a', 0o600));
-    sqlite = new DatabaseSync(path, { timeout: BUSY_TIMEOUT_MS, enableForeignKeyConstraints: true });
-    verifyDatabase(sqlite, path);
+    sqlite = new DatabaseSync(path, {
+      timeout: BUSY_TIMEOUT_MS,
+      enableForeignKeyConstraints: true,
+      allowExtension: extension !== undefined,
+    });
+    if (extension !== undefined) {
+      sqlite.loadExtension(extension);
+      sqlite.enableLoadExtension(false);
+    }
+    verifyDatabase(sqlite, path, skipIntegrityCheck);
     sqlite.exec('PRAGMA journal_mode = WAL');
     // WAL prevents corruption, but only FULL preserves the latest commits after a power failure.
     sqlite.exec('PRAGMA synchronous = FULL');
@@ -74,7 +93,7 @@ export function openDatabaseReadOnly(path: string): Database {
   }
 }
 
-function verifyDatabase(sqlite: DatabaseSync, path: string): void {
+function verifyDatabase(sqlite: DatabaseSync, path: string, skipIntegrityCheck = false): void {
   const applicationId = getNumber(sqlite.prepare('PRAGMA application_id').get(), 'application_id');
   const tables = getNumber(sqlite.prepare('SELECT count(*) AS n FROM sqlite_schema').get(), 'n');
   if (applicationId !== APPLICATION_ID && (applicationId !== 0 || tables > 0)) {
@@ -84,6 +103,7 @@ function verifyDatabase(sqlite: DatabaseSync, path: string): void {
       'This is not a Mendgate data directory. Use another directory, or move the file.',
     );
   }
+  if (skipIntegrityCheck) return;
   // Detect corrupt pages at startup instead of during an incident.
   const check = sqlite.prepare('PRAGMA quick_check(1)').get();
   if (check?.quick_check !== 'ok') {

@@ -84,14 +84,14 @@ export function createSqliteQueue(
   const { moveToDeadLetters, ...deadLetterQueue } = createDeadLetterQueue(db, clock, name);
   const insert = createGroupCommit(
     db,
-    (body: string) => {
+    ({ body, delaySeconds }: { body: string; delaySeconds: number }) => {
       const now = clock.now();
       db.run(
         'INSERT INTO messages (queue, body, receive_count, sent_at, visible_at) VALUES (?, ?, 0, ?, ?)',
         name,
         body,
         now,
-        now,
+        addSeconds(now, delaySeconds),
       );
     },
     scheduleFlush,
@@ -106,7 +106,7 @@ export function createSqliteQueue(
 
   return {
     ...deadLetterQueue,
-    send: insert,
+    send: (body, options) => insert({ body, delaySeconds: options?.delaySeconds ?? 0 }),
     nextVisible: getNextVisibleAt,
     hasVisibleMessages(now) {
       const first = getNextVisibleAt();

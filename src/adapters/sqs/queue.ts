@@ -13,14 +13,22 @@ export function createSqsQueue(options: {
   client: SQSClient;
   url: string;
   tenant: string;
-  objects: Pick<ObjectStore, 'put'>;
+  /** Stores bodies that SQS would reject. Not needed for messages that contain only IDs. */
+  objects?: Pick<ObjectStore, 'put'>;
 }): Queue {
   const { client, url, tenant, objects } = options;
   return {
-    async send(body) {
-      const message = await encodeSqsMessage(body, objects);
+    async send(body, delivery) {
+      const message = objects === undefined ? body : await encodeSqsMessage(body, objects);
       try {
-        await client.send(new SendMessageCommand({ QueueUrl: url, MessageBody: message, MessageGroupId: tenant }));
+        await client.send(
+          new SendMessageCommand({
+            QueueUrl: url,
+            MessageBody: message,
+            MessageGroupId: tenant,
+            DelaySeconds: delivery?.delaySeconds,
+          }),
+        );
       } catch (error) {
         throw mapAwsError(error, `queue ${url.split('/').at(-1)}`);
       }

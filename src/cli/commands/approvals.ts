@@ -133,7 +133,7 @@ function registerDecisionCommand(parent: Command, name: string, verdict: Verdict
 
 function formatRequest(request: ApprovalDetails, commandPrefix: string): string {
   return [
-    formatPlan(request.plan, request.dryRun, request.policy),
+    formatPlan(request.plan, request.dryRun, request.policy, request.citations),
     formatAlternatives(request, commandPrefix),
     formatQuestion(request),
   ].join('\n');

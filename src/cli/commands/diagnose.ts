@@ -21,7 +21,7 @@ import {
   printLine,
   printStderr,
 } from '../output/terminal.ts';
-import { createSession } from '../session.ts';
+import { createSession, type Session } from '../session.ts';
 
 interface DiagnoseOptions extends PrometheusOptions {
   snapshot?: string;
@@ -30,6 +30,7 @@ interface DiagnoseOptions extends PrometheusOptions {
   namespace?: string;
   object?: string;
   defaultConfig?: string;
+  llm?: boolean;
   timing?: boolean;
   verbose?: boolean;
 }
@@ -42,7 +43,11 @@ export function registerDiagnoseCommands(program: Command): void {
       .description('Diagnose a cluster or snapshot (read-only)')
       .addHelpText(
         'after',
-        formatExamples('diagnose --context prod -n shop', 'diagnose --snapshot ./dump --format json'),
+        formatExamples(
+          'diagnose --context prod -n shop',
+          'diagnose --snapshot ./dump --format json',
+          'diagnose --context prod -n shop --llm',
+        ),
       )
       .option('--timing', 'Print elapsed time and peak memory to stderr'),
   ).action(async (options: DiagnoseOptions, command: Command) => {
@@ -50,6 +55,7 @@ export function registerDiagnoseCommands(program: Command): void {
     const startedAt = performance.now();
     const { diagnosis, at } = await diagnoseOffline(resolveSource(options), parseScope(options), {
       plans: false,
+      ...(options.llm && buildLlmOptions(session)),
       ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
     });
     if (options.timing) {
@@ -72,12 +78,17 @@ export function registerDiagnoseCommands(program: Command): void {
       .description('Preview remediation plans and policy decisions (read-only)')
       .addHelpText(
         'after',
-        formatExamples('plan --context prod -n shop --object Deployment/cart', 'plan --snapshot ./dump'),
+        formatExamples(
+          'plan --context prod -n shop --object Deployment/cart',
+          'plan --snapshot ./dump',
+          'plan --snapshot ./dump --llm',
+        ),
       ),
   ).action(async (options: DiagnoseOptions, command: Command) => {
     const session = createSession(command);
     const { diagnosis, plans, unplanned, at } = await diagnoseOffline(resolveSource(options), parseScope(options), {
       plans: true,
+      ...(options.llm && buildLlmOptions(session)),
       ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
     });
     if (session.format === 'json') printJson({ diagnosis, plans, unplanned });
@@ -114,12 +125,26 @@ export function registerDiagnoseCommands(program: Command): void {
         options.namespace,
         bar.show,
       ).finally(bar.end);
+      printStderr(
+        'Warning: the snapshot contains configuration and logs. Recognized credentials were replaced, but others and personal data may remain. Review it before you share it.',
+      );
       if (session.format === 'json') return printJson(written);
       printLine(`Wrote ${written.objects} objects and ${written.logs} logs to ${dir}.`);
       for (const gap of written.unreadable) printLine(`  Could not read ${gap.source}: ${gap.reason}`);
     },
   );
 }
+
+/** The knowledge base is opened only if the model searches it. */
+const buildLlmOptions = (session: Session) => ({
+  llmEnv: process.env,
+  async search(text: string) {
+    const { withKnowledge } = await import('../client/knowledge.ts');
+    return withKnowledge(session, 'read', (client) =>
+      client.call('search-knowledge', { body: { text, profile: 'planning' } }),
+    );
+  },
+});
 
 const addDiagnosisOptions = (command: Command): Command =>
   addPrometheusOptions(command)
@@ -132,6 +157,7 @@ const addDiagnosisOptions = (command: Command): Command =>
     .option('-n, --namespace <namespace>', 'Diagnose only this namespace')
     .option('--object <kind/name>', 'Diagnose only this resource')
     .option('--default-config <dir>', 'Directory that overrides the default configuration')
+    .option('--llm', 'Also investigate with the model in LLM_MODEL (sends it redacted evidence and documents)')
     .option('--verbose', 'Show all evidence with full resource names');
 
 /** Returns the first path in `KUBECONFIG`, or `~/.kube/config`. */

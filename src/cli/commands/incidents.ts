@@ -1,18 +1,26 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
+import type { CreateIncidentRequest, CreateIncidentResponse } from '../../contracts/api/incidents.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Question, QuestionList } from '../../contracts/llm/reasoning.ts';
 import type { IncidentResponse, ListResponse } from '../client/api-client.ts';
 import { findIncident } from '../client/lookup.ts';
 import { formatExamples } from '../options.ts';
 import { formatIncident } from '../output/incident.ts';
+import { formatCitedText } from '../output/reasoning.ts';
 import { colorize, printJson, printLine, printTable, statusStyle } from '../output/terminal.ts';
 import { formatAge } from '../output/time.ts';
 import { createSession } from '../session.ts';
 
-/** Registers `incidents list` and `incidents show`. */
+const pollIntervalMs = 500;
+const maxWaitMinutes = 20;
+
+/** Registers the `incidents` commands. */
 export function registerIncidentCommands(program: Command): void {
   const incidents = program
     .command('incidents')
-    .description('List and inspect incidents')
+    .description('List, inspect and create incidents, and ask questions about them')
     .addHelpText('after', formatExamples('incidents', 'incidents show 01KJM6Q8Z3T4'));
   incidents
     .command('list', { isDefault: true })
@@ -52,4 +60,73 @@ export function registerIncidentCommands(program: Command): void {
       if (session.format === 'json') return printJson(details);
       printLine(formatIncident(details, session.commandPrefix));
     });
+
+  incidents
+    .command('create <title>')
+    .description('Triage an alert and plan a fix. The approval policy applies as for any other alert')
+    .addHelpText(
+      'after',
+      formatExamples('incidents create "Checkout is slow" --cluster prod --namespace shop --workload checkout'),
+    )
+    .requiredOption('--cluster <id>', 'Cluster to investigate')
+    .option('-n, --namespace <name>', 'Namespace of the problem')
+    .option('--workload <name>', 'Affected workload')
+    .option('--severity <level>', 'low, medium, high or critical')
+    .option('--description <text>', 'What you observed')
+    .option('--no-wait', 'Print the incident ID without waiting for the result')
+    .action(createIncident);
+
+  incidents
+    .command('ask <id> <question>')
+    .description('Ask the LLM about an incident. The answer cites evidence and documents')
+    .addHelpText('after', formatExamples('incidents ask 01KJM6Q8Z3T4 "Has this happened before?"'))
+    .action(askQuestion);
+}
+
+async function createIncident(
+  title: string,
+  { wait, ...alert }: Omit<CreateIncidentRequest, 'title'> & { wait: boolean },
+  command: Command,
+): Promise<void> {
+  const session = createSession(command);
+  const client = session.client();
+  const { body } = await client.send<CreateIncidentResponse>('POST', '/api/v1/incidents', { title, ...alert });
+  if (session.format !== 'json')
+    printLine(`${body.opened ? 'Opened' : 'Added the alert to'} incident ${body.incident}.`);
+  if (!wait) return session.format === 'json' ? printJson(body) : undefined;
+  const details = await poll(async () => {
+    const current = await client.get<IncidentResponse>(`/api/v1/incidents/${body.incident}`);
+    return current.incident.status === 'open' ? undefined : current;
+  });
+  if (session.format === 'json') return printJson(details);
+  printLine(`\n${formatIncident(details, session.commandPrefix)}`);
+}
+
+async function askQuestion(id: string, text: string, _options: object, command: Command): Promise<void> {
+  const session = createSession(command);
+  const client = session.client();
+  const path = `/api/v1/incidents/${(await findIncident(client, id)).id}/questions`;
+  const { body: asked } = await client.send<Question>('POST', path, { text });
+  const question = await poll(async () =>
+    (await client.get<QuestionList>(path)).items.find((item) => item.id === asked.id && item.status !== 'pending'),
+  );
+  if (question.answer === undefined)
+    throw new MendgateError('Unavailable', 'the question was not answered', question.failure ?? 'Ask it again.');
+  if (session.format === 'json') return printJson(question);
+  printLine(formatCitedText('Answer', question.answer).join('\n'));
+}
+
+/** Calls `read` until it returns a value. */
+async function poll<T>(read: () => Promise<T | undefined>): Promise<T> {
+  const deadline = Date.now() + maxWaitMinutes * 60_000;
+  while (Date.now() < deadline) {
+    const value = await read();
+    if (value !== undefined) return value;
+    await sleep(pollIntervalMs);
+  }
+  throw new MendgateError(
+    'Unavailable',
+    `there is no result after ${maxWaitMinutes} minutes`,
+    'The server continues the work. Check the incident later.',
+  );
 }

@@ -1,13 +1,14 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { ClusterConfig } from '../../contracts/deployment/clusters.ts';
+import type { SearchModelOptions } from '../../runtime/local/knowledge.ts';
 import { startServer } from '../../runtime/local/start.ts';
 import { addPrometheusOptions, formatExamples, type PrometheusOptions, parsePrometheusOptions } from '../options.ts';
 import { printLine, printStderr } from '../output/terminal.ts';
 import { createSession } from '../session.ts';
 import { defaultKubeconfig } from './diagnose.ts';
 
-interface StartOptions extends PrometheusOptions {
+interface StartOptions extends SearchModelOptions, PrometheusOptions {
   port: string;
   demo?: boolean;
   demoReset?: boolean;
@@ -30,6 +31,7 @@ export function registerStartCommand(program: Command): void {
       'after',
       formatExamples(
         'start --demo',
+        'start --embeddings openai --embedding-url http://localhost:11434/v1 --embedding-model all-minilm',
         'start --context prod-reader --dry-run-context prod-dry-run --executor-context prod-executor',
       ),
     )
@@ -41,6 +43,26 @@ export function registerStartCommand(program: Command): void {
     .option('--dry-run-context <name>', 'Kubeconfig context for dry runs')
     .option('--executor-context <name>', 'Kubeconfig context for executing approved plans')
     .option('--cluster <name>', 'Cluster name used in alerts (default: the context name)')
+    .addOption(
+      new Option('--embeddings <provider>', 'Embeddings for knowledge search: local, bedrock, openai or off')
+        .default('local')
+        .env('MENDGATE_EMBEDDINGS'),
+    )
+    .addOption(
+      new Option('--embedding-model <name>', 'Embedding model; a local one is a Hugging Face name or a folder').env(
+        'MENDGATE_EMBEDDING_MODEL',
+      ),
+    )
+    .addOption(
+      new Option('--embedding-url <url>', 'OpenAI-compatible base URL (key: MENDGATE_EMBEDDING_API_KEY)').env(
+        'MENDGATE_EMBEDDING_URL',
+      ),
+    )
+    .addOption(
+      new Option('--rerank-model <name>', 'Local cross-encoder that reranks search results, by name or folder').env(
+        'MENDGATE_RERANK_MODEL',
+      ),
+    )
     .option('--default-config <dir>', 'Directory that overrides the default configuration')
     .option(
       '--smtp <url>',
@@ -57,6 +79,7 @@ export function registerStartCommand(program: Command): void {
         data: session.data,
         port: parsePort(options.port),
         demo,
+        search: options,
         demoReset: options.demoReset ?? false,
         ...(cluster && { cluster }),
         ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
@@ -64,6 +87,7 @@ export function registerStartCommand(program: Command): void {
         ...(options.emailFrom !== undefined && { emailFrom: options.emailFrom }),
         ...(process.env.MENDGATE_SMTP_PASSWORD !== undefined && { smtpPassword: process.env.MENDGATE_SMTP_PASSWORD }),
         ...(options.url !== undefined && { url: options.url }),
+        llmEnv: process.env,
         command: commandPrefix,
         print: printLine,
         onError: (context, error) =>
@@ -76,6 +100,7 @@ export function registerStartCommand(program: Command): void {
       );
       if (options.url?.startsWith('http:'))
         printStderr('  Warning: --url does not use HTTPS, so sessions and tokens are sent unencrypted.');
+      printLine(`  LLM       ${server.models.join(', ') || 'none (to add one, see docs/guides/connect-llm.md)'}`);
       if (demo) printLine('  cluster   demo (simulated; no real resources are changed)');
       if (cluster?.kind === 'kubeconfig')
         printLine(

@@ -2,6 +2,7 @@ import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { OfflineDiagnosis } from '../../runtime/local/offline-diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained, isUnexplained } from './evidence-gaps.ts';
 import { type FormatOptions, formatFinding, formatTarget } from './finding.ts';
+import { formatInvestigation } from './investigation.ts';
 import { colorize, wrap } from './terminal.ts';
 import { formatTimestamp } from './time.ts';
 
@@ -13,6 +14,7 @@ export function formatDiagnosis(diagnosis: OfflineDiagnosis, options: FormatOpti
     ...findings.map((finding) => formatFinding(finding, options)),
     formatUnexplained(evidenceGaps, options),
     formatEvidenceGaps(evidenceGaps, options),
+    diagnosis.investigation ? formatInvestigation(diagnosis.investigation, options) : [],
   ];
   return sections
     .filter((lines) => lines.length > 0)

@@ -32,7 +32,7 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
   const { object, cause, affected } = finding;
   const number = `${finding.rank}.`.padEnd(3);
   const title = wrap(sanitizeLine(cause.title), options.width - 3);
-  const confidence = `${Math.round(finding.confidence * 100)}% confidence`;
+  const confidence = `${finding.origin === 'llm' ? 'LLM-generated, ' : ''}${Math.round(finding.confidence * 100)}% confidence`;
   const resource = `${formatTarget(object)}${object.container === undefined ? '' : `, container ${object.container}`}`;
   const padding = options.width - 3 - resource.length - confidence.length;
   const lines = [
@@ -51,7 +51,7 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
     lines.push(
       ...formatSection('Affected', [`${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`], options),
     );
-  lines.push(...formatActions(finding, options));
+  lines.push(...formatActions(finding, options), ...formatResolution(finding, options));
   if (options.verbose) {
     const { measured } = finding;
     const accuracy =
@@ -137,6 +137,21 @@ function shortenSource(from: string, object: Target): string {
   if (name === '' || kind.includes(' ')) return from;
   if (kind === object.kind.toLowerCase() && name === object.name) return '';
   return kind === 'pod' ? name : `${kind} ${name}`;
+}
+
+function formatResolution({ resolution }: Finding, options: FormatOptions): string[] {
+  if (resolution === undefined) return [];
+  const { steps, commands, rollbackSteps, estimatedMinutes, risk } = resolution;
+  const heading = `Written by the LLM and not verified (about ${estimatedMinutes} min, ${risk} risk):`;
+  return [
+    ...formatSection(
+      'Manual',
+      [heading, ...steps.map((step, index) => `${index + 1}. ${sanitizeLine(step)}`)],
+      options,
+    ),
+    ...commands.map((command) => ' '.repeat(LABEL_WIDTH + HANGING_INDENT) + sanitizeLine(command)),
+    ...formatSection('Rollback', rollbackSteps.map(sanitizeLine), options),
+  ];
 }
 
 const commandSeparator = /: (?=kubectl )/;

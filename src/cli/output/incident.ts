@@ -3,6 +3,7 @@ import type { IncidentResponse } from '../client/api-client.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { formatFinding, formatSection, formatTarget } from './finding.ts';
 import { formatAlternatives, formatPlan } from './plan.ts';
+import { formatReasoning } from './reasoning.ts';
 import { colorize, getTerminalWidth, statusStyle } from './terminal.ts';
 import { formatTimestamp } from './time.ts';
 
@@ -38,6 +39,7 @@ export function formatIncident(details: IncidentResponse, commandPrefix: string)
     ...findings.map((item) => formatFinding(item, options)),
     formatUnexplained(gaps, options),
     formatEvidenceGaps(gaps, options),
+    formatReasoning(details),
     ...details.remediations.map((item) => formatRemediation(details, item, commandPrefix)),
   ]
     .filter((lines) => lines.length > 0)
@@ -53,7 +55,7 @@ function formatRemediation(
   const state = `${colorize('bold', outcome === 'pending' ? 'In progress' : outcome)}: ${sanitizeLine(reason)}`;
   const proposal = proposals.find((item) => item.id === id);
   if (proposal === undefined) return [state];
-  const plan = formatPlan(proposal.plan, proposal.dryRun ?? null, proposal.policy ?? null);
+  const plan = formatPlan(proposal.plan, proposal.dryRun ?? null, proposal.policy ?? null, proposal.citations);
   const approvalRequest = approvalRequests.find((item) => item.proposal === id && !item.acknowledged);
   return [
     state,

@@ -1,4 +1,5 @@
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
+import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import type { DryRunResult, Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import type { ApprovalDetails } from '../client/api-client.ts';
@@ -21,7 +22,12 @@ export function formatAlternatives(
 }
 
 /** Formats a plan for review: cause, evidence, impact, policy decision, dry-run result and diff. */
-export function formatPlan(plan: Plan, dryRun: DryRunResult | null, policy: PolicyDecision | null): string {
+export function formatPlan(
+  plan: Plan,
+  dryRun: DryRunResult | null,
+  policy: PolicyDecision | null,
+  citations: readonly Citation[] = [],
+): string {
   const options = { at: new Date().toISOString(), width: getTerminalWidth(), verbose: false };
   const section = (label: string, ...texts: readonly string[]) =>
     formatSection(label, texts.map(sanitizeLine), options);
@@ -36,6 +42,7 @@ export function formatPlan(plan: Plan, dryRun: DryRunResult | null, policy: Poli
     ...formatSection('Evidence', formatEvidence({ evidence: plan.evidence, object: target }, options), options),
     `   ${colorize('cyan', 'Change   ')}${sanitizeLine(action.id)}, ${colorize(riskStyle[action.risk] ?? 'reset', `${action.risk} risk`)}, ${Math.round(plan.confidence * 100)}% confidence`,
     ...section('Basis', plan.basis),
+    ...section('Sources', ...citations.map(formatCitation)),
     ...section('Impact', `${blastRadius.workloads} workload, ${replicas}${services}`),
     ...(policy === null ? [] : section('Policy', `${policy.band}: ${policy.reason}`)),
     ...(dryRun === null

@@ -11,7 +11,8 @@ export type AlertSource = z.infer<typeof AlertSource>;
 
 /** An alert in source-independent form. Fields that the source did not provide are omitted. */
 export const Alert = z.strictObject({
-  source: AlertSource,
+  /** `manual` if a user submitted the alert. */
+  source: z.enum([...AlertSource.options, 'manual']),
   /** The source's ID for the alert (fingerprint or ARN). It stays the same when the alert fires again. */
   senderId: z.string().min(1).max(2048),
   status: z.enum(['firing', 'resolved']),

@@ -127,6 +127,7 @@ export const ApprovalDetails = ApprovalRequestView.extend({
   plan: Proposal.shape.plan,
   /** Other fixes for the same finding, best first. */
   alternatives: z.array(Alternative),
+  citations: Proposal.shape.citations,
   dryRun: DryRunResult.nullable(),
   policy: PolicyDecision.nullable(),
 });

@@ -1,6 +1,8 @@
 import * as z from 'zod';
+import { Alert } from '../alerts/alert.ts';
 import { AuditEntry } from '../incidents/audit-log.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../incidents/incident.ts';
+import { CitedText, Reasoning } from '../llm/reasoning.ts';
 import { ApprovalRequest, Decision, OperationRecord, Proposal, Remediation } from '../remediation/remediation.ts';
 import { pageSchema } from './common.ts';
 
@@ -27,8 +29,25 @@ export const IncidentDetails = z.strictObject({
   approvalRequests: z.array(ApprovalRequestView),
   decisions: z.array(Decision),
   operations: z.array(OperationRecord),
+  reasoning: Reasoning.optional(),
+  /** Written by the LLM after the incident has ended. */
+  summary: CitedText.optional(),
 });
 export type IncidentDetails = z.infer<typeof IncidentDetails>;
+
+const KubernetesName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'must be a Kubernetes name');
+
+/** An alert that a user submits for investigation. */
+export const CreateIncidentRequest = Alert.pick({ title: true, description: true, severity: true }).extend({
+  cluster: z.string().regex(/^[!-~]{1,256}$/, 'must be a cluster ID'),
+  namespace: KubernetesName.optional(),
+  workload: KubernetesName.optional(),
+});
+export type CreateIncidentRequest = z.infer<typeof CreateIncidentRequest>;
+
+/** The incident that a submitted alert opened or joined. */
+export const CreateIncidentResponse = z.strictObject({ incident: z.string(), opened: z.boolean() });
+export type CreateIncidentResponse = z.infer<typeof CreateIncidentResponse>;
 
 const sequenceNumber = z.coerce.number().int().min(0).max(9_999_999_999);
 /** Selects audit entries with a sequence number above `after`. `cursor` is an alias for generic pagination clients. */

@@ -18,6 +18,8 @@ export const Setting = z.discriminatedUnion('name', [
   effectiveSetting('recovery', settingSchemas.recovery),
   effectiveSetting('diagnosis', settingSchemas.diagnosis),
   effectiveSetting('guardrails', settingSchemas.guardrails),
+  effectiveSetting('llm', settingSchemas.llm),
+  effectiveSetting('prompts', settingSchemas.prompts),
   effectiveSetting('triage', settingSchemas.triage),
   effectiveSetting('emails', settingSchemas.emails),
 ]);
@@ -30,6 +32,8 @@ export const SettingDocument = z.union([
   settingSchemas.recovery,
   settingSchemas.diagnosis,
   settingSchemas.guardrails,
+  settingSchemas.llm,
+  settingSchemas.prompts,
   settingSchemas.triage,
   settingSchemas.emails,
 ]);

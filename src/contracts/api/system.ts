@@ -14,7 +14,16 @@ export const Liveness = z.strictObject({ ok: z.literal(true) });
 export type Liveness = z.infer<typeof Liveness>;
 
 /** The response of the readiness check: `ok` or an error message for each dependency. */
-export const Readiness = z.strictObject({ ok: z.boolean(), dependencies: z.strictObject({ store: z.string() }) });
+export const Readiness = z.strictObject({
+  ok: z.boolean(),
+  /** Set if the LLM is failing. The server is still ready, because rule-based diagnosis continues. */
+  degraded: z.literal(true).optional(),
+  dependencies: z.strictObject({
+    store: z.string(),
+    /** `disabled`, `unknown` before the first call, `ok`, or the reason why the most recent call failed. */
+    llm: z.string(),
+  }),
+});
 export type Readiness = z.infer<typeof Readiness>;
 
 /** How users sign in: through an OIDC issuer or with single-use links. */
@@ -31,6 +40,8 @@ export const SiteConfig = z.strictObject({
   url: z.url().optional(),
   /** Whether the server uses the demo cluster. */
   demo: z.boolean(),
+  /** Whether an LLM is configured. */
+  llm: z.boolean().optional(),
   signIn: SignInMethod,
   /** The path of the WebSocket endpoint. */
   webSocketPath: z.string().startsWith('/'),

@@ -1,7 +1,9 @@
 import * as z from 'zod';
+import { KnowledgeSettings } from '../knowledge/settings.ts';
 import { Risk } from '../remediation/plan.ts';
 import { Policy } from '../remediation/policy.ts';
 import { EmailTemplates } from './email-templates.ts';
+import { LlmSettings, Prompts } from './llm.ts';
 
 /** Workflow timeouts and limits. Durations that a state machine waits for must be whole seconds. */
 export const WorkflowSettings = z.strictObject({
@@ -78,6 +80,8 @@ export const TriageSettings = z.strictObject({
   categories: z.array(z.strictObject({ category: z.string(), keywords: z.array(z.string()).min(1) })),
   maxSummaryLength: z.int(),
   maxLikelyCauseLength: z.int(),
+  /** The most affected services or recommended actions that an LLM may return. */
+  maxListLength: z.int().min(1).max(100).default(50),
   /** Titles of alerts that are never actionable, such as watchdogs and test alerts. */
   ignoredAlerts: z.array(z.string()),
 });
@@ -90,6 +94,9 @@ export const settingSchemas = {
   recovery: RecoverySettings,
   diagnosis: DiagnosisSettings,
   guardrails: Guardrails,
+  llm: LlmSettings,
+  prompts: Prompts,
+  knowledge: KnowledgeSettings,
   triage: TriageSettings,
   emails: EmailTemplates,
 } as const;

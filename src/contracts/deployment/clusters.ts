@@ -121,3 +121,6 @@ export const getIdentityName = (identity: ClusterIdentity): string => (identity 
  */
 export const getRbacGroup = (identity: ClusterIdentity): string =>
   identity === 'dryRun' ? 'mendgate:dry-run' : `mendgate:${identity}s`;
+
+/** The name of the secret from which the pseudonyms in cluster evidence are derived. */
+export const redactionSecretName = 'redaction';

@@ -32,6 +32,23 @@ export const Environment = z.object({
   /** The sender address. This and the SES configuration set are unset if email is disabled. */
   EMAIL_FROM: z.email().optional(),
   SES_CONFIGURATION_SET: z.string().min(1).optional(),
+  UPLOADS_BUCKET: z.string().min(1),
+  KNOWLEDGE_QUEUE_URL: z.url(),
+  LLM_QUEUE_URL: z.url(),
+  OPENSEARCH_ENDPOINT: z.url(),
+  /** The SigV4 service name: `aoss` for a Serverless collection, `es` for a managed domain. */
+  OPENSEARCH_SERVICE: z.enum(['aoss', 'es']),
+  OPENSEARCH_REGION: z.string().min(1),
+  OPENSEARCH_INDEX_PREFIX: z.string().min(1),
+  /** Unset if embeddings are disabled. */
+  EMBEDDING_MODEL: z.string().min(1).optional(),
+  /** The OpenAI-compatible API that serves the embedding model. Unset for Bedrock. */
+  EMBEDDING_BASE_URL: z.url().optional(),
+  /** This and the models are unset if the LLM is disabled. */
+  LLM_PROVIDER: z.enum(['bedrock', 'openai', 'anthropic']).optional(),
+  LLM_MODEL: z.string().min(1).optional(),
+  LLM_CHEAP_MODEL: z.string().min(1).optional(),
+  LLM_BASE_URL: z.url().optional(),
 });
 export type Environment = z.infer<typeof Environment>;
 export type EnvironmentName = keyof Environment;
@@ -39,7 +56,16 @@ export type EnvironmentName = keyof Environment;
 /** Variables that are set only for functions that use a given port. All other variables are set for every function. */
 export const environmentByPort: Readonly<Partial<Record<PortName, readonly EnvironmentName[]>>> = {
   clusters: ['CLUSTERS', 'CLUSTER_ROLES'],
-  site: ['ISSUER', 'CLIENT_ID', 'SITE_URL'],
+  site: ['ISSUER', 'CLIENT_ID', 'SITE_URL', 'LLM_PROVIDER'],
+  alerts: ['ALERTS_QUEUE_URL'],
+  workflows: ['INVESTIGATION_ARN', 'REMEDIATION_ARN'],
+  encryptor: ['ENCRYPTION_KEY_ID'],
+  uploads: ['UPLOADS_BUCKET'],
+  knowledgeJobs: ['KNOWLEDGE_QUEUE_URL'],
+  llmJobs: ['LLM_QUEUE_URL'],
+  knowledge: ['OPENSEARCH_ENDPOINT', 'OPENSEARCH_SERVICE', 'OPENSEARCH_REGION', 'OPENSEARCH_INDEX_PREFIX'],
+  embedder: ['EMBEDDING_MODEL', 'EMBEDDING_BASE_URL'],
+  llm: ['LLM_PROVIDER', 'LLM_MODEL', 'LLM_CHEAP_MODEL', 'LLM_BASE_URL'],
   websockets: ['WEBSOCKET_ENDPOINT'],
   audit: ['AUDIT_TABLE'],
   email: ['EMAIL_FROM', 'SES_CONFIGURATION_SET'],

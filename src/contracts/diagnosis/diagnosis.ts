@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { Instant } from '../common/time.ts';
-import { ActionCall, Target } from '../remediation/plan.ts';
+import { ActionCall, Origin, Risk, Target } from '../remediation/plan.ts';
 import { EvidenceLine } from './evidence.ts';
 
 /** An action that may fix a finding. */
@@ -17,9 +17,24 @@ export type SuggestedAction = z.infer<typeof SuggestedAction>;
 export const MeasuredPrecision = z.strictObject({ correct: z.int().min(0), total: z.int().min(1) });
 export type MeasuredPrecision = z.infer<typeof MeasuredPrecision>;
 
+const resolutionLine = z.string().max(400);
+/** An LLM's instructions for fixing a finding manually. They are not verified, and Mendgate never runs the commands. */
+export const Resolution = z.strictObject({
+  steps: z.array(resolutionLine).min(1).max(20),
+  estimatedMinutes: z.int().min(1).max(1440),
+  commands: z.array(resolutionLine).max(10),
+  rollbackSteps: z.array(resolutionLine).max(10),
+  risk: Risk,
+  /** Always true on a finding, whatever the model replied. */
+  requiresApproval: z.boolean(),
+});
+export type Resolution = z.infer<typeof Resolution>;
+
 /** A ranked cause with its evidence, affected objects and suggested actions. */
 export const Finding = z.strictObject({
   rank: z.int().min(1),
+  /** Absent means `rules`. */
+  origin: Origin.optional(),
   object: Target,
   cause: z.strictObject({ id: z.string(), title: z.string() }),
   confidence: z.number().min(0).max(1),
@@ -29,6 +44,7 @@ export const Finding = z.strictObject({
   affected: z.array(Target),
   /** In order of preference. */
   actions: z.array(SuggestedAction),
+  resolution: Resolution.optional(),
 });
 export type Finding = z.infer<typeof Finding>;
 

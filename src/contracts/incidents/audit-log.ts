@@ -11,6 +11,8 @@ export const EventName = z.enum([
   'incident_triaged',
   'evidence_collected',
   'incident_diagnosed',
+  'knowledge_retrieved',
+  'reasoning_applied',
   'remediation_opened',
   'remediations_started',
   'plan_created',

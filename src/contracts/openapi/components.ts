@@ -27,8 +27,25 @@ import {
   WebSocketTicket,
 } from '../api/auth.ts';
 import { PodSummary, ReportList, ReportSummary } from '../api/diagnoses.ts';
-import { AlertView, ApprovalRequestView, AuditLogPage, IncidentDetails, IncidentList } from '../api/incidents.ts';
+import {
+  AlertView,
+  ApprovalRequestView,
+  AuditLogPage,
+  CreateIncidentRequest,
+  CreateIncidentResponse,
+  IncidentDetails,
+  IncidentList,
+} from '../api/incidents.ts';
+import {
+  AddDocumentRequest,
+  ChunkList,
+  CreateKnowledgeJobRequest,
+  DocumentList,
+  KnowledgeJobList,
+  UploadedPart,
+} from '../api/knowledge.ts';
 import { OpenLinkRequest, OpenLinkResponse } from '../api/links.ts';
+import { LlmCallList, LlmUsageReport } from '../api/llm.ts';
 import {
   KillSwitchRequest,
   KillSwitchState,
@@ -81,7 +98,13 @@ import { EvidenceLine } from '../diagnosis/evidence.ts';
 import { DiagnosisRequest, Report } from '../diagnosis/report.ts';
 import { Actor, AuditEntry, EventName } from '../incidents/audit-log.ts';
 import { EvidenceRecord, FindingRecord, Incident, IncidentStatus, Triage } from '../incidents/incident.ts';
+import { Citation } from '../knowledge/citation.ts';
+import { KnowledgeDocument } from '../knowledge/document.ts';
+import { KnowledgeGraph } from '../knowledge/graph.ts';
+import { EmbeddingStatus, KnowledgeJob } from '../knowledge/ingestion.ts';
+import { SearchRequest, SearchResult } from '../knowledge/search.ts';
 import { ObjectRef } from '../kubernetes/core.ts';
+import { CitedText, Question, QuestionList, QuestionRequest, Reasoning } from '../llm/reasoning.ts';
 import {
   ActionCall,
   BlastRadius,
@@ -109,6 +132,7 @@ import { DeadLetter } from '../store/items.ts';
 export const namedSchemas: Readonly<Record<string, readonly [z.ZodType, string]>> = {
   ActionCall: [ActionCall, 'An action from the catalog and its parameters.'],
   Actor: [Actor, 'The system step, user or webhook that caused an event.'],
+  AddDocumentRequest: [AddDocumentRequest, 'A text document to ingest.'],
   Alert: [Alert, 'A normalized alert. Fields that the source did not provide are omitted.'],
   AlertSource: [AlertSource, 'A supported alert source.'],
   AlertView: [AlertView, 'An alert and the number of times it was received.'],
@@ -130,6 +154,12 @@ export const namedSchemas: Readonly<Record<string, readonly [z.ZodType, string]>
   BatchDecisionRequest: [BatchDecisionRequest, 'One decision for several plans, each identified by its hash.'],
   BatchDecisionResponse: [BatchDecisionResponse, 'The approval requests that a batch decided or skipped.'],
   BlastRadius: [BlastRadius, 'The workloads, replicas and services that a plan affects.'],
+  ChunkList: [ChunkList, 'A page of the chunks of a document.'],
+  Citation: [Citation, 'A passage retrieved from the knowledge base.'],
+  CitedText: [CitedText, 'Text written by an LLM, with its sources.'],
+  CreateIncidentRequest: [CreateIncidentRequest, 'An alert to investigate.'],
+  CreateIncidentResponse: [CreateIncidentResponse, 'The incident that the alert opened or joined.'],
+  CreateKnowledgeJobRequest: [CreateKnowledgeJobRequest, 'The uploaded files to ingest.'],
   CreateTokenRequest: [CreateTokenRequest, 'A request to create an API token.'],
   CreateTokenResponse: [CreateTokenResponse, 'A new API token, which is returned only once.'],
   CreateUserRequest: [CreateUserRequest, 'A request to create a user.'],
@@ -146,8 +176,10 @@ export const namedSchemas: Readonly<Record<string, readonly [z.ZodType, string]>
   Diagnosis: [Diagnosis, 'The findings and evidence gaps of a diagnosis.'],
   DiagnosisRequest: [DiagnosisRequest, 'The cluster, namespace or object to diagnose.'],
   DiagnosisSettings: [DiagnosisSettings, 'Limits for evidence collection.'],
+  DocumentList: [DocumentList, 'A page of documents.'],
   DryRunResult: [DryRunResult, 'The result of dry-running a plan and its rollback.'],
   EmailTemplates: [EmailTemplates, 'Email templates with variables in braces.'],
+  EmbeddingStatus: [EmbeddingStatus, 'The progress of computing missing vectors.'],
   EventName: [EventName, 'The name of an audit log event.'],
   EvidenceGap: [EvidenceGap, 'Evidence that could not be collected, and the reason.'],
   EvidenceLine: [EvidenceLine, 'An observation and its source.'],
@@ -164,6 +196,12 @@ export const namedSchemas: Readonly<Record<string, readonly [z.ZodType, string]>
   Json: [Json, 'Any JSON value.'],
   KillSwitchRequest: [KillSwitchRequest, 'The desired state of the kill switch.'],
   KillSwitchState: [KillSwitchState, 'The state of the kill switch and its last change.'],
+  KnowledgeDocument: [KnowledgeDocument, 'A document in the knowledge base.'],
+  KnowledgeGraph: [KnowledgeGraph, 'The applied fixes of each cause, with their outcomes.'],
+  KnowledgeJob: [KnowledgeJob, 'The progress of an ingestion job and its result for each file.'],
+  KnowledgeJobList: [KnowledgeJobList, 'A page of ingestion jobs, newest first.'],
+  LlmCallList: [LlmCallList, 'A page of the LLM calls of an incident, with its usage.'],
+  LlmUsageReport: [LlmUsageReport, 'LLM usage by day and by incident.'],
   Liveness: [Liveness, 'The result of a liveness check.'],
   MeasuredPrecision: [MeasuredPrecision, 'The precision of a cause on the benchmark incidents.'],
   ObjectRef: [ObjectRef, 'A reference to a Kubernetes object.'],
@@ -181,7 +219,11 @@ export const namedSchemas: Readonly<Record<string, readonly [z.ZodType, string]>
   Precondition: [Precondition, 'A finding that is revalidated before a plan is executed.'],
   Problem: [Problem, 'An error (RFC 9457). `title` is the error code and `hint` suggests what to do.'],
   Proposal: [Proposal, 'One attempt to fix a finding.'],
+  Question: [Question, 'A follow-up question and its answer.'],
+  QuestionList: [QuestionList, 'The questions about an incident, oldest first.'],
+  QuestionRequest: [QuestionRequest, 'A follow-up question about an incident.'],
   Readiness: [Readiness, 'The status of each dependency.'],
+  Reasoning: [Reasoning, 'What the knowledge base and the LLM added to an incident.'],
   RecoverySettings: [RecoverySettings, 'Settings for verifying recovery.'],
   Remediation: [Remediation, 'The progress of fixing one finding.'],
   RemediationOutcome: [RemediationOutcome, 'The result of a remediation.'],
@@ -192,6 +234,8 @@ export const namedSchemas: Readonly<Record<string, readonly [z.ZodType, string]>
   RevokeTokenResponse: [RevokeTokenResponse, 'A revoked token or session.'],
   Risk: [Risk, 'The risk level of an action.'],
   Role: [Role, 'A user role.'],
+  SearchRequest: [SearchRequest, 'A query of the knowledge base.'],
+  SearchResult: [SearchResult, 'The relevant chunks, best match first.'],
   Setting: [Setting, 'The effective value and version of a setting.'],
   SettingDocument: [SettingDocument, 'The complete document of the setting named in the path.'],
   SettingName: [SettingName, 'The name of a setting.'],
@@ -211,6 +255,7 @@ export const namedSchemas: Readonly<Record<string, readonly [z.ZodType, string]>
   TriageSettings: [TriageSettings, 'Keywords and length limits for triage.'],
   UpdateSettingResponse: [UpdateSettingResponse, 'The version created by an update.'],
   UpdateUserRequest: [UpdateUserRequest, 'A partial update of a user.'],
+  UploadedPart: [UploadedPart, 'A stored part of a file.'],
   UserList: [UserList, 'A page of users.'],
   UserView: [UserView, 'A user, with the version to send in `If-Match`.'],
   WebhookCredentials: [WebhookCredentials, 'A webhook and its new secret, which is returned only once.'],
@@ -236,6 +281,8 @@ export const pathParameters: Readonly<Record<string, { readonly schema: z.ZodTyp
   namespace: { schema: id, description: 'The Kubernetes namespace' },
   pod: { schema: id, description: 'The pod name' },
   deadLetter: { schema: id, description: 'The dead letter ID' },
+  document: { schema: id, description: 'The document ID' },
+  job: { schema: id, description: 'The ingestion job ID' },
   user: { schema: id, description: 'The user ID' },
   token: { schema: id, description: 'The token or session ID' },
 };

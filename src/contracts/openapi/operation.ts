@@ -60,7 +60,9 @@ function buildRequestBody(route: Route): { requestBody?: object } {
   if (route.body !== undefined)
     return { requestBody: { required: true, content: { 'application/json': { schema: toJsonSchema(route.body) } } } };
   // The alert source defines the payload format.
-  return route.maxBodyBytes === 0 ? {} : { requestBody: { content: { 'application/json': { schema: {} } } } };
+  return route.maxBodyBytes === 0
+    ? {}
+    : { requestBody: { content: { [route.mediaType ?? 'application/json']: { schema: {} } } } };
 }
 
 function buildResponses(route: Route): Record<string, object> {

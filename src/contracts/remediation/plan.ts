@@ -10,6 +10,14 @@ export type Risk = z.infer<typeof Risk>;
 /** Returns a sortable number for a risk level: 0 for low to 3 for critical. */
 export const getRiskRank = (risk: Risk): number => Risk.options.indexOf(risk);
 
+/** What produced a finding or a plan. */
+export const Origin = z.enum(['rules', 'llm']);
+export type Origin = z.infer<typeof Origin>;
+/** The `analyzer` of the analysis results and preconditions that come from an LLM. */
+export const llmAnalyzerId = 'llm';
+/** Returns the origin of an analysis result or a precondition. */
+export const getOrigin = ({ analyzer }: { analyzer: string }): Origin => (analyzer === llmAnalyzerId ? 'llm' : 'rules');
+
 /** The object to change, such as the workload that owns a failing pod. */
 export const Target = z.strictObject({
   kind: z.string(),
@@ -76,6 +84,8 @@ export type BlastRadius = z.infer<typeof BlastRadius>;
  * runs.
  */
 export const Plan = z.strictObject({
+  /** Absent means `rules`. An `llm` plan always requires approval. */
+  origin: Origin.optional(),
   title: z.string(),
   rootCause: z.string(),
   /** The finding's evidence, with the same IDs as in the diagnosis. */

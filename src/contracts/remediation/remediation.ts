@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Instant } from '../common/time.ts';
+import { Citation } from '../knowledge/citation.ts';
 import { ActionCall, DryRunResult, Operation, Plan } from './plan.ts';
 import { PolicyDecision } from './policy.ts';
 
@@ -56,6 +57,8 @@ export const Proposal = z.strictObject({
   planHash: z.string(),
   /** Best first. */
   alternatives: z.array(Alternative).optional(),
+  /** Related passages from the knowledge base. They do not affect what runs, so the plan hash excludes them. */
+  citations: z.array(Citation).optional(),
   dryRun: DryRunResult.optional(),
   policy: PolicyDecision.optional(),
   status: z.enum([

@@ -35,6 +35,8 @@ export type CorrelationKey = z.infer<typeof CorrelationKey>;
  * - `callback`: the workflow has read the decision.
  * - `notify`: all emails about the approval request are sent.
  * - `copy`: the entry is in the audit trail.
+ * - `index`: the ended incident is queued for the knowledge base and counted in the knowledge graph.
+ * - `summarize`: the LLM summary of the ended incident is queued.
  */
 export const OutboxRow = z.discriminatedUnion('kind', [
   z.strictObject({
@@ -54,6 +56,14 @@ export const OutboxRow = z.discriminatedUnion('kind', [
     incident: z.string(),
     at: Instant,
     approvalRequest: z.string(),
+  }),
+  z.strictObject({ kind: z.literal('index'), id: z.string(), tenant: z.string(), incident: z.string(), at: Instant }),
+  z.strictObject({
+    kind: z.literal('summarize'),
+    id: z.string(),
+    tenant: z.string(),
+    incident: z.string(),
+    at: Instant,
   }),
   // An entry that could not be copied to the audit trail when it was published.
   z.strictObject({

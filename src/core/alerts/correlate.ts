@@ -19,7 +19,8 @@ export async function correlateAlert(
   ports: Pick<Ports, 'store' | 'objects' | 'settings'>,
   incoming: IncomingAlert,
 ): Promise<IngestResult> {
-  const { delivery, alert, hash, idempotencyKey, now } = incoming;
+  const { delivery, alert, hash, idempotencyKey, now, user } = incoming;
+  const submitter = user !== undefined && { actor: { kind: 'user' as const, id: user } };
   const { tenant } = delivery;
   const { store } = ports;
   const raw = await ports.objects.put(incoming.bytes);
@@ -33,9 +34,12 @@ export async function correlateAlert(
     const existing = correlation
       ? await loadItem(store, schemas.incident, keys.incident(tenant, correlation.value.incident))
       : undefined;
-    // A correlation key does not expire while its incident is in progress, only after escalation.
+    // A correlation key does not expire while its incident is in progress, only after escalation. A user's
+    // alert never joins an escalated incident, which would not be investigated again.
     const isKeyActive =
-      correlation && existing && (correlation.value.until > now || existing.value.status !== 'escalated');
+      correlation &&
+      existing &&
+      ((correlation.value.until > now && !submitter) || existing.value.status !== 'escalated');
     const joined = isKeyActive && isUnresolved(existing.value) ? existing : undefined;
     const incident = joined?.value.id ?? deriveIncidentId(delivery.id, incoming.ordinal);
     const place = { tenant, incident };
@@ -75,7 +79,7 @@ export async function correlateAlert(
         change: {
           output: 'joined',
           writes,
-          log: [buildSystemEntry('open-incident', now, 'alert_correlated', id, detail)],
+          log: [{ ...buildSystemEntry('open-incident', now, 'alert_correlated', id, detail), ...submitter }],
         },
       };
     }
@@ -88,14 +92,14 @@ export async function correlateAlert(
     };
     writes.push(
       upsertItem(schemas.correlationKey, keys.correlationKey(tenant, keyHash), correlation, newCorrelation),
-      ...buildIncidentWrites(incoming, incident, workflow.groupWaitSeconds),
+      ...buildIncidentWrites(incoming, incident, submitter ? 0 : workflow.groupWaitSeconds),
     );
     return {
       scope: place,
       change: {
         output: 'opened',
         writes,
-        log: [buildSystemEntry('open-incident', now, 'incident_opened', id, detail)],
+        log: [{ ...buildSystemEntry('open-incident', now, 'incident_opened', id, detail), ...submitter }],
       },
     };
   });

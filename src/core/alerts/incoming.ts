@@ -15,13 +15,15 @@ export type QueuedDelivery = z.infer<typeof QueuedDelivery>;
 
 /** One alert of a delivery. `idempotencyKey` is the same when the delivery is retried. */
 export interface IncomingAlert {
-  delivery: QueuedDelivery;
+  delivery: Omit<QueuedDelivery, 'source' | 'bytes'>;
   bytes: Uint8Array;
   alert: Alert;
   hash: string;
   idempotencyKey: string;
   ordinal: number;
   now: string;
+  /** The user who submitted the alert, if it did not come from a webhook. */
+  user?: string;
 }
 
 /** The possible results of ingesting an alert. */

@@ -1,19 +1,45 @@
-import type { AlertSource, ParsedDelivery } from '../../contracts/alerts/alert.ts';
+import type { Alert, AlertSource, ParsedDelivery } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
+import { redactJson, redactText } from '../policy/redaction.ts';
 import { deriveDeliveryId } from './fingerprint.ts';
 import { alertLimits } from './normalize.ts';
 import { parseUntrustedJson } from './parse-json.ts';
 import { sourceParsers } from './sources/registry.ts';
 
 /**
- * Parses a webhook body into alerts. One invalid alert rejects the whole delivery, so that it can be inspected and
+ * Parses a webhook body into redacted alerts. One invalid alert rejects the whole delivery, so that it can be inspected and
  * replayed as a unit.
  *
  * @throws MendgateError `InvalidInput`, `TooLarge` or `Unsupported`, with the field or limit concerned.
  */
 export function parseDelivery(delivery: RawDelivery & { receivedAt: Instant }): ParsedDelivery {
-  return parsePayload(delivery, deriveFallbackId(delivery.source, delivery.bytes, delivery.receivedAt));
+  const parsed = parsePayload(delivery, deriveFallbackId(delivery.source, delivery.bytes, delivery.receivedAt));
+  return { ...parsed, alerts: parsed.alerts.map(redactAlert) };
+}
+
+/** Redacts the free text of an alert. Placeholders can be longer than secrets, so the limits are applied again. */
+export function redactAlert(alert: Alert): Alert {
+  const redacted = { ...alert, labels: redactJson(alert.labels) };
+  for (const field of ['title', 'description', 'link'] as const) {
+    const text = alert[field];
+    if (text !== undefined) redacted[field] = truncateText(redactText(text), alertLimits[field]);
+  }
+  return redacted;
+}
+
+/** Redacts a webhook body for storage. A body without secrets is returned byte for byte. */
+export function redactPayload(bytes: Uint8Array): Uint8Array {
+  let body: unknown;
+  try {
+    body = parseUntrustedJson(bytes, alertLimits);
+  } catch {
+    body = new TextDecoder().decode(bytes);
+  }
+  const redacted = redactJson(body);
+  if (redacted === body) return bytes;
+  return new TextEncoder().encode(typeof redacted === 'string' ? redacted : JSON.stringify(redacted));
 }
 
 /** Like `parseDelivery`, but skips the delivery ID, which may require hashing the whole body. */

@@ -54,6 +54,7 @@ export function toApprovalView(
     cluster: proposal.cluster,
     plan: { ...proposal.plan, operations: proposal.plan.operations.map(redactOperation) },
     alternatives: proposal.alternatives ?? [],
+    ...(proposal.citations && { citations: proposal.citations }),
     dryRun: proposal.dryRun ?? null,
     policy: proposal.policy ?? null,
   };

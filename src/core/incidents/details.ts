@@ -3,7 +3,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { redactOperation } from '../policy/redaction.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
+import { loadItem, loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 
 /** Loads an incident's related records for the API, without task tokens and with secrets redacted. */
@@ -20,6 +20,10 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
       loadItems(store, schemas.decision, pk, prefixes.decision),
       loadItems(store, schemas.operation, pk, prefixes.operation),
     ]);
+  const [reasoning, summary] = await Promise.all([
+    loadItem(store, schemas.reasoning, keys.reasoning(incident.tenant, incident.id)),
+    loadItem(store, schemas.summary, keys.summary(incident.tenant, incident.id)),
+  ]);
   const values = <T>(stored: { value: T }[]) => stored.map(({ value }) => value);
   // Repeated alerts are stored only as a count on their fingerprint.
   const repeats = await Promise.all(
@@ -42,6 +46,8 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     approvalRequests: values(approvalRequests).map(
       ({ encryptedToken: _sealed, ...approvalRequest }) => approvalRequest,
     ),
+    ...(reasoning && { reasoning: reasoning.value }),
+    ...(summary && { summary: summary.value }),
     decisions: values(decisions),
     operations: values(operations).map((record) => ({ ...record, operation: redactOperation(record.operation) })),
   };

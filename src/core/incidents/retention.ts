@@ -2,21 +2,23 @@ import { toMendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Page, Ports, Store } from '../ports.ts';
-import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
+import { incidentPartition, indexes, keys, llmPartition, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { deleteItem, parseItem, schemas, upsertItem } from '../store/schemas.ts';
 
 /** Limits each sweep so that a large backlog does not delay current work. */
 const incidentsPerSweep = 10;
 const writeBatchSize = 100;
+/** LLM call records are large, and a DynamoDB transaction is limited to 4 MB. */
+const largeItemBatchSize = 10;
 const daySeconds = 86_400;
 
 /** The retention cutoff, and the digests of the pruned incidents' cluster state, which the caller can now delete. */
 export type PruneResult = { before: Instant; evidenceDigests: string[] };
 
 /**
- * Deletes the idempotency records of incidents past the retention period, once an hour. Audit logs, alerts, findings,
- * plans, decisions and operations are kept.
+ * Deletes the idempotency records and the LLM calls, questions and summary of incidents past the retention period,
+ * once an hour. Audit logs, alerts, findings, plans, citations, decisions and operations are kept.
  *
  * @returns Undefined if it is not the first minute of the hour or no retention period is set.
  */
@@ -63,6 +65,7 @@ async function pruneIncident(store: Store, incident: Incident, before: Instant):
   const storedIncident = await loadItem(store, schemas.incident, keys.incident(tenant, id));
   const active = await loadItem(store, schemas.active, keys.active(tenant, id));
   if (storedIncident === undefined || storedIncident.value.updatedAt > before || active !== undefined) return [];
+  await deletePartition(store, llmPartition(tenant, id));
   const receipts = await loadItems(store, schemas.receipt, pk, prefixes.receipt);
   if (receipts.length === 0) return [];
   const evidenceDigests = (await loadItems(store, schemas.log, pk, prefixes.log)).flatMap(
@@ -79,4 +82,12 @@ async function pruneIncident(store: Store, incident: Incident, before: Instant):
   for (let offset = 0; offset < receipts.length; offset += writeBatchSize)
     await store.write(receipts.slice(offset, offset + writeBatchSize).map(deleteItem));
   return evidenceDigests;
+}
+
+async function deletePartition(store: Store, pk: string): Promise<void> {
+  for (;;) {
+    const { items } = await store.query({ pk, limit: largeItemBatchSize });
+    if (items.length === 0) return;
+    await store.write(items.map(({ sk, rev }) => ({ remove: { pk, sk }, when: rev })));
+  }
 }

@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { truncateText } from '../../contracts/common/text.ts';
 import { Instant } from '../../contracts/common/time.ts';
+import type { ReasoningNote } from '../../contracts/llm/reasoning.ts';
+import { redactText } from '../policy/redaction.ts';
 
 const FailedState = z.looseObject({ failure: z.looseObject({ Error: z.string(), Cause: z.string().optional() }) });
 const LambdaErrorCause = z.looseObject({ errorMessage: z.string() });
@@ -18,6 +20,19 @@ export function describeWorkflowFailure(state: unknown): string | undefined {
   }
   return `${code}: ${truncateText(message, 400)}`;
 }
+
+const failureMessages: Record<ReasoningNote['stage'], string> = {
+  knowledge: 'The knowledge base could not be searched, so nothing is cited',
+  triage: 'LLM triage failed, so only the rule-based triage is shown',
+  investigation: 'The LLM investigation gave no result, so only the rule-based diagnosis is used',
+};
+
+/** Builds the note that an incident shows when the workflow continued without an optional stage. */
+export const buildFailureNote = (stage: ReasoningNote['stage'], reason: string): ReasoningNote => ({
+  stage,
+  level: 'warning',
+  message: `${failureMessages[stage]}: ${truncateText(redactText(reason), 1000)}`,
+});
 
 /**
  * The input common to all workflow steps. `now` is the time the state was entered. It is constant across retries, so

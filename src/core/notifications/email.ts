@@ -3,6 +3,7 @@ import type { User } from '../../contracts/auth/user.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { EmailTemplates } from '../../contracts/config/email-templates.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import { redactText } from '../policy/redaction.ts';
 
@@ -84,7 +85,7 @@ export interface ApprovalEmailContext {
   user: Pick<User, 'name'>;
   incident: Pick<Incident, 'id' | 'title' | 'cluster'>;
   approvalRequest: Pick<ApprovalRequest, 'code' | 'expiresAt'>;
-  proposal: Pick<Proposal, 'plan' | 'cluster'>;
+  proposal: Pick<Proposal, 'plan' | 'cluster' | 'citations'>;
 }
 
 /** Keeps the email readable on a phone. The decision page shows all evidence. */
@@ -107,6 +108,7 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
     evidence: [
       ...evidence.slice(0, maxEvidenceLines).map(({ from, message }) => `${from}: ${message}`),
       ...(omitted > 0 ? [`… (+${omitted})`] : []),
+      ...(proposal.citations ?? []).map(formatCitation),
     ],
     link: { url, label: templates.request.link },
   });

@@ -2,7 +2,14 @@ import { applyPatch } from 'rfc6902';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import { Deployment, Kind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
-import type { ActionCall, Operation, Plan, Target } from '../../contracts/remediation/plan.ts';
+import {
+  type ActionCall,
+  getOrigin,
+  type Operation,
+  type Plan,
+  type Target,
+} from '../../contracts/remediation/plan.ts';
+import { hasPlaceholder } from '../policy/redaction.ts';
 import type { ActionRefusal } from './actions/action.ts';
 import { findAction, isActionApplicable } from './actions/registry.ts';
 import { findResourceManager, type ResourceManager } from './actions/resource-manager.ts';
@@ -37,6 +44,9 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | ActionRef
     };
   if (!isActionApplicable(action, analysis))
     return { refused: `${action.id} does not apply to the cause ${analysis.cause.id}: choose another action` };
+  // Parameters are the only part of a patch that comes from redacted evidence.
+  if (hasPlaceholder(options.action.params))
+    return { refused: `a value for ${action.id} was redacted because it looks like a secret: fix it manually` };
   const params = action.params.safeParse(options.action.params);
   if (!params.success) return { refused: `the parameters for ${action.id} are invalid` };
   if (target.namespace !== undefined && guardrails.protectedNamespaces.includes(target.namespace))
@@ -53,12 +63,17 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | ActionRef
   const manager = findResourceManager(found.workload);
   const after = structuredClone(found.workload);
   applyPatch(after, operation.patch);
+  const origin = getOrigin(analysis);
   const plan: Plan = {
+    origin,
     title: description.title,
     rootCause: analysis.cause.title,
     evidence: analysis.evidence.map(({ from, message }, index) => ({ id: `e${index + 1}`, from, message })),
     solution: [
-      description.solution,
+      // An action's own text can state what only rules establish, such as that a revision was healthy.
+      origin === 'llm'
+        ? `${description.title}. An LLM chose this change: check the evidence and the diff.`
+        : description.solution,
       getDowntimeWarning(found.workload),
       getDowngradeWarning(found.workload, computed.computeChanges, analysis.cause.id),
       manager && describeManager(manager),
@@ -96,8 +111,12 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | ActionRef
 
 function describeBasis(analysis: AnalysisResult, manager: ResourceManager | undefined, demo: boolean): string {
   const notes = [
-    `rule-based: ${analysis.analyzer}, version ${analysis.version}`,
-    `confidence ${analysis.confidence.toFixed(2)} comes from the diagnosis, with no outcome history yet`,
+    ...(getOrigin(analysis) === 'llm'
+      ? ['LLM-generated', `confidence ${analysis.confidence.toFixed(2)} is the model's own estimate`]
+      : [
+          `rule-based: ${analysis.analyzer}, version ${analysis.version}`,
+          `confidence ${analysis.confidence.toFixed(2)} comes from the diagnosis`,
+        ]),
     ...(demo ? ['demo cluster'] : []),
     ...(manager === undefined ? [] : [`managed by ${manager.name}: make the change there`]),
   ];

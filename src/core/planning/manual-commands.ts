@@ -1,6 +1,7 @@
 import type { Json } from '../../contracts/common/json.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { longRunningKinds } from '../diagnosis/model/workloads/kinds.ts';
+import { hasPlaceholder } from '../policy/redaction.ts';
 import { formatKubectl } from './actions/action.ts';
 import type { ResourceManager } from './actions/resource-manager.ts';
 
@@ -90,7 +91,7 @@ export function appendManualCommand(
 ): string {
   const { manager } = context;
   const args = Object.hasOwn(argsBuilders, id) ? argsBuilders[id]?.(object, params) : undefined;
-  if (args === undefined || message.includes('kubectl ')) return message;
+  if (args === undefined || hasPlaceholder(args) || message.includes('kubectl ')) return message;
   if (manager?.reverts && !survivesReconciliation(id))
     return `${message}; make the change at the source, because ${manager.name} reverts changes made in the cluster`;
   const managerNote =

@@ -1,5 +1,5 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
-import type { Risk } from '../../contracts/remediation/plan.ts';
+import type { Origin, Risk } from '../../contracts/remediation/plan.ts';
 import type {
   BandFlags,
   Policy,
@@ -10,6 +10,8 @@ import type {
 
 /** The facts about a plan that policy conditions can test. */
 export interface PolicyFacts {
+  /** Defaults to `rules`. */
+  origin?: Origin;
   severity: Severity;
   risk: Risk;
   action: string;
@@ -68,6 +70,8 @@ function getVerdict(
       verdict: 'refuse',
       explanation: `Refused because a ${facts.risk}-risk plan requires a rollback and this one has none`,
     };
+  if (facts.origin === 'llm')
+    return { verdict: 'needs_approval', explanation: 'Approval is required for every LLM-generated plan' };
   if (policy.resolution_requires_approval)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan' };
   if (flags.requires_approval)

@@ -1,6 +1,6 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { DryRunResult, Plan } from '../../contracts/remediation/plan.ts';
+import { type DryRunResult, getOrigin, type Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { Stored } from '../store/schemas.ts';
 import type { PolicyFacts } from './evaluate.ts';
@@ -14,14 +14,18 @@ export function buildPolicyFacts(input: {
   dryRun: (Pick<DryRunResult, 'ok'> & { rollback: Pick<DryRunResult['rollback'], 'ok'> }) | undefined;
 }): PolicyFacts {
   const { plan, demo, severity, dryRun } = input;
+  // The plan hash covers the preconditions but not `origin`.
+  const isLlmPlan = plan.origin === 'llm' || plan.preconditions.some((item) => getOrigin(item) === 'llm');
   return {
+    origin: isLlmPlan ? 'llm' : 'rules',
     severity: severity ?? 'high',
     risk: plan.action.risk,
     action: plan.action.id,
     cause: plan.pattern,
     ...(plan.target.namespace !== undefined && { namespace: plan.target.namespace }),
     demo,
-    confidence: plan.confidence,
+    // A model must not be able to select a more lenient band with its confidence.
+    confidence: isLlmPlan ? 0 : plan.confidence,
     workloads: plan.blastRadius.workloads,
     hasRollback: plan.rollback !== undefined && dryRun?.rollback.ok === true,
     dryRunPassed: dryRun?.ok === true,

@@ -1,122 +1,163 @@
-import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
+// The entry points of redaction. The rules are in ./secrets.
 import { mapChildren } from '../../contracts/common/json.ts';
-import { isCommonErrorWord } from '../../contracts/common/text.ts';
 import type { FieldChange, Operation } from '../../contracts/remediation/plan.ts';
+import { findSecrets } from './secrets/find-secrets.ts';
+import {
+  classifyName,
+  identifierName,
+  isPlain,
+  isReference,
+  isSecretValue,
+  isSecretVariable,
+} from './secrets/names.ts';
 
-/** Replaces a secret with a stable placeholder, so that values can still be compared. */
-const pseudonymize = (secret: string): string => `secret:${bytesToHex(sha256(utf8ToBytes(secret))).slice(0, 8)}`;
+/** Returns the placeholder for a secret. */
+export type Replacer = (secret: string) => string;
 
-/**
- * Private-use characters that mask placeholders during matching. A placeholder contains "secret:" and would otherwise
- * be redacted again.
- */
-const [maskStart, maskEnd] = ['\uE000', '\uE001'];
-const exactMaskPattern = new RegExp(`^${maskStart}[0-9a-f]{8}${maskEnd}$`);
-const mask = (text: string): string =>
-  text.replace(/\bsecret:([0-9a-f]{8})(?![0-9A-Za-z])/g, `${maskStart}$1${maskEnd}`);
-const maskPattern = new RegExp(`${maskStart}([0-9a-f]{8})${maskEnd}`, 'g');
-const unmask = (text: string): string => text.replace(maskPattern, 'secret:$1');
+/** The default placeholder reveals nothing. Evidence uses pseudonyms instead; see `createEvidenceRedactor`. */
+const hide: Replacer = () => 'secret:redacted';
+const isPlaceholder = (text: string): boolean => /^(?:secret:(?:[\da-f]{8}|redacted)|<secret-\d+>)$/.test(text);
+/** Words, object names, numbers and timestamps. They are most of a cluster's strings, so they are not scanned. */
+const harmlessText = /^(?:[\w./]{0,11}|[\d:.TZ-]{1,40}|(?!xox|sk-|glpat)[a-z\d]{0,15}(?:[./-][a-z\d]{0,15}){0,20})$/;
+const MAX_PASSES = 4;
 
-const secretKeywords =
-  'password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key|private[_-]?key|credentials?';
-const secretKeyPattern = String.raw`[\w.-]{0,40}(?:${secretKeywords})`;
+function replaceInText(original: string, replace: Replacer, isConfiguration = false): string {
+  if (harmlessText.test(original)) return original;
+  let text = original;
+  // A replacement can change how the surrounding quotes are read, so repeat until nothing is found.
+  for (let pass = 0; pass < MAX_PASSES; pass++) {
+    let [redacted, offset] = ['', 0];
+    for (const [start, end] of findSecrets(text, isConfiguration)) {
+      redacted += text.slice(offset, start) + replace(text.slice(start, end));
+      offset = end;
+    }
+    if (offset === 0) break;
+    text = redacted + text.slice(offset);
+  }
+  return text;
+}
 
-/** Each pattern captures a prefix, the secret and a suffix. Input is untrusted, so patterns must run in linear time. */
-const secretPatterns: readonly RegExp[] = [
-  /()(-----BEGIN [A-Z ]{0,40}PRIVATE KEY-----[\s\S]*?(?:-----END [A-Z ]{0,40}PRIVATE KEY-----|$))()/g,
-  // scheme://user:password@host
-  /(\b[a-z][a-z0-9+.-]{0,30}:\/\/[^\s:/@"']{0,200}:)([^\s/@"']{1,400})(@)/gi,
-  // user:password@tcp(host:port), the Go driver DSN format
-  /((?<![\w.-])[\w.-]{1,200}:)([^\s@"']{1,400})(@(?:tcp|unix|udp)\()/gi,
-  /(\b(?:authorization|proxy-authorization)["']?\s{0,3}[:=]\s{0,3}["']?(?:basic|bearer|token)\s{1,3})([^\s"',;]{4,4000})()/gi,
-  /(\bbearer\s{1,3})([A-Za-z0-9._~+/=-]{8,4000})()/gi,
-  /()(\beyJ[A-Za-z0-9_-]{5,4000}\.[A-Za-z0-9_-]{5,4000}\.[A-Za-z0-9_-]{0,4000})()/g,
-  /()(\b(?:AKIA|ASIA)[0-9A-Z]{16}\b)()/g,
-  /()(\b(?:gh[pousr]_[A-Za-z0-9]{20,255}|github_pat_[A-Za-z0-9_]{20,255}|glpat-[A-Za-z0-9_-]{16,64}|xox[abprs]-[A-Za-z0-9-]{10,200}|sk-[A-Za-z0-9_-]{20,200}|[rs]k_(?:live|test)_[A-Za-z0-9]{8,200}|whsec_[A-Za-z0-9+/=]{8,200}|AIza[0-9A-Za-z_-]{35})\b)()/g,
-  new RegExp(String.raw`(\b${secretKeyPattern}["']?\s{0,3}[:=]\s{0,3}")([^"\n]{1,400})(")`, 'gi'),
-  new RegExp(String.raw`(\b${secretKeyPattern}["']?\s{0,3}[:=]\s{0,3}')([^'\n]{1,400})(')`, 'gi'),
-  new RegExp(String.raw`(\b${secretKeyPattern}["']?\s{0,3}=\s{0,3})([^\s"'&;,)}\]]{1,400})()`, 'gi'),
-  new RegExp(String.raw`(\b${secretKeyPattern}["']?: {0,3})([^\s"'&;,)}\]]{6,400})()`, 'gi'),
-  new RegExp(String.raw`(--${secretKeyPattern} {1,3})([^\s"'-][^\s"']{0,400})()`, 'gi'),
-];
+/** The forms in which secrets are redacted. Each function is idempotent. */
+export interface Redactor {
+  text(text: string): string;
+  /** Redacts the value of an environment variable or ConfigMap entry. */
+  variable(name: string, value: string): string;
+  /** Redacts a JSON value that is stored under `key`. Unchanged parts keep their identity. */
+  json(value: unknown, key: string): unknown;
+}
 
-/**
- * A fast check that skips most strings. It must match everything that `secretPatterns` does, but not `/var/run/secrets`
- * or plain URLs, which appear in every pod.
- */
-const prefilter = new RegExp(
-  [
-    'private key-',
-    String.raw`:\/\/[^\s/@"']{0,700}@`,
-    String.raw`@(?:tcp|unix|udp)\(`,
-    String.raw`authorization["']?\s{0,3}[:=]`,
-    String.raw`bearer\s`,
-    'eyJ|A[KS]IA|gh[pousr]_|github_pat|glpat|xox|sk-|[rs]k_live_|[rs]k_test_|whsec_|AIza',
-    String.raw`(?:${secretKeywords})["']?[\s:=]`,
-  ].join('|'),
-  'i',
-);
+/** Fields that hold system-generated or public values. */
+const generatedFields = new Set(['uid', 'resourceVersion', 'containerID', 'caBundle']);
+const MAX_CACHED_TEXTS = 20_000;
+/** Stands for a space within one argument of a command line. */
+const innerSpace = '\ue001';
 
-/** Replaces recognizable credentials in text with placeholders. Idempotent. */
-export function redactText(text: string): string {
-  if (!prefilter.test(text)) return text;
-  let redacted = mask(text);
-  for (const pattern of secretPatterns) {
-    redacted = redacted.replace(pattern, (match, before: string, secret: string, after: string) =>
-      exactMaskPattern.test(secret) || (after === '' && isCommonErrorWord(secret))
-        ? match
-        : `${before}${mask(pseudonymize(unmask(secret)))}${after}`,
+/** Replicas share most of their strings, so each string is scanned only once. */
+function memoize(scan: (text: string) => string): (text: string) => string {
+  const cache = new Map<string, string>();
+  return (input) => {
+    const cached = cache.get(input);
+    if (cached !== undefined) return cached;
+    const output = scan(input);
+    if (cache.size >= MAX_CACHED_TEXTS) cache.clear();
+    if (input.length <= 500) cache.set(input, output);
+    return output;
+  };
+}
+
+/** Creates a redactor that replaces each secret with the result of `replace`. */
+export function createRedactor(replace: Replacer): Redactor {
+  const text = memoize((input) => replaceInText(input, replace));
+  const configuration = memoize((input) => replaceInText(input, replace, true));
+  const cleanCommands = new Set<string>();
+
+  function variable(name: string, value: string): string {
+    if (isPlaceholder(value)) return value;
+    if (isSecretVariable(name, value)) return replace(value);
+    const scanned = identifierName.test(name) && !value.includes('\n') ? text(value) : configuration(value);
+    // In a configured URL, a long opaque path segment is usually an API key.
+    const isUrl = /^(?:http|ws)s?:\/\/\S+$/.test(value);
+    const redacted = isUrl
+      ? scanned.replace(/(?<=[^/]\/)(?:[\da-f-]{36}|(?=[a-z]*\d)[a-z\d]{20,})(?=[/?]|$)/gi, replace)
+      : scanned;
+    return redacted !== value && !isPlaceholder(redacted) && isSecretVariable(name, redacted)
+      ? replace(value)
+      : redacted;
+  }
+
+  function field(name: string, value: string): string {
+    const nameClass = classifyName(name);
+    if (nameClass === 'other' || isPlaceholder(value)) return generatedFields.has(name) ? value : text(value);
+    // In Kubernetes objects, such fields hold the name of a Secret or of a key in it.
+    const isName = name === 'key' || (/^(?:[^/]*\/.*)?secret$/i.test(name) && isPlain(value));
+    const isText = nameClass === 'suspect' && /\s/.test(value);
+    return !isName && !isText && isSecretValue(nameClass, value) ? replace(value) : text(value);
+  }
+
+  /** An option and its value are separate items, so the items are also scanned as one line. */
+  function commandLine(items: readonly string[], program: readonly string[] = []): readonly string[] {
+    const words = [...program, ...items].map((item) => item.replace(/[\s"']/g, innerSpace));
+    const line = words.join(' ');
+    if (cleanCommands.has(line)) return items;
+    const spans = findSecrets(line, true);
+    if (spans.length === 0) cleanCommands.add(line);
+    let offset = program.length === 0 ? 0 : program.join(' ').length + 1;
+    let next = 0;
+    return mapChildren(items, (child) => {
+      const [item, start] = [child as string, offset];
+      offset += item.length + 1;
+      while ((spans[next]?.[0] ?? offset) < start) next++;
+      const from = (spans[next]?.[0] ?? offset) - start;
+      // A secret further inside an item is found when the item is scanned as text.
+      const isValue = from < item.length && /^(?:-p|-[\w.-]+=|[\w.@-]*:)?$/.test(item.slice(0, from));
+      const isScript = from > 0 && / -/.test(item);
+      return isValue && !isScript && !isReference(item.slice(from))
+        ? item.slice(0, from) + replace(item.slice(from))
+        : item;
+    }) as string[];
+  }
+
+  function json(value: unknown, key: string): unknown {
+    if (typeof value === 'string') return field(key, value);
+    if (typeof value === 'number') return /^(?:pin|pass(?:word|code))$/i.test(key) ? replace(String(value)) : value;
+    if (typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) {
+      const isCommand =
+        isStrings(value) && (key === 'command' || key === 'args' || value.some((item) => /^--?\w/.test(item)));
+      return mapChildren(isCommand ? commandLine(value) : value, (item) => json(item, key));
+    }
+    if (isVariable(value))
+      return mapChildren(value, (child, name) =>
+        name === 'value' ? variable(value.name, value.value) : json(child, name),
+      );
+    const { kind, command, args } = value as Record<string, unknown>;
+    if (isStrings(command) && isStrings(args))
+      return mapChildren(value, (child, name) => json(name === 'args' ? commandLine(args, command) : child, name));
+    if (kind !== 'ConfigMap' && kind !== 'Secret') return mapChildren(value, json);
+    const entry = (item: unknown, name: string) =>
+      typeof item === 'string' ? variable(kind === 'Secret' ? kind : name, item) : json(item, name);
+    return mapChildren(value, (child, name) =>
+      name === 'data' || name === 'stringData' ? mapChildren(child, entry) : json(child, name),
     );
   }
-  return unmask(redacted);
+  return { text, variable, json };
 }
 
-const secretName =
-  /pass(word|wd|phrase)|(^|_)pass($|_)|secret|token|api[_-]?key|access_?key|private_?key|signing_?key|encryption_?key|credential|(^|_)auth(orization)?$|salt$/i;
-/** Names of addresses and options. Diagnosis needs these values to find dependencies. */
-const nonSecretName =
-  /_(url|uri|host|hostname|addr|address|endpoint|port|name|path|file|dir|ttl|timeout|seconds|enabled|type)$/i;
-/** Driver-specific connection strings are redacted entirely. Those in URL form keep their host. */
-const connectionName = /dsn$|conn(ection)?_?str(ing)?$/i;
-/** URL credentials that the text patterns miss, such as a password containing a slash. Does not match ports. */
-const urlCredentials = /:\/\/[^\s:/@]{0,200}:(?!secret:[0-9a-f]{8}@|\d{1,5}(?:[/?#,;]|$))\S{0,400}@/;
-/** Whether a value looks like a generated key: long, mixed-case and with digits. */
-const looksRandom = (value: string): boolean =>
-  value.length >= 24 &&
-  /^[A-Za-z0-9+/=_-]+$/.test(value) &&
-  /[a-z]/.test(value) &&
-  /[A-Z]/.test(value) &&
-  /\d/.test(value);
-const placeholderPattern = /^secret:[0-9a-f]{8}$/;
+const isStrings = (value: unknown): value is string[] =>
+  Array.isArray(value) && value.every((item) => typeof item === 'string');
 
-/**
- * Redacts a variable's value based on its name and content. Evidence, diffs and API responses all use this function, so
- * that they hide the same values.
- */
-export function redactVariable(name: string, value: string): string {
-  const text = redactText(value);
-  if (text === '' || placeholderPattern.test(text)) return text;
-  if (urlCredentials.test(text)) return pseudonymize(value);
-  if (nonSecretName.test(name)) return text;
-  const secret = secretName.test(name) || looksRandom(text) || (connectionName.test(name) && !text.includes('://'));
-  return secret ? pseudonymize(text) : text;
-}
+/** Replaces recognizable credentials in text with `secret:redacted`. Existing placeholders are kept. */
+export const redactText = (text: string): string => replaceInText(text, hide);
 
-/** Redacts every string and every name/value pair in a JSON value. */
-export function redactJson<T>(value: T): T {
-  return redactNested(value) as T;
-}
+/** Redacts a variable's value based on its name and content. */
+export const redactVariable = (name: string, value: string): string => createRedactor(hide).variable(name, value);
 
-function redactNested(value: unknown): unknown {
-  if (typeof value === 'string') return redactText(value);
-  const result = mapChildren(value, redactNested);
-  return isVariable(value) ? withVariableValue(result, redactVariable(value.name, value.value)) : result;
-}
+/** Redacts every string in a JSON value, using field names, name/value pairs and command lines as context. */
+export const redactJson = <T>(value: T): T => createRedactor(hide).json(value, '') as T;
 
-/** Returns the variable with a new value, or the same object if the value is unchanged. */
-export const withVariableValue = (variable: unknown, value: string): unknown =>
-  isVariable(variable) && variable.value === value ? variable : { ...(variable as object), value };
+/** Whether a JSON value contains a placeholder. An image such as `vault-secret:3fa91c07` is not one. */
+export const hasPlaceholder = (value: unknown): boolean =>
+  /(?<![\w-])secret:(?:[\da-f]{8}|redacted)(?![A-Za-z\d])|<secret-\d+>/.test(JSON.stringify(value));
 
 /** Whether a value is a name/value pair, such as an environment variable or a probe header. */
 export const isVariable = (value: unknown): value is { name: string; value: string } =>
@@ -151,4 +192,4 @@ const redactPatchOp = (op: Operation['patch'][number]): Operation['patch'][numbe
     ? { ...op, value: hideString(op.value) }
     : redactJson(op);
 
-const hideString = <T>(value: T): T | string => (typeof value === 'string' ? pseudonymize(value) : value);
+const hideString = <T>(value: T): T | string => (typeof value === 'string' ? hide(value) : value);

@@ -2,9 +2,13 @@ import { approvalHandlers, decisionHandlers, feedbackHandlers } from './approval
 import { deadLetterHandlers } from './dead-letters.ts';
 import { diagnosisHandlers } from './diagnoses.ts';
 import { incidentHandlers } from './incidents.ts';
+import { investigationHandlers } from './investigations.ts';
 import { killSwitchHandlers } from './kill-switch.ts';
+import { knowledgeHandlers } from './knowledge.ts';
 import { linkHandlers } from './links.ts';
+import { llmUsageHandlers } from './llm-usage.ts';
 import { proposalHandlers } from './proposals.ts';
+import { questionHandlers } from './questions.ts';
 import { receiveWebhookHandlers } from './receive-webhook.ts';
 import { sessionHandlers } from './session.ts';
 import { settingHandlers } from './settings.ts';
@@ -18,6 +22,8 @@ import { webSocketTicketHandlers } from './websocket-tickets.ts';
 export const routeGroups = [
   receiveWebhookHandlers,
   incidentHandlers,
+  investigationHandlers,
+  questionHandlers,
   approvalHandlers,
   decisionHandlers,
   linkHandlers,
@@ -27,6 +33,8 @@ export const routeGroups = [
   settingHandlers,
   killSwitchHandlers,
   deadLetterHandlers,
+  knowledgeHandlers,
+  llmUsageHandlers,
   healthHandlers,
   openApiHandlers,
   configHandlers,

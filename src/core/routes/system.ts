@@ -4,6 +4,9 @@ import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { buildOpenApiDocument } from '../../contracts/openapi/document.ts';
 import { hashJson } from '../store/hash.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 import { defineHandlers, type Handler, ok } from './handler.ts';
 
 /** Serves the public configuration of the console. */
@@ -26,12 +29,22 @@ export const openApiHandlers = defineHandlers('openapi', {
 });
 
 const checkLiveness: Handler<'health', 'healthz'> = async () => ok({ ok: true });
-const checkReadiness: Handler<'health', 'readyz'> = async ({ store }) => {
+const checkReadiness: Handler<'health', 'readyz'> = async ({ store, site }) => {
+  const hasLlm = site.getConfig().llm === true;
   try {
-    await store.get({ pk: '*#READY', sk: 'READY' });
-    return ok({ ok: true, dependencies: { store: 'ok' } });
+    // The LLM is not probed, because anonymous requests must not cost money.
+    const health = await loadItem(store, schemas.llmHealth, keys.llmHealth());
+    const llm = hasLlm ? (health?.value.status ?? 'unknown') : 'disabled';
+    const degraded = !['ok', 'unknown', 'disabled'].includes(llm);
+    return ok({ ok: true, ...(degraded && { degraded }), dependencies: { store: 'ok', llm } });
   } catch (error) {
-    return { status: 503, body: { ok: false, dependencies: { store: toMendgateError(error).message } } };
+    return {
+      status: 503,
+      body: {
+        ok: false,
+        dependencies: { store: toMendgateError(error).message, llm: hasLlm ? 'unknown' : 'disabled' },
+      },
+    };
   }
 };
 

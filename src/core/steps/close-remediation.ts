@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
+import { buildFollowUpRow } from '../incidents/history.ts';
 import { RemediationInput } from '../incidents/remediation.ts';
 import { deriveFinalStatus } from '../incidents/status.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
@@ -61,6 +62,7 @@ export const closeRemediation = defineStep({
         if (end !== undefined) {
           const active = await loadItem(store, schemas.active, keys.active(tenant, incident));
           if (active) writes.push(deleteItem(active));
+          writes.push(buildFollowUpRow('index', input), buildFollowUpRow('summarize', input));
           writes.push(
             updateItem(schemas.incident, storedIncident, {
               ...storedIncident.value,

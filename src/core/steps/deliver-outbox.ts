@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import type { LlmJob } from '../../contracts/llm/reasoning.ts';
+import { indexIncident } from '../incidents/history.ts';
 import { notifyApprovers } from '../notifications/dispatch.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem, requireItem } from '../store/read.ts';
@@ -11,7 +13,7 @@ const maxTokenReads = 3;
 /**
  * Delivers one outbox row. Safe to retry.
  *
- * The row is deleted once the execution has started, the audit entry is archived or the emails are sent. A callback row
+ * The row is deleted once its work is done (see `OutboxRow`). A callback row
  * remains until the Read decision step has processed the decision.
  */
 export const deliverOutbox = defineStep({
@@ -40,6 +42,15 @@ export const deliverOutbox = defineStep({
       await audit.append(logEntry.value);
       await store.write([deleteItem(row)]);
       return { result: 'copied' as const };
+    }
+    if (row.value.kind === 'index') {
+      await indexIncident(ports, row.value);
+      return { result: 'indexed' as const };
+    }
+    if (row.value.kind === 'summarize') {
+      await ports.llmJobs.send(JSON.stringify({ kind: 'summary', tenant, incident } satisfies LlmJob));
+      await store.write([deleteItem(row)]);
+      return { result: 'queued' as const };
     }
     if (row.value.kind === 'notify') return { result: await notifyApprovers(ports, { ...row, value: row.value }) };
     let generation = 0;

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { buildFollowUpRow } from '../incidents/history.ts';
 import { describeWorkflowFailure, StepInput } from '../incidents/workflow-state.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
@@ -34,6 +35,7 @@ export const escalateIncident = defineStep({
               reason,
               updatedAt: now,
             }),
+            buildFollowUpRow('summarize', input),
             ...(active ? [deleteItem(active)] : []),
           ],
           log: [buildSystemEntry('escalate-incident', now, 'incident_escalated', incident, { reason })],

@@ -6,7 +6,7 @@ import { correlateAlert } from '../alerts/correlate.ts';
 import { recordDeadLetter } from '../alerts/dead-letters.ts';
 import { computeFingerprint } from '../alerts/fingerprint.ts';
 import { type IncomingAlert, type IngestResult, isUnresolved, markDirty, QueuedDelivery } from '../alerts/incoming.ts';
-import { parseDelivery } from '../alerts/parse-delivery.ts';
+import { parseDelivery, redactPayload } from '../alerts/parse-delivery.ts';
 import { queueRecheckCallbacks } from '../approvals/outbox.ts';
 import { isSubscriptionChangeRecorded, recordSubscriptionChange } from '../incidents/subscription-change.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../store/commit.ts';
@@ -34,12 +34,13 @@ export const openIncident = defineStep({
     if (subscription !== undefined || unreadable !== undefined) return { results };
     const { source, contentType, receivedAt } = delivery;
     const parsed = parseDelivery({ source, bytes, contentType, receivedAt });
+    const redacted = redactPayload(bytes);
     for (const [ordinal, alert] of parsed.alerts.entries()) {
       const hash = computeFingerprint(delivery.tenant, delivery.webhook, alert);
       results.push(
         await ingestAlert(ports, {
           delivery,
-          bytes,
+          bytes: redacted,
           alert,
           hash,
           idempotencyKey: `${parsed.deliveryId}#${ordinal}`,

@@ -1,9 +1,11 @@
 import * as z from 'zod';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { addCitations, selectRelevantFindings } from '../incidents/citations.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { draftProposal, fetchPlanningObjects } from '../planning/proposal.ts';
+import { isRecordOf, selectFindingsToPlan } from '../planning/select-findings.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
@@ -87,7 +89,7 @@ export const planRemediation = defineStep({
             );
             continue;
           }
-          const { proposal } = draft;
+          const proposal = await addCitations(store, draft.proposal);
           const record: Remediation = {
             ...base,
             status: 'planning',
@@ -136,10 +138,7 @@ export const planRemediation = defineStep({
   },
 });
 
-/**
- * Lists the latest findings that are on the alert's workload or affect it. For an alert with only a namespace, lists
- * all findings there. Unrelated findings are left to their own alerts.
- */
+/** Loads the latest records of the findings that are relevant to the alert. */
 async function listRelevantFindings(
   store: Parameters<typeof loadItems>[0],
   incident: Incident,
@@ -150,18 +149,8 @@ async function listRelevantFindings(
     incidentPartition(incident.tenant, incident.id),
     prefixes.finding,
   );
-  const relevant = (incident.diagnosis?.findings ?? []).filter(({ object, affected }) =>
-    incident.workload === undefined
-      ? incident.namespace !== undefined
-      : object.name === incident.workload || affected.some((workload) => workload.name === incident.workload),
-  );
-  const found = relevant.flatMap((finding) => {
-    const match = stored.findLast(
-      ({ value }) =>
-        value.rank === finding.rank &&
-        value.analysis.object.name === finding.object.name &&
-        value.analysis.cause.id === finding.cause.id,
-    );
+  const found = selectFindingsToPlan(selectRelevantFindings(incident)).flatMap((finding) => {
+    const match = stored.findLast(({ value }) => isRecordOf(value, finding));
     return match === undefined ? [] : [match.value];
   });
   // Escalate once instead of flooding approvers with requests.

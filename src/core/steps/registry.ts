@@ -1,3 +1,4 @@
+import { applyReasoning } from './apply-reasoning.ts';
 import { closeIncident } from './close-incident.ts';
 import { closeRemediation } from './close-remediation.ts';
 import { collectEvidence } from './collect-evidence.ts';
@@ -6,13 +7,16 @@ import { dryRunPlan } from './dry-run-plan.ts';
 import { escalateIncident } from './escalate-incident.ts';
 import { evaluatePolicyStep } from './evaluate-policy.ts';
 import { executePlan } from './execute-plan.ts';
+import { investigateWithLlm } from './investigate-with-llm.ts';
 import { planRemediation } from './plan-remediation.ts';
 import { readDecision } from './read-decision.ts';
 import { replan } from './replan.ts';
+import { retrieveKnowledge } from './retrieve-knowledge.ts';
 import { revalidatePreconditions } from './revalidate-preconditions.ts';
 import { rollBack } from './roll-back.ts';
 import { startRemediations } from './start-remediations.ts';
 import { triageIncident } from './triage-incident.ts';
+import { triageWithLlm } from './triage-with-llm.ts';
 import { verifyRecovery } from './verify-recovery.ts';
 import { waitForApproval } from './wait-for-approval.ts';
 
@@ -21,6 +25,10 @@ export const workflowSteps = [
   triageIncident,
   collectEvidence,
   diagnoseIncident,
+  retrieveKnowledge,
+  triageWithLlm,
+  investigateWithLlm,
+  applyReasoning,
   planRemediation,
   startRemediations,
   closeIncident,

@@ -1,9 +1,13 @@
+import type { Guardrails } from '../../contracts/config/settings.ts';
+import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
+import { getOrigin, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
 import { collectClusterState } from '../diagnosis/engine/collect/collect.ts';
 import { diagnose } from '../diagnosis/engine/diagnose.ts';
 import { revalidatePrecondition } from '../diagnosis/engine/revalidate.ts';
+import { addCitations } from '../incidents/citations.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -57,7 +61,8 @@ export const replan = defineStep({
             log: [buildSystemEntry('replan', now, 'plan_invalidated', input.remediation, { message: result.refused })],
           };
         }
-        const { finding, proposal } = result;
+        const { finding } = result;
+        const proposal = await addCitations(store, result.proposal);
         const next: Partial<Remediation> = {
           attempt,
           proposal: proposal.id,
@@ -94,7 +99,8 @@ export const replan = defineStep({
 type PlanAttempt = Pick<Parameters<typeof draftProposal>[0], 'attempt' | 'chosen'>;
 type RedraftResult =
   | { finding: FindingRecord; proposal: Extract<DraftResult, { proposal: unknown }>['proposal'] }
-  | { refused: string; resolved: boolean };
+  | Refusal;
+type Refusal = { refused: string; resolved: boolean };
 
 async function redraft(
   ports: StepPorts<'replan'>,
@@ -119,33 +125,15 @@ async function redraft(
   const { object } = previousFinding.value.analysis;
   const scope = object.namespace === undefined ? {} : { namespace: object.namespace };
   const clusterState = await collectClusterState({ cluster, source: clusterName, at: now, scope, settings });
-  const { diagnosis, analyses } = diagnose(clusterState, scope, (analysis) =>
-    suggestRemediations(analysis, guardrails, clusterState),
-  );
-  const rank = analyses.findIndex(
-    (analysis) => analysis.object.kind === object.kind && analysis.object.name === object.name,
-  );
-  const analysis = analyses[rank];
-  if (analysis === undefined) {
-    const gap = diagnosis.evidenceGaps[0];
-    if (gap !== undefined)
-      return { refused: `could not collect evidence for a new plan: ${gap.reason}`, resolved: false };
-    // Revalidation distinguishes recovery from a workload that was deleted or scaled to zero.
-    const [precondition] = context.proposal.value.plan.preconditions;
-    const revalidation = precondition && revalidatePrecondition(precondition, clusterState);
-    if (revalidation?.is === 'gone' && revalidation.state === 'healthy')
-      return { refused: `withdrawn because the problem has resolved: ${revalidation.message}`, resolved: true };
-    const message =
-      revalidation !== undefined && 'message' in revalidation
-        ? revalidation.message
-        : 'there are no longer any findings';
-    return { refused: `no other plan for ${object.kind} ${object.name}: ${message}`, resolved: false };
-  }
+  const [precondition] = context.proposal.value.plan.preconditions;
+  const current =
+    precondition !== undefined && getOrigin(precondition) === 'llm'
+      ? reuseLlmFinding(previousFinding.value, precondition, clusterState)
+      : diagnoseAgain(object, precondition, clusterState, guardrails);
+  if ('refused' in current) return current;
   const finding: FindingRecord = {
+    ...current,
     id: deriveId(context.remediation.value.id, 'finding', attempt, ...(chosen ? [chosen.previousAlternative + 1] : [])),
-    rank: rank + 1,
-    analysis,
-    actions: filterExecutable(diagnosis.findings[rank]?.actions ?? []),
   };
   const objects = await fetchPlanningObjects(cluster, finding);
   const draft = draftProposal({
@@ -159,4 +147,48 @@ async function redraft(
     now,
   });
   return 'refused' in draft ? { refused: draft.refused, resolved: false } : { finding, proposal: draft.proposal };
+}
+
+/** Keeps an LLM's finding while its precondition holds. Rules do not take over: their plan could be auto-approved. */
+function reuseLlmFinding(
+  finding: FindingRecord,
+  precondition: Precondition,
+  clusterState: ClusterStateRecord,
+): FindingRecord | Refusal {
+  const result = revalidatePrecondition(precondition, clusterState);
+  if (result.is === 'valid') return finding;
+  return result.is === 'gone' && result.state === 'healthy'
+    ? { refused: `withdrawn because the problem has resolved: ${result.message}`, resolved: true }
+    : { refused: `the LLM's finding can no longer be confirmed: ${result.message}`, resolved: false };
+}
+
+function diagnoseAgain(
+  object: Target,
+  precondition: Precondition | undefined,
+  clusterState: ClusterStateRecord,
+  guardrails: Guardrails,
+): Omit<FindingRecord, 'id'> | Refusal {
+  const scope = object.namespace === undefined ? {} : { namespace: object.namespace };
+  const { diagnosis, analyses } = diagnose(clusterState, scope, (analysis) =>
+    suggestRemediations(analysis, guardrails, clusterState),
+  );
+  const rank = analyses.findIndex(
+    (analysis) => analysis.object.kind === object.kind && analysis.object.name === object.name,
+  );
+  const analysis = analyses[rank];
+  if (analysis === undefined) {
+    const gap = diagnosis.evidenceGaps[0];
+    if (gap !== undefined)
+      return { refused: `could not collect evidence for a new plan: ${gap.reason}`, resolved: false };
+    // Revalidation distinguishes recovery from a workload that was deleted or scaled to zero.
+    const revalidation = precondition && revalidatePrecondition(precondition, clusterState);
+    if (revalidation?.is === 'gone' && revalidation.state === 'healthy')
+      return { refused: `withdrawn because the problem has resolved: ${revalidation.message}`, resolved: true };
+    const message =
+      revalidation !== undefined && 'message' in revalidation
+        ? revalidation.message
+        : 'there are no longer any findings';
+    return { refused: `no other plan for ${object.kind} ${object.name}: ${message}`, resolved: false };
+  }
+  return { rank: rank + 1, analysis, actions: filterExecutable(diagnosis.findings[rank]?.actions ?? []) };
 }

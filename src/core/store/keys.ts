@@ -7,6 +7,15 @@ const padSequence = (seq: number) => String(seq).padStart(10, '0');
 /** Returns the partition key shared by all items of an incident. */
 export const incidentPartition = (tenant: string, incident: string): string => `${tenant}#INC#${incident}`;
 
+/** Returns the partition key of an incident's LLM calls and results. It is separate so that IAM can restrict writes. */
+export const llmPartition = (tenant: string, incident: string): string => `${tenant}#LLM#${incident}`;
+
+/** Returns the partition key of the LLM usage on one UTC day (`YYYY-MM-DD`). */
+export const llmBudgetPartition = (tenant: string, day: string): string => `${tenant}#LLMBUDGET#${day}`;
+
+/** Returns the partition key of a tenant's knowledge graph. */
+export const graphPartition = (tenant: string): string => `${tenant}#GRAPH`;
+
 const incidentKey = (tenant: string, incident: string, sk: string): Key => ({
   pk: incidentPartition(tenant, incident),
   sk,
@@ -21,6 +30,13 @@ export const keys = {
   alert: (tenant: string, incident: string, alert: string) => incidentKey(tenant, incident, `ALERT#${alert}`),
   evidence: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `EVIDENCE#${id}`),
   finding: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `FINDING#${id}`),
+  reasoning: (tenant: string, incident: string) => incidentKey(tenant, incident, 'REASONING'),
+  llmTriage: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'TRIAGE'),
+  summary: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'SUMMARY'),
+  question: (tenant: string, incident: string, id: string) =>
+    buildKey(llmPartition(tenant, incident), `QUESTION#${id}`),
+  fixHistory: (tenant: string, cause: string, action: string) =>
+    buildKey(graphPartition(tenant), `FIX#${cause}#${action}`),
   remediation: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `REMEDIATION#${id}`),
   proposal: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `PROPOSAL#${id}`),
   approvalRequest: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `APPROVAL#${id}`),
@@ -41,7 +57,22 @@ export const keys = {
   report: (tenant: string, id: string) => buildKey(`${tenant}#REPORT#${id}`, 'REPORT'),
   setting: (tenant: string, name: string, version: number) =>
     buildKey(`${tenant}#SETTING#${name}`, `V#${padSequence(version)}`),
+  document: (tenant: string, id: string) => buildKey(documentPartition(tenant), id),
+  contentHash: (tenant: string, hash: string) => buildKey(`${tenant}#KNOWLEDGE#HASH#${hash}`, 'HASH'),
+  knowledgeJob: (tenant: string, id: string) => buildKey(`${tenant}#KNOWLEDGE#JOB#${id}`, 'JOB'),
+  embeddingRun: (tenant: string) => buildKey(`${tenant}#KNOWLEDGE#EMBEDDING`, 'EMBEDDING'),
   killSwitch: (tenant: string) => buildKey(`${tenant}#KILLSWITCH`, 'KILLSWITCH'),
+  llmCall: (tenant: string, incident: string, seq: number) =>
+    buildKey(llmPartition(tenant, incident), `CALL#${padSequence(seq)}`),
+  llmIncidentUsage: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'USAGE'),
+  llmInvestigation: (tenant: string, incident: string, clusterState: string) =>
+    buildKey(llmPartition(tenant, incident), `INVESTIGATION#${clusterState}`),
+  llmDayUsage: (tenant: string, day: string) => buildKey(llmBudgetPartition(tenant, day), 'USAGE'),
+  /** An incident's share of a day's usage. */
+  llmShare: (tenant: string, day: string, incident: string) =>
+    buildKey(llmBudgetPartition(tenant, day), `SHARE#${incident}`),
+  /** Shared by all tenants, like the provider. The budget's key prefix lets LLM functions write it. */
+  llmHealth: () => buildKey(llmBudgetPartition('*', 'health'), 'HEALTH'),
   anchor: (tenant: string) => buildKey(`${tenant}#ANCHOR`, 'ANCHOR'),
   retentionCursor: (tenant: string) => buildKey(`${tenant}#RETENTION`, 'RETENTION'),
   idempotency: (tenant: string, id: string) => buildKey(`${tenant}#IDEM#${id}`, 'IDEM'),
@@ -67,12 +98,16 @@ export const prefixes = {
   alert: 'ALERT#',
   evidence: 'EVIDENCE#',
   finding: 'FINDING#',
+  question: 'QUESTION#',
+  fixHistory: (cause?: string) => (cause === undefined ? 'FIX#' : `FIX#${cause}#`),
   remediation: 'REMEDIATION#',
   proposal: 'PROPOSAL#',
   approvalRequest: 'APPROVAL#',
   decision: 'DECISION#',
   operation: 'OPERATION#',
   notification: (approvalRequest: string) => `NOTIFICATION#${approvalRequest}#`,
+  llmCall: 'CALL#',
+  llmShare: 'SHARE#',
   outbox: 'OUTBOX#',
   log: 'LOG#',
   receipt: 'RECEIPT#',
@@ -86,6 +121,7 @@ export const indexes = {
   approvalRequests: (tenant: string) => `${tenant}#APPROVALS`,
   outbox: (tenant: string) => `${tenant}#OUTBOX`,
   deadLetters: (tenant: string) => `${tenant}#DEAD`,
+  knowledgeJobs: (tenant: string) => `${tenant}#KNOWLEDGE#JOBS`,
   tokens: (tenant: string) => `${tenant}#TOKENS`,
   tickets: (tenant: string) => `${tenant}#TICKETS`,
   logs: (tenant: string) => `${tenant}#LOGS`,
@@ -96,5 +132,7 @@ export const indexes = {
 
 /** Returns the partition key of a tenant's WebSocket connections. */
 export const connectionPartition = (tenant: string): string => `${tenant}#CONNS`;
+/** Returns the partition key of a tenant's knowledge documents. The sort key is the document ID. */
+export const documentPartition = (tenant: string): string => `${tenant}#KNOWLEDGE#DOCUMENTS`;
 /** Returns the partition key shared by all versions of a setting. */
 export const settingPartition = (tenant: string, name: string): string => `${tenant}#SETTING#${name}`;

@@ -6,6 +6,16 @@ import type { Json } from '../../contracts/common/json.ts';
 import { StoredReport } from '../../contracts/diagnosis/report.ts';
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
+import { FixHistory } from '../../contracts/knowledge/graph.ts';
+import {
+  ContentHashRecord,
+  DocumentRecord,
+  EmbeddingRun,
+  KnowledgeJobRecord,
+} from '../../contracts/knowledge/ingestion.ts';
+import { LlmCall, LlmCounter, LlmHealth } from '../../contracts/llm/call.ts';
+import { InvestigationResult } from '../../contracts/llm/investigation.ts';
+import { CitedText, LlmTriageResult, Question, Reasoning } from '../../contracts/llm/reasoning.ts';
 import {
   ApprovalRequest,
   Decision,
@@ -59,16 +69,16 @@ const defineSchema = <T>(
 
 /** All item types. A test pins these schemas: changing one requires a new version and a migration. */
 export const schemas = {
-  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 3),
+  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 4),
   active: defineSchema('ACTIVE', ActiveIncident, (value) => ({
     list: indexes.active(value.tenant),
     order: value.incident,
   })),
-  alert: defineSchema('ALERT', AlertRecord),
+  alert: defineSchema('ALERT', AlertRecord, undefined, 2),
   evidence: defineSchema('EVIDENCE', EvidenceRecord),
   finding: defineSchema('FINDING', FindingRecord, undefined, 2),
   remediation: defineSchema('REMEDIATION', Remediation),
-  proposal: defineSchema('PROPOSAL', Proposal, undefined, 3),
+  proposal: defineSchema('PROPOSAL', Proposal, undefined, 4),
   // Only open requests are indexed.
   approvalRequest: defineSchema(
     'APPROVAL',
@@ -79,26 +89,52 @@ export const schemas = {
         : undefined,
     2,
   ),
+  reasoning: defineSchema('REASONING', Reasoning),
+  llmTriage: defineSchema('LLMTRIAGE', LlmTriageResult),
+  summary: defineSchema('SUMMARY', CitedText),
+  question: defineSchema('QUESTION', Question),
+  fixHistory: defineSchema('FIX', FixHistory),
   decision: defineSchema('DECISION', Decision),
   operation: defineSchema('OPERATION', OperationRecord, undefined, 2),
   verification: defineSchema('VERIFICATION', Verification),
-  outbox: defineSchema('OUTBOX', OutboxRow, (value) => ({
-    list: indexes.outbox(value.tenant),
-    order: `${value.at}#${value.id}`,
-  })),
+  outbox: defineSchema(
+    'OUTBOX',
+    OutboxRow,
+    (value) => ({
+      list: indexes.outbox(value.tenant),
+      order: `${value.at}#${value.id}`,
+    }),
+    2,
+  ),
   notification: defineSchema('NOTIFICATION', NotificationRecord),
   receipt: defineSchema('RECEIPT', Receipt),
-  log: defineSchema('LOG', AuditEntry),
+  log: defineSchema('LOG', AuditEntry, undefined, 2),
   // Indexed by the time of the last entry, for anchoring. Heads without a timestamp are indexed on their next append.
   logHead: defineSchema('LOGHEAD', AuditLogHead, (value) =>
     value.at === undefined ? undefined : { list: indexes.logs(value.tenant), order: `${value.at}#${value.incident}` },
   ),
+  llmCall: defineSchema('LLMCALL', LlmCall),
+  llmInvestigation: defineSchema('LLMINVESTIGATION', InvestigationResult),
+  llmCounter: defineSchema('LLMUSAGE', LlmCounter),
+  llmHealth: defineSchema('LLMHEALTH', LlmHealth),
   anchor: defineSchema('ANCHOR', AuditAnchor),
   retentionCursor: defineSchema('RETENTION', RetentionCursor),
   fingerprint: defineSchema('FINGERPRINT', Fingerprint),
   correlationKey: defineSchema('CORRELATION', CorrelationKey),
-  report: defineSchema('REPORT', StoredReport, (value) => ({ list: indexes.reports(value.tenant), order: value.id })),
+  report: defineSchema(
+    'REPORT',
+    StoredReport,
+    (value) => ({ list: indexes.reports(value.tenant), order: value.id }),
+    2,
+  ),
   setting: defineSchema('SETTING', SettingVersion),
+  document: defineSchema('DOCUMENT', DocumentRecord),
+  contentHash: defineSchema('CONTENTHASH', ContentHashRecord),
+  knowledgeJob: defineSchema('KNOWLEDGEJOB', KnowledgeJobRecord, (value) => ({
+    list: indexes.knowledgeJobs(value.tenant),
+    order: `${value.createdAt}#${value.id}`,
+  })),
+  embeddingRun: defineSchema('EMBEDDINGRUN', EmbeddingRun),
   killSwitch: defineSchema('KILLSWITCH', KillSwitch),
   idempotency: defineSchema('IDEM', IdempotencyRecord),
   deadLetter: defineSchema('DEAD', DeadLetter, (value) => ({

@@ -1,9 +1,13 @@
 import { randomBytes } from 'node:crypto';
+import { createMemoryUploadStore, type LocalUploadStore } from '../../adapters/filesystem/upload-store.ts';
+import { disabledLlm } from '../../adapters/llm/disabled.ts';
 import { disabledMailer } from '../../adapters/shared/email.ts';
+import { disabledEmbedder, disabledReranker } from '../../adapters/shared/embeddings.ts';
 import { createSnsTopics } from '../../adapters/sns/topics.ts';
 import { acknowledgeChanges, type Change, readChanges } from '../../adapters/sqlite/change-stream.ts';
 import type { Database } from '../../adapters/sqlite/database.ts';
 import { createSqliteExecutionStore } from '../../adapters/sqlite/executions.ts';
+import { createSqliteKnowledgeIndex } from '../../adapters/sqlite/knowledge-index.ts';
 import { createSqliteObjectStore } from '../../adapters/sqlite/object-store.ts';
 import { createSqliteQueue } from '../../adapters/sqlite/queue.ts';
 import { createSqliteStore } from '../../adapters/sqlite/store.ts';
@@ -24,6 +28,7 @@ import type {
 } from '../../core/ports.ts';
 import { createSettingsReader } from '../../core/store/settings.ts';
 import { createIdGenerator } from './id-generator.ts';
+import { createJobQueues } from './job-queues.ts';
 import { createTaskHandlers, loadStateMachines } from './state-machines.ts';
 import { createWorker, type Worker } from './worker.ts';
 
@@ -33,11 +38,20 @@ export interface ServerDependencies {
   database: Database;
   clock: Clock;
   clusters: Clusters;
+  /** Kept in memory by default. */
+  uploads?: LocalUploadStore;
+  /** No LLM is used by default. */
+  llm?: Ports['llm'];
   encryptor: Encryptor;
   secrets: Secrets;
   secretWriter: SecretWriter;
   /** Defaults to Amazon SNS. */
   topics?: SnsVerifier;
+  /** Defaults to an index in memory. */
+  knowledge?: Ports['knowledge'];
+  /** Embeddings and reranking are disabled by default. */
+  embedder?: Ports['embedder'];
+  reranker?: Ports['reranker'];
   site: Site;
   websockets: WebSocketGateway;
   /** Email is disabled by default. */
@@ -74,6 +88,8 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     clock,
     dependencies.scheduleFlush === undefined ? {} : { scheduleFlush: dependencies.scheduleFlush },
   );
+  const jobs = createJobQueues(database, clock);
+  const uploads = dependencies.uploads ?? createMemoryUploadStore();
   const executions = createSqliteExecutionStore(database);
   const objects = createSqliteObjectStore(database);
   const workflows: Ports['workflows'] = {
@@ -94,10 +110,16 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     ids: dependencies.ids ?? createIdGenerator(),
     store,
     objects,
+    uploads,
     alerts: queue,
+    ...jobs.ports,
     workflows,
     clusters: dependencies.clusters,
+    llm: dependencies.llm ?? disabledLlm,
     settings: createSettingsReader(store, dependencies.config),
+    knowledge: dependencies.knowledge ?? createSqliteKnowledgeIndex(':memory:'),
+    embedder: dependencies.embedder ?? disabledEmbedder,
+    reranker: dependencies.reranker ?? disabledReranker,
     secrets: dependencies.secrets,
     encryptor: dependencies.encryptor,
     site: dependencies.site,
@@ -124,6 +146,8 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     engine,
     executions,
     queue,
+    jobQueues: Object.values(jobs.queues),
+    removeExpiredUploads: uploads.removeExpired,
     changes: {
       after: (limit) => readChanges(database, consumer, limit),
       acknowledge: (seq) => acknowledgeChanges(database, consumer, seq),

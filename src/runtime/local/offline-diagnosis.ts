@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
 import { withReadDeadline } from '../../adapters/kubernetes/deadline.ts';
@@ -12,9 +13,12 @@ import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/engine/collect/collect.ts';
 import { describeStartingWorkloads, diagnose } from '../../core/diagnosis/engine/diagnose.ts';
 import { listUncollectedKinds } from '../../core/diagnosis/model/cluster-state/uncollected.ts';
-import { suggestRemediations } from '../../core/planning/suggestions.ts';
+import type { InvestigationRequest } from '../../core/llm/investigation/agent.ts';
+import { filterExecutable, suggestRemediations } from '../../core/planning/suggestions.ts';
+import { createEvidenceRedactor } from '../../core/policy/evidence-redactor.ts';
 import type { Cluster } from '../../core/ports.ts';
 import { createKubeconfigClusters } from './clusters.ts';
+import type { OfflineInvestigation } from './offline-investigation.ts';
 import { buildOfflinePlans, type OfflinePlans } from './offline-plans.ts';
 import { findPackageRoot } from './package-root.ts';
 
@@ -33,6 +37,7 @@ export type OfflineDiagnosis = Diagnosis & {
   omittedKinds?: string[];
   /** Workloads that have no ready pod but are too new to report. */
   starting?: string[];
+  investigation?: OfflineInvestigation;
 };
 /** The diagnosis and plans produced without a server. */
 export interface OfflineResult extends OfflinePlans {
@@ -48,7 +53,7 @@ interface OpenedTarget {
   unreadable: Awaited<ReturnType<typeof loadSnapshot>>['unreadable'];
 }
 
-async function openTarget(target: DiagnosisTarget): Promise<OpenedTarget> {
+async function openTarget(target: DiagnosisTarget, timeoutSeconds = COLLECTION_TIMEOUT_SECONDS): Promise<OpenedTarget> {
   if ('snapshot' in target) {
     const { cluster, at, source, unreadable } = await loadSnapshot(target.snapshot);
     return { cluster, at, source, unreadable };
@@ -57,7 +62,7 @@ async function openTarget(target: DiagnosisTarget): Promise<OpenedTarget> {
   const clusters = createKubeconfigClusters([
     { kind: 'kubeconfig', id: context, path: kubeconfig, reader: context, ...(prometheus && { prometheus }) },
   ]);
-  const cluster = withReadDeadline(await clusters.open(target.context, 'reader'), COLLECTION_TIMEOUT_SECONDS);
+  const cluster = withReadDeadline(await clusters.open(target.context, 'reader'), timeoutSeconds);
   return { cluster, at: new Date().toISOString(), source: target.context, unreadable: [] };
 }
 
@@ -82,15 +87,27 @@ export async function collectOfflineState(target: DiagnosisTarget, scope: Scope)
 /**
  * Diagnoses a snapshot or live cluster, and optionally builds plans. Read-only; needs no server, AWS account or LLM.
  *
+ * @param options - With `llmEnv`, the model that those environment variables configure also investigates.
+ * `search` gives it a knowledge base.
  * @throws MendgateError `Unavailable` if a live cluster is unreachable.
  */
 export async function diagnoseOffline(
   target: DiagnosisTarget,
   scope: Scope,
-  options: { defaultConfig?: string; plans: boolean },
+  options: {
+    defaultConfig?: string;
+    plans: boolean;
+    llmEnv?: NodeJS.ProcessEnv;
+    search?: InvestigationRequest['search'];
+  },
 ): Promise<OfflineResult> {
   const config = loadConfig(options.defaultConfig);
-  const { cluster, at: now, source, unreadable } = await openTarget(target);
+  const {
+    cluster,
+    at: now,
+    source,
+    unreadable,
+  } = await openTarget(target, COLLECTION_TIMEOUT_SECONDS + (options.llmEnv ? config.llm.agent.timeLimitSeconds : 0));
   const clusterState = await collectClusterState({
     cluster,
     source,
@@ -114,7 +131,7 @@ export async function diagnoseOffline(
   ];
   const starting = result.healthy ? describeStartingWorkloads(clusterState, scope) : [];
   const omittedKinds = listUncollectedKinds(clusterState);
-  const diagnosis: OfflineDiagnosis = {
+  let diagnosis: OfflineDiagnosis = {
     ...result,
     source: 'snapshot' in target ? 'snapshot' : 'cluster',
     evidenceGaps,
@@ -122,11 +139,30 @@ export async function diagnoseOffline(
     ...(omittedKinds.length > 0 && { omittedKinds }),
     ...(starting.length > 0 && { starting }),
   };
+  const records = analyses.map((analysis, index) => ({
+    analysis,
+    actions: filterExecutable(result.findings[index]?.actions ?? []),
+  }));
+  if (options.llmEnv !== undefined) {
+    // Imported on demand, so that a diagnosis without an LLM starts quickly.
+    const { investigateOffline } = await import('./offline-investigation.ts');
+    // Rules resolve a Pod or Service to its workload.
+    const workload = scope.object && (result.findings[0]?.object ?? scope.object).name;
+    const subject = {
+      scope: { namespace: scope.namespace, workload },
+      clusterState,
+      diagnosis,
+      guardrails: config.guardrails,
+    };
+    const added = await investigateOffline(config, options.llmEnv, { subject, cluster, search: options.search });
+    diagnosis = { ...diagnosis, ...added.diagnosis, investigation: added.investigation };
+    records.push(...added.findings);
+  }
   if (!options.plans) return { at, diagnosis, plans: [], unplanned: [] };
   return {
     at,
     diagnosis,
-    ...(await buildOfflinePlans({ cluster, source, at, analyses, findings: result.findings, config })),
+    ...(await buildOfflinePlans({ cluster, source, at, records, findings: diagnosis.findings, config })),
   };
 }
 
@@ -158,6 +194,8 @@ export async function takeSnapshot(
   const settings = loadConfig(undefined).diagnosis;
   return writeSnapshot(cluster, folder, {
     at,
+    // The key is discarded, so nobody can test guesses against the snapshot.
+    redactor: createEvidenceRedactor(randomUUID()),
     selectLogs: (listed) =>
       listRequiredLogs({ cluster: listed, source, at: cluster.toClusterTime?.(at) ?? at, scope: {}, settings }),
     ...(namespaces && { namespaces }),

@@ -2,12 +2,13 @@ import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
-import type { AnalysisResult, Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
+import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { draftProposal, fetchPlanningObjects } from '../../core/planning/proposal.ts';
-import { filterExecutable } from '../../core/planning/suggestions.ts';
+import { isRecordOf, selectFindingsToPlan } from '../../core/planning/select-findings.ts';
 import { evaluatePolicy } from '../../core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../core/policy/facts.ts';
 import type { Cluster } from '../../core/ports.ts';
@@ -27,18 +28,19 @@ export async function buildOfflinePlans(options: {
   cluster: Cluster;
   source: string;
   at: Instant;
-  analyses: readonly AnalysisResult[];
-  /** In the same order as `analyses`. */
+  records: readonly Pick<FindingRecord, 'analysis' | 'actions'>[];
   findings: Diagnosis['findings'];
   config: DefaultConfig;
 }): Promise<OfflinePlans> {
-  const { cluster, source, at, analyses, findings, config } = options;
+  const { cluster, source, at, records, findings, config } = options;
   const { demo } = cluster;
   const policyVersion = { document: 'policy', version: 0, sha256: hashJson(config.policy as Json) };
   const plans: OfflinePlans['plans'] = [];
   const unplanned: OfflinePlans['unplanned'] = [];
-  for (const [index, analysis] of analyses.entries()) {
-    const actions = filterExecutable(findings[index]?.actions ?? []);
+  const selected = selectFindingsToPlan(findings).flatMap(
+    (finding) => records.find((record) => isRecordOf(record, finding)) ?? [],
+  );
+  for (const [index, { analysis, actions }] of selected.entries()) {
     const finding = { id: String(index), rank: index + 1, analysis, actions };
     const object = `${analysis.object.kind} ${analysis.object.name}`;
     let objects: KubeObject[];

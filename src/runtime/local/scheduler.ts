@@ -21,6 +21,8 @@ const shutdownTimeoutMs = 5_000;
 export function startScheduler(worker: Worker, clock: Clock): Scheduler {
   let stopping = false;
   let running = 0;
+  // Jobs that wait for a model take no slot, so that a slow model cannot delay approvals and rollbacks.
+  let waiting = 0;
   let timer: NodeJS.Timeout | undefined;
   let scheduled = false;
   let onIdle: (() => void) | undefined;
@@ -36,10 +38,15 @@ export function startScheduler(worker: Worker, clock: Clock): Scheduler {
   const tick = () => {
     if (stopping) return;
     clearTimeout(timer);
-    for (const job of worker.due().slice(0, maxConcurrency - running)) {
+    for (const job of worker.due().slice(0, maxConcurrency - running + waiting)) {
       running += 1;
+      if (job.waitsForLlm) {
+        waiting += 1;
+        wake();
+      }
       void job.run().finally(() => {
         running -= 1;
+        if (job.waitsForLlm) waiting -= 1;
         if (stopping && running === 0) onIdle?.();
         wake();
       });

@@ -15,3 +15,14 @@ export function requireRunningServer(dataDir: string): RunningServer {
     throw error;
   }
 }
+
+/** Whether a server is using the data directory. */
+export function isServerRunning(dataDir: string): boolean {
+  try {
+    findRunningServer(dataDir);
+    return true;
+  } catch (error) {
+    if (error instanceof MendgateError && error.code === 'NotFound') return false;
+    throw error;
+  }
+}

@@ -4,17 +4,22 @@ import { createAesEncryptor } from '../../adapters/crypto/aes-encryptor.ts';
 import { openDemoCluster } from '../../adapters/demo/index.ts';
 import { openDataDirectory } from '../../adapters/filesystem/data-directory.ts';
 import { readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
+import { getDataLayout } from '../../adapters/filesystem/layout.ts';
 import { createFileSecrets } from '../../adapters/filesystem/secrets.ts';
+import { createFileUploadStore } from '../../adapters/filesystem/upload-store.ts';
 import { systemClock } from '../../adapters/shared/system-clock.ts';
 import { openDatabase } from '../../adapters/sqlite/database.ts';
+import { createSqliteKnowledgeIndex } from '../../adapters/sqlite/knowledge-index.ts';
 import { createSocketRegistry } from '../../adapters/websocket/connections.ts';
 import type { SiteConfig } from '../../contracts/api/system.ts';
-import { type ClusterConfig, getIdentityName } from '../../contracts/deployment/clusters.ts';
+import { type ClusterConfig, getIdentityName, redactionSecretName } from '../../contracts/deployment/clusters.ts';
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { linkSecretName } from '../../core/approvals/link.ts';
 import { createSignInCode, ownSignInCodeTtlSeconds } from '../../core/auth/tokens.ts';
 import { removeAllConnections } from '../../core/event-stream/connections.ts';
+import { requestEmbedding } from '../../core/knowledge/ingestion/embedding.ts';
+import { withRedactionKey } from '../../core/policy/evidence-redactor.ts';
 import type { ClusterIdentity, Store } from '../../core/ports.ts';
 import { keys } from '../../core/store/keys.ts';
 import { loadItem } from '../../core/store/read.ts';
@@ -33,6 +38,8 @@ import { sendDemoAlert } from './demo-alert.ts';
 import { createMailerFactory, type EmailOptions } from './email.ts';
 import { parsePublicUrl } from './http/origin.ts';
 import { startHttpServer } from './http/server.ts';
+import { createSearchModels, type SearchModelOptions } from './knowledge.ts';
+import { createLocalLlm } from './llm.ts';
 import { findPackageRoot } from './package-root.ts';
 import { type Scheduler, startScheduler } from './scheduler.ts';
 import { formatEvent } from './terminal-output.ts';
@@ -44,8 +51,11 @@ export interface StartOptions extends EmailOptions {
   port: number;
   demo: boolean;
   demoReset: boolean;
+  search?: SearchModelOptions;
   cluster?: ClusterConfig;
   defaultConfig?: string;
+  /** The source of the `LLM_*` variables. No LLM is used if omitted. */
+  llmEnv?: NodeJS.ProcessEnv;
   /** Public URL, if the server is behind a proxy. */
   url?: string;
   /** CLI invocation to use in suggested commands, such as `npx mendgate`. */
@@ -61,6 +71,8 @@ export interface ServerHandle {
   /** Single-use console sign-in link for the owner. */
   signInUrl: string;
   defaulted: string[];
+  /** The configured LLM models, if any. */
+  models: string[];
   stop(): Promise<void>;
 }
 
@@ -74,11 +86,14 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
   const { config, defaulted } = readDefaultConfig(options.defaultConfig ?? bundledDir, bundledDir);
   const createMailer = createMailerFactory(options);
   const url = options.url === undefined ? undefined : parsePublicUrl(options.url);
+  const searchModels = await createSearchModels(options.search ?? {}, options.print);
   const directory = openDataDirectory(options.data);
   const cleanups: (() => void | Promise<void>)[] = [() => directory.close()];
   try {
     const database = openDatabase(directory.databasePath);
     cleanups.push(() => database.close());
+    const knowledge = createSqliteKnowledgeIndex(getDataLayout(directory.path).knowledge);
+    cleanups.push(() => knowledge.close());
     const demo = options.demo
       ? openDemoCluster({ path: join(directory.path, 'demo.db'), clock: systemClock })
       : undefined;
@@ -96,9 +111,11 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
             .catch((error) => options.onError(`cluster ${id}, ${getIdentityName(identity)}`, error));
     }
     const secrets = createFileSecrets(directory.secretsPath);
+    const llm = createLocalLlm(options.llmEnv ?? {}, secrets);
     let siteInfo: SiteConfig = {
       mode: 'local',
       demo: options.demo,
+      ...(llm.models !== undefined && { llm: true }),
       signIn: { kind: 'link' },
       webSocketPath: '/live',
       ...(url !== undefined && { url }),
@@ -111,8 +128,13 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       isBurstActive: burst.isActive,
       tenant: defaultTenant,
       database,
+      uploads: createFileUploadStore(directory.path),
       clock: systemClock,
-      clusters,
+      clusters: withRedactionKey(clusters, secrets),
+      llm,
+      knowledge,
+      embedder: searchModels.embedder,
+      reranker: searchModels.reranker,
       encryptor: createAesEncryptor(directory.encryptionKey),
       secrets,
       secretWriter: secrets,
@@ -133,8 +155,11 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       if ((await secrets.read(webhook.secret)).length === 0) await secrets.put(webhook.secret, generateSecret());
       await upsertWebhook(ports.store, webhook);
     }
-    if ((await secrets.read(linkSecretName)).length === 0) await secrets.put(linkSecretName, generateSecret());
+    for (const name of [linkSecretName, redactionSecretName])
+      if ((await secrets.read(name)).length === 0) await secrets.put(name, generateSecret());
     await removeAllConnections(ports.store, defaultTenant);
+    // Fills in the vectors that are missing after a model change or an outage.
+    await requestEmbedding(ports, defaultTenant);
     const server = await startHttpServer(ports, options.port, options.onError, sockets);
     // Links in emails need a base URL. Default to the listen address.
     if (options.smtp !== undefined) siteInfo = { url: server.address, ...siteInfo };
@@ -142,6 +167,8 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     scheduler = startScheduler(worker, systemClock);
     const running = scheduler;
     cleanups.push(() => running.stop());
+    // Runs before the scheduler stops, so that shutdown does not wait for a download or a batch of passages.
+    cleanups.push(searchModels.close);
     directory.writeServerInfo({ address: server.address, startedAt: systemClock.now() });
     if (demo !== undefined)
       await sendDemoAlert({ ports, demo, address: server.address, secrets, reset: options.demoReset });
@@ -153,7 +180,13 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       by: actor,
     });
     const signInUrl = `${siteInfo.url ?? server.address}/sign-in#${code}`;
-    return { address: server.address, signInUrl, defaulted, stop: () => closeAll(cleanups) };
+    return {
+      address: server.address,
+      signInUrl,
+      defaulted,
+      models: [...new Set(Object.values(llm.models ?? {}))],
+      stop: () => closeAll(cleanups),
+    };
   } catch (error) {
     await closeAll(cleanups);
     throw error;

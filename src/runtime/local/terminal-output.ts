@@ -1,5 +1,6 @@
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
+import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 
 /**
@@ -21,6 +22,8 @@ export function formatEvent(entry: AuditEntry, proposal: Proposal | undefined, c
       return formatLine(
         `diagnosed: ${Array.isArray(detail.causes) && detail.causes.length > 0 ? detail.causes.join(', ') : detail.health}`,
       );
+    case 'reasoning_applied':
+      return formatLine(`${detail.message}`);
     case 'proposals_submitted': {
       const plan = proposal?.plan;
       const diff =
@@ -38,6 +41,7 @@ export function formatEvent(entry: AuditEntry, proposal: Proposal | undefined, c
               `      risk ${plan.action.risk}, confidence ${Math.round(plan.confidence * 100)} %${proposal?.dryRun?.ok === true ? ', dry run of fix and rollback passed' : ''}`,
             ]
           : []),
+        ...(proposal?.citations ?? []).map((citation) => `      cites: ${sanitizeLine(formatCitation(citation))}`),
         ...diff,
         '',
         `      Review:   ${command} approvals list`,

@@ -47,6 +47,8 @@ export function withWakeOnWrite(ports: Ports, burst: ReturnType<typeof createBur
         if (startsBurst) wake();
       },
     },
+    knowledgeJobs: { send: (...message) => ports.knowledgeJobs.send(...message).then(wake) },
+    llmJobs: { send: (...message) => ports.llmJobs.send(...message).then(wake) },
     workflows: {
       ...ports.workflows,
       start: async (machine, name, input) => wakeAndReturn(await ports.workflows.start(machine, name, input)),

@@ -8,14 +8,18 @@ import type { Ports } from '../../core/ports.ts';
 import { deliverOutbox } from '../../core/steps/deliver-outbox.ts';
 import { handleFailedExecution } from '../../core/steps/handle-failed-execution.ts';
 import { publishEvent } from '../../core/steps/publish-event.ts';
+import { workflowSteps } from '../../core/steps/registry.ts';
 import { sendHello } from '../../core/steps/send-hello.ts';
 import { sweep } from '../../core/steps/sweep.ts';
 import { parseItem, schemas } from '../../core/store/schemas.ts';
 import { processNextAlert } from './alert-consumer.ts';
+import type { JobQueue } from './job-queues.ts';
 
 /** A runnable background job. The scheduler decides the order in production, and a random seed does in simulation. */
 export interface WorkerJob {
   name: string;
+  /** Set for a workflow step that can spend minutes waiting for a model. */
+  waitsForLlm?: boolean;
   run(): Promise<void>;
 }
 
@@ -33,6 +37,8 @@ export interface WorkerOptions {
   engine: Engine;
   executions: Pick<ExecutionStore, 'nextWake'>;
   queue: LocalQueue;
+  jobQueues: readonly JobQueue[];
+  removeExpiredUploads(now: Instant): Promise<void>;
   /** Change stream of outbox rows and audit log entries, from this consumer's position. */
   changes: { after(limit: number): Change[]; acknowledge(seq: number): void };
   /** Pauses alert processing while it returns true. */
@@ -52,6 +58,7 @@ interface OutboxKey {
 }
 
 const sweepIntervalSeconds = 60;
+const llmStates = new Set(workflowSteps.filter(({ uses }) => uses.includes('llm')).map(({ name }) => name));
 
 /**
  * Creates the local equivalent of Lambda, SQS and DynamoDB Streams. Each job delivers one change, processes one alert,
@@ -94,20 +101,29 @@ export function createWorker(options: WorkerOptions): Worker {
         jobs.push(...createJob('alert', () => processNextAlert(options, now)));
       // The engine tracks its own in-flight tasks and lists them again only when they time out.
       for (const id of engine.due(100))
-        jobs.push({ name: `execution ${id}`, run: () => reportFailure(id, advanceExecution(options, id)) });
+        jobs.push({
+          name: `execution ${id}`,
+          waitsForLlm: ports.llm.models !== undefined && llmStates.has(engine.describe(id)?.state ?? ''),
+          run: () => reportFailure(id, advanceExecution(options, id)),
+        });
       if (now >= addSeconds(sweptAt, sweepIntervalSeconds))
         jobs.push(
           ...createJob('sweep', async () => {
             sweptAt = now;
             const { trimmed } = await sweep.run(ports, { tenant });
             if (trimmed !== undefined) options.prune?.(trimmed);
+            await options.removeExpiredUploads(now);
           }),
         );
+      // These come last and take one slot per queue, so they cannot crowd out alerts.
+      for (const jobQueue of options.jobQueues)
+        if (jobQueue.hasVisibleMessages(now)) jobs.push(...createJob(jobQueue.name, () => jobQueue.processNext(ports)));
       return jobs;
     },
     nextWake() {
       const nextAlertAt = options.isBurstActive?.() ? addSeconds(ports.clock.now(), 0.05) : queue.nextVisible();
       const wakes = [executions.nextWake(), nextAlertAt, addSeconds(sweptAt, sweepIntervalSeconds)];
+      for (const { name, nextVisible } of options.jobQueues) if (!inFlight.has(name)) wakes.push(nextVisible());
       return wakes.filter((wake) => wake !== undefined).sort()[0];
     },
   };

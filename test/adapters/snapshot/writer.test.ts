@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { loadSnapshot } from '../../../src/adapters/snapshot/reader.ts';
-import { createSnapshotRedactor } from '../../../src/adapters/snapshot/redaction.ts';
 import { writeSnapshot } from '../../../src/adapters/snapshot/writer.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { SignalType } from '../../../src/contracts/diagnosis/signals.ts';
 import { Kind, type KubeObject } from '../../../src/contracts/kubernetes/core.ts';
+import { createEvidenceRedactor } from '../../../src/core/policy/evidence-redactor.ts';
 import type { Cluster, SignalSource } from '../../../src/core/ports.ts';
 
 const at = '2026-03-09T08:15:00.000Z';
@@ -16,7 +16,7 @@ const dump = () => loadSnapshot(join(import.meta.dirname, '../../fixtures/snapsh
 test('round-trips lists, errors, logs and the snapshot time', async () => {
   const { cluster } = await dump();
   const dir = await createTempDir();
-  const written = await writeSnapshot(cluster, dir, { at });
+  const written = await writeSnapshot(cluster, dir, { redactor: createEvidenceRedactor(), at });
   const loaded = await loadSnapshot(dir);
   expect(loaded.at).toBe(at);
   expect(loaded.unreadable).toEqual(written.unreadable);
@@ -30,7 +30,7 @@ test('round-trips lists, errors, logs and the snapshot time', async () => {
     );
   // A snapshot of a snapshot has identical content.
   const again = await createTempDir();
-  await writeSnapshot(loaded.cluster, again, { at });
+  await writeSnapshot(loaded.cluster, again, { redactor: createEvidenceRedactor(), at });
   expect(await readFile(join(again, 'shop/pods.json'))).toEqual(await readFile(join(dir, 'shop/pods.json')));
 });
 
@@ -44,7 +44,7 @@ test('writes signals with secrets redacted', async () => {
   };
   const signals = { read: async (of: string) => signalData[of] } as SignalSource;
   const dir = await createTempDir();
-  await writeSnapshot({ ...createStubCluster([]), signals }, dir, { at });
+  await writeSnapshot({ ...createStubCluster([]), signals }, dir, { redactor: createEvidenceRedactor(), at });
   expect((await readdir(dir)).filter((name) => /metrics|traces|probes|changes/.test(name))).toEqual(
     expect.arrayContaining(['metrics.json', 'probes.json', 'traces.json']),
   );
@@ -54,13 +54,13 @@ test('writes signals with secrets redacted', async () => {
     cluster.signals?.read(of, { at, budget: { calls: 1, bytes: 1, seconds: 1 } });
   expect(await loaded('metrics')).toEqual(signalData.metrics);
   expect(await loaded('calls')).toEqual(signalData.calls);
-  expect(await loaded('checks')).toEqual([{ ...check, message: 'password=<secret-1>' }]);
+  expect(await loaded('checks')).toEqual([{ ...check, message: 'password=secret:00000001' }]);
   expect(await loaded('changes')).toBeUndefined();
 });
 
 test('namespaces outside the selection are unavailable', async () => {
   const dir = await createTempDir();
-  await writeSnapshot((await dump()).cluster, dir, { at, namespaces: ['shop'] });
+  await writeSnapshot((await dump()).cluster, dir, { redactor: createEvidenceRedactor(), at, namespaces: ['shop'] });
   const { cluster } = await loadSnapshot(dir);
   expect(await cluster.list('Pod', 'shop')).toHaveLength(3);
   expect(await outcome(cluster.list('Pod', 'default'))).toBe('Unavailable');
@@ -68,11 +68,13 @@ test('namespaces outside the selection are unavailable', async () => {
 
 test('writes owner-only files and rejects a non-empty directory', async () => {
   const dir = await createTempDir();
-  await writeSnapshot((await dump()).cluster, dir, { at });
+  await writeSnapshot((await dump()).cluster, dir, { redactor: createEvidenceRedactor(), at });
   expect(((await stat(join(dir, 'shop/pods.json'))).mode & 0o777).toString(8)).toBe('600');
   const used = await createTempDir();
   await writeFile(join(used, 'mine.txt'), 'mine');
-  await expect(writeSnapshot((await dump()).cluster, used, { at })).rejects.toMatchObject({ code: 'Conflict' });
+  await expect(
+    writeSnapshot((await dump()).cluster, used, { redactor: createEvidenceRedactor(), at }),
+  ).rejects.toMatchObject({ code: 'Conflict' });
   expect(await readdir(used)).toEqual(['mine.txt']);
 });
 
@@ -95,15 +97,18 @@ test('reports an interrupted snapshot as incomplete and resumes it', async () =>
       return 'text';
     },
   };
-  await expect(writeSnapshot(cluster, dir, { at })).rejects.toThrow('interrupted');
+  await expect(writeSnapshot(cluster, dir, { redactor: createEvidenceRedactor(), at })).rejects.toThrow('interrupted');
   expect((await loadSnapshot(dir)).unreadable).toContainEqual({
     source: 'the whole snapshot',
     reason: expect.stringContaining('incomplete'),
   });
   broken = false;
-  await expect(writeSnapshot(cluster, dir, { at, namespaces: ['shop'] })).rejects.toMatchObject({ code: 'Conflict' });
+  await expect(
+    writeSnapshot(cluster, dir, { redactor: createEvidenceRedactor(), at, namespaces: ['shop'] }),
+  ).rejects.toMatchObject({ code: 'Conflict' });
   const progress: string[] = [];
   const { logs } = await writeSnapshot(cluster, dir, {
+    redactor: createEvidenceRedactor(),
     at,
     onProgress: ({ phase, done, total }) => progress.push(`${phase} ${done}/${total}`),
   });
@@ -120,8 +125,12 @@ test('redacts ConfigMap values like environment variables', () => {
     data: { DB_HOST: 'db', DB_PASSWORD: 'hunter22', 'app.yaml': 'url: http://u:hunter22@db/x' },
     binaryData: { logo: 'AAAA' },
   };
-  const { data, ...rest } = createSnapshotRedactor().object(map) as unknown as typeof map;
-  expect(data).toEqual({ DB_HOST: 'db', DB_PASSWORD: '<secret-1>', 'app.yaml': 'url: http://u:<secret-1>@db/x' });
+  const { data, ...rest } = createEvidenceRedactor().json(map) as unknown as typeof map;
+  expect(data).toEqual({
+    DB_HOST: 'db',
+    DB_PASSWORD: 'secret:00000001',
+    'app.yaml': 'url: http://u:secret:00000001@db/x',
+  });
   expect(rest).not.toHaveProperty('binaryData');
 });
 
@@ -129,6 +138,7 @@ test('writes additionally selected logs, except those with unsafe names', async 
   const dir = await createTempDir();
   const requests = ['web-1', '../..'].map((pod) => ({ namespace: 'shop', pod, container: 'app', previous: false }));
   const { logs } = await writeSnapshot(createStubCluster([], 'upstream is gone'), dir, {
+    redactor: createEvidenceRedactor(),
     at,
     selectLogs: async () => requests,
   });
@@ -149,7 +159,10 @@ test.each([
     status: { containerStatuses: [{ name: container, ready: false, restartCount: 3 }] },
   };
   const base = await createTempDir();
-  const { logs } = await writeSnapshot(createStubCluster([malicious], 'text'), join(base, 'deep'), { at });
+  const { logs } = await writeSnapshot(createStubCluster([malicious], 'text'), join(base, 'deep'), {
+    redactor: createEvidenceRedactor(),
+    at,
+  });
   expect(logs).toBe(0);
   const files = await readdir(base, { recursive: true });
   expect(files.filter((path) => !path.startsWith('deep'))).toEqual([]);
@@ -187,17 +200,20 @@ test('redacts environment secrets in objects and logs and keeps other values', a
     status: { containerStatuses: [{ name: 'app', ready: false, restartCount: 0 }] },
   };
   const dir = await createTempDir();
-  await writeSnapshot(createStubCluster([pod], 'connecting with correct-horse\n'), dir, { at });
+  await writeSnapshot(createStubCluster([pod], 'connecting with correct-horse\n'), dir, {
+    redactor: createEvidenceRedactor(),
+    at,
+  });
   const { cluster } = await loadSnapshot(dir);
   const [read] = await cluster.list('Pod', 'shop');
   expect(read?.spec).toEqual({
     containers: [
       {
         name: 'app',
-        args: ['--password=<secret-1>'],
+        args: ['--password=secret:00000001'],
         env: [
-          { name: 'DB_PASSWORD', value: '<secret-2>' },
-          { name: 'DATABASE_URL', value: 'postgres://shop:<secret-2>@db.shop:5432/cart' },
+          { name: 'DB_PASSWORD', value: 'secret:00000002' },
+          { name: 'DATABASE_URL', value: 'postgres://shop:secret:00000002@db.shop:5432/cart' },
           { name: 'API_TOKEN', valueFrom: { secretKeyRef: { name: 'api', key: 'token' } } },
           { name: 'CACHE_HOST', value: 'cache.shop' },
           { name: 'TOKEN_TTL', value: '3600' },
@@ -205,22 +221,22 @@ test('redacts environment secrets in objects and logs and keeps other values', a
       },
     ],
   });
-  expect(read?.metadata.annotations).toEqual({ note: 'was <secret-2>' });
+  expect(read?.metadata.annotations).toEqual({ note: 'was secret:00000002' });
   // Labels link objects, so they are never redacted.
   expect(read?.metadata.labels).toEqual({ app: 'correct-horse' });
-  expect(await readFile(join(dir, 'shop/cart-1/app.log'), 'utf8')).toBe('connecting with <secret-2>\n');
+  expect(await readFile(join(dir, 'shop/cart-1/app.log'), 'utf8')).toBe('connecting with secret:00000002\n');
 });
 
 test.each([
-  ['amqp://u:p4ss@mq:5672', 'amqp://u:<secret-1>@mq:5672'],
-  ['Authorization: Bearer abcdefgh12345', 'Authorization: Bearer <secret-1>'],
-  ['key AKIAIOSFODNN7EXAMPLE used', 'key <secret-1> used'],
-  ['{"password":"hunter2","user":"ann"}', '{"password":"<secret-1>","user":"ann"}'],
-  ['retry with token=abc123&x=1', 'retry with token=<secret-1>&x=1'],
-  ['eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxMjM0In0.sig', '<secret-1>'],
+  ['amqp://u:p4ss@mq:5672', 'amqp://u:secret:00000001@mq:5672'],
+  ['Authorization: Bearer abcdefgh12345', 'Authorization: Bearer secret:00000001'],
+  ['key AKIAIOSFODNN7EXAMPLE used', 'key secret:00000001 used'],
+  ['{"password":"hunter2","user":"ann"}', '{"password":"secret:00000001","user":"ann"}'],
+  ['retry with token=abc123&x=1', 'retry with token=secret:00000001&x=1'],
+  ['eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxMjM0In0.sig', 'secret:00000001'],
 ])('%s', (input, expected) => {
-  expect(createSnapshotRedactor().text(input)).toBe(expected);
-  const shared = createSnapshotRedactor();
+  expect(createEvidenceRedactor().text(input)).toBe(expected);
+  const shared = createEvidenceRedactor();
   expect(shared.text(shared.text(input))).toBe(expected);
 });
 
@@ -230,7 +246,7 @@ test.each([
   "couldn't find key password in Secret shop/db",
   'http://auth.shop:8080/token?x=1',
   'GET https://api.shop/v1/items 500 in 12 ms',
-])('does not redact %s', (line) => expect(createSnapshotRedactor().text(line)).toBe(line));
+])('does not redact %s', (line) => expect(createEvidenceRedactor().text(line)).toBe(line));
 
 function createStubCluster(pods: KubeObject[], log?: string): Cluster {
   const reject = async (): Promise<never> => {

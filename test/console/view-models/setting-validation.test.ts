@@ -1,11 +1,11 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { validateSettingDraft } from '../../../console/view-models/setting-validation.ts';
+import { readLayerConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { SettingName } from '../../../src/contracts/config/settings.ts';
 
-const readDefault = (name: string): string =>
-  readFileSync(join(import.meta.dirname, '..', '..', '..', 'layers', 'default-config', `${name}.json`), 'utf8');
+const defaults = readLayerConfig(join(import.meta.dirname, '../../../layers/default-config'));
+const readDefault = (name: SettingName): string => JSON.stringify(defaults[name]);
 
 describe.each(SettingName.options)('%s', (name) => {
   test('accepts the default document', () => {

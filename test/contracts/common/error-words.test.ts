@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { createSnapshotRedactor } from '../../../src/adapters/snapshot/redaction.ts';
+import { createEvidenceRedactor } from '../../../src/core/policy/evidence-redactor.ts';
 import { redactText } from '../../../src/core/policy/redaction.ts';
 
-// Evidence and snapshots use different redactors. Both must leave error messages intact.
-const redactors = { evidence: redactText, snapshot: (text: string) => createSnapshotRedactor().text(text) };
+// Both entry points must leave error messages intact.
+const redactors = { text: redactText, evidence: (text: string) => createEvidenceRedactor().text(text) };
 
 describe.for(Object.entries(redactors))('%s', ([, redact]) => {
   test.for([
@@ -30,7 +30,7 @@ describe.for(Object.entries(redactors))('%s', ([, redact]) => {
 });
 
 test('words from an error message are not redacted elsewhere in a snapshot', () => {
-  const { text } = createSnapshotRedactor();
+  const { text } = createEvidenceRedactor();
   text('failed to fetch anonymous token: unexpected status');
   expect(text('unexpected end of file in orders.csv')).toBe('unexpected end of file in orders.csv');
 });

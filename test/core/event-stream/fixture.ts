@@ -95,8 +95,31 @@ export function buildEntries(length: number, tenantId = tenant): AuditEntry[] {
 
 /** Ports that the steps declare but must not use in these tests. */
 export const unusedPorts = Object.fromEntries(
-  ['workflows', 'encryptor', 'settings', 'secrets', 'site', 'email', 'audit'].map((name) => [
+  [
+    'workflows',
+    'encryptor',
+    'settings',
+    'secrets',
+    'site',
+    'email',
+    'audit',
+    'uploads',
+    'knowledgeJobs',
+    'llmJobs',
+  ].map((name) => [
     name,
     new Proxy({}, { get: (_, property) => expect.fail(`unexpected use of ${name}.${String(property)}`) }),
   ]),
-) as unknown as Pick<Ports, 'workflows' | 'encryptor' | 'settings' | 'secrets' | 'site' | 'email' | 'audit'>;
+) as unknown as Pick<
+  Ports,
+  | 'workflows'
+  | 'encryptor'
+  | 'settings'
+  | 'secrets'
+  | 'site'
+  | 'email'
+  | 'audit'
+  | 'uploads'
+  | 'knowledgeJobs'
+  | 'llmJobs'
+>;

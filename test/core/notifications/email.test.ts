@@ -176,7 +176,7 @@ describe('untrusted text', () => {
     );
     for (const body of [text, html])
       for (const secret of ['hunter-of-old', 'pw-in-the-dsn', 'abcdef123456']) expect(body).not.toContain(secret);
-    expect(text).toMatch(/DB_PASSWORD=secret:[0-9a-f]{8}/);
+    expect(text).toMatch(/DB_PASSWORD=secret:redacted/);
   });
 });
 

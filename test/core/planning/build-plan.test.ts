@@ -68,8 +68,7 @@ describe('buildPlan', () => {
         { id: 'e1', from: 'pod/cart-h2-a', message: 'first observation' },
         { id: 'e2', from: 'event/cart-h2-a', message: 'second observation' },
       ],
-      basis:
-        'rule-based: pod.memory-limit-exceeded, version 1; confidence 0.90 comes from the diagnosis, with no outcome history yet',
+      basis: 'rule-based: pod.memory-limit-exceeded, version 1; confidence 0.90 comes from the diagnosis',
       confidence: 0.9,
       pattern: 'pod.memory-limit-exceeded',
       action: { id: 'workload.set-resources', params: { container: 'app', memoryLimit: '128Mi' }, risk: 'medium' },
@@ -306,4 +305,9 @@ describe('buildPlan', () => {
     const result = tryBuildPlan(...args);
     expect('refused' in result && result.refused).toMatch(message);
   });
+});
+
+test.each(['secret:3fa91c07', 'registry.example/secret:redacted'])('refuses the redacted image %s', (image) => {
+  const action = { id: 'workload.set-image', params: { container: 'app', image }, risk: 'low' } as const;
+  expect(tryBuildPlan(imageNotFound(), { action })).toEqual({ refused: expect.stringContaining('was redacted') });
 });

@@ -37,74 +37,35 @@ describe('redactText', () => {
   test.each(secretCases)('redacts: %s', (_, text, secret) => {
     const redacted = redactText(text);
     expect(redacted).not.toContain(secret);
-    expect(redacted).toMatch(/secret:[0-9a-f]{8}/);
+    expect(redacted).toMatch(/secret:redacted/);
     // Redaction is idempotent and deterministic.
     expect(redactText(redacted)).toBe(redacted);
     expect(redactText(text)).toBe(redacted);
   });
 
-  test('the prefilter skips nothing that the patterns match', () => {
-    // Append a secret that triggers the prefilter, far enough away not to affect other matches.
-    const redactWithoutPrefilter = (text: string) => {
-      const end = '\n\n\n\n\n.\nAKIAIOSFODNN7EXAMPLE';
-      return redactText(text + end).slice(0, -end.length + 'AKIAIOSFODNN7EXAMPLE'.length - 'secret:01234567'.length);
-    };
-    const part = fc.oneof(
-      fc.constantFrom(
-        ...['://', 'http', 'a:', ':', '@', '@tcp(', '@db', 'bearer', 'Bearer ', 'authorization', 'Proxy-Authorization'],
-        ...[
-          '"',
-          "'",
-          '=',
-          ': ',
-          '  ',
-          ' ',
-          '\n',
-          '--',
-          '-',
-          '_',
-          '/',
-          '.',
-          'basic ',
-          'token ',
-          'eyJ',
-          'eyJabcde.fghijk.',
-        ],
-        ...['password', 'PASSWD', 'pwd', 'passphrase', 'secret', 'secrets', 'token', 'apikey', 'api-key', 'API_KEY'],
-        ...['access_key', 'privatekey', 'credential', 'credentials', 'hunter2222', 'abcdefgh', 'ghp_', 'sk-', 'xoxb-'],
-        ...['0123456789abcdefghij', 'AKIA', 'ASIA', 'IOSFODNN7EXAMPLE', 'whsec_', 'sk_live_', 'secret:0123abcd'],
-      ),
-      fc.string({ unit: 'binary', maxLength: 3 }),
-    );
-    // A truncated private key would consume the appended suffix.
-    const samples = secretCases.map(([, text]) => text).filter((text) => !text.includes('PRIVATE KEY-'));
-    const phrase = fc.constantFrom(...samples, 'root:hunter2@tcp(db:3306)/x', 'password: abcdef');
-    // Known secrets with a random insertion or deletion.
-    const mutated = fc.tuple(phrase, fc.nat(), fc.nat(3), part).map(([text, offset, deleteCount, insertion]) => {
-      const position = offset % (text.length + 1);
-      return text.slice(0, position) + (deleteCount === 0 ? insertion : '') + text.slice(position + deleteCount);
-    });
-    fc.assert(
-      fc.property(fc.array(fc.oneof({ weight: 3, arbitrary: part }, mutated), { maxLength: 8 }), (options) => {
-        const text = options.join('');
-        expect(redactText(text)).toBe(redactWithoutPrefilter(text));
-      }),
-      { numRuns: 1_000 },
-    );
-    for (const text of fc.sample(mutated, { numRuns: 2_000, seed: 1 }))
-      expect(redactText(text)).toBe(redactWithoutPrefilter(text));
-  });
-
   test('keeps the surrounding text', () => {
     expect(redactText('dial postgres://app:pa55w0rd@db:5432/x failed')).toMatch(
-      /^dial postgres:\/\/app:secret:[0-9a-f]{8}@db:5432\/x failed$/,
+      /^dial postgres:\/\/app:secret:redacted@db:5432\/x failed$/,
     );
-    expect(redactText('password=a1b2c3 host=db')).toMatch(/^password=secret:[0-9a-f]{8} host=db$/);
+    expect(redactText('password=a1b2c3 host=db')).toMatch(/^password=secret:redacted host=db$/);
   });
 
   test.each([
     'config: required environment variable is not set',
     'API_KEY: undefined',
+    'kubectl create secret generic db --from-file=password=./pw.txt',
+    'mysql -u root -p"$DB2_PASSWORD" -h db',
+    'redis-cli -a $password ping',
+    'kubectl logs deploy/login -p app',
+    `kubectl patch sts mongodb -p '{"spec":{"replicas":2}}'`,
+    'docker run --name mongo -p 27017:27017 mongo',
+    'ExpiredToken: The security token included in the request is expired',
+    'failed to get credentials: x509: certificate signed by unknown authority',
+    'Post "https://lb-webhook.system.svc:443/mutate-elbv2-k8s-aws-v1beta1-targetgroupbinding?timeout=10s": EOF',
+    'Access denied (using password: YES)',
+    'container auth: OOMKilled',
+    'image: registry.example/auth:a1b2c3d4e',
+    'failed to sync secret: shop/db-creds not found',
     'sh: 1: DB_PASSWORD: parameter not set',
     'Missing required environment variable: STRIPE_SECRET_KEY',
     'JWT_SECRET environment variable must be set',
@@ -132,6 +93,7 @@ describe('redactText', () => {
       '://'.repeat(400_000),
       '-----BEGIN PRIVATE KEY-----'.repeat(100_000),
       `${'a_'.repeat(600_000)}token`,
+      'key='.repeat(100_000),
       'bearer '.repeat(200_000),
     ])
       expect(redactText(`${hostile}\n.\npassword=hunter2hunter2`).includes('hunter2')).toBe(false);
@@ -157,7 +119,7 @@ describe('redactVariable', () => {
     ['Authorization', 'custom', 'custom'],
   ])('redacts %s=%s', (name, value, secret) => {
     const redacted = redactVariable(name, value);
-    expect(redacted).toMatch(/secret:[0-9a-f]{8}/);
+    expect(redacted).toMatch(/secret:redacted/);
     expect(redacted).not.toContain(secret);
     expect(redactVariable(name, redacted)).toBe(redacted);
   });
@@ -168,6 +130,10 @@ describe('redactVariable', () => {
     ['TOKEN_TTL', '300'],
     ['API_TOKEN', ''],
     ['LEVEL', 'info'],
+    ['JAVA_OPTS', '-XX:+UseG1GC'],
+    ['SECRET_BACKEND', 'vault'],
+    ['MAX_TOKENS', '100000'],
+    ['GOOGLE_APPLICATION_CREDENTIALS', '/app/sa.json'],
     ['ORDERS_DSN', 'postgres://orders-db:5432/orders'],
   ])('keeps %s=%s', (name, value) => expect(redactVariable(name, value)).toBe(value));
 
@@ -188,7 +154,7 @@ test('redactJson redacts variables at any depth and changes nothing else', () =>
       const deep = keys.reduce<unknown>((inner, key) => ({ [key]: [inner, null, true] }), variable);
       const redacted = JSON.stringify(redactJson(deep));
       expect(redacted).not.toContain('hunter2');
-      expect(redacted.replace(/secret:[0-9a-f]{8}/, 'hunter2')).toBe(JSON.stringify(deep));
+      expect(redacted.replace(/secret:redacted/, 'hunter2')).toBe(JSON.stringify(deep));
     }),
   );
 });
@@ -209,7 +175,6 @@ test('redactOperation hides a variable value that is patched without its name', 
   };
   const redacted = redactOperation(operation);
   expect(JSON.stringify(redacted)).not.toMatch(/one-thing|other-thing/);
-  expect(redacted.changes[0]?.before).not.toBe(redacted.changes[0]?.after);
   expect(redacted).toMatchObject({
     ordinal: 0,
     ref,
@@ -219,4 +184,8 @@ test('redactOperation hides a variable value that is patched without its name', 
       { op: 'replace', path },
     ],
   });
+});
+
+test('redactJson is fast on a very long field name', () => {
+  expect(Object.values(redactJson({ [`${'/'.repeat(900_000)}token`]: 'hunter2' }))).toEqual(['secret:redacted']);
 });

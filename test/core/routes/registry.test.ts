@@ -28,8 +28,11 @@ describe('the route table', () => {
       // Sign-in is authenticated by the code in its body.
       else if (route.id !== 'create-session') expect(route.auth, route.id).not.toBe('none');
       if (route.auth === 'user') expect(route.roles.length, route.id).toBeGreaterThan(0);
-      // Viewers can sign out and subscribe to events.
-      if (route.method !== 'GET' && route.id !== 'delete-session' && route.id !== 'create-websocket-ticket')
+      // Viewers can sign out, subscribe to events and search.
+      if (
+        route.method !== 'GET' &&
+        !['delete-session', 'create-websocket-ticket', 'search-knowledge'].includes(route.id)
+      )
         expect(route.roles, route.id).not.toContain('viewer');
     }
   });

@@ -5,7 +5,8 @@ import type { Item, Ports } from '../../../src/core/ports.ts';
 import { websocketConnect } from '../../../src/core/steps/websocket-connect.ts';
 import { keys } from '../../../src/core/store/keys.ts';
 import { createItem, type ItemSchema, parseItem, schemas, updateItem } from '../../../src/core/store/schemas.ts';
-import { startTestServer } from '../../server/support/http.ts';
+import { type HttpTestServer, startTestServer } from '../../server/support/http.ts';
+import { ask, startServerWithLlm, submitAlert } from '../../server/support/reasoning.ts';
 
 const byType = new Map<string, ItemSchema<unknown>>(
   Object.values(schemas).map((schema) => [schema.type, schema as unknown as ItemSchema<unknown>]),
@@ -14,20 +15,23 @@ const byType = new Map<string, ItemSchema<unknown>>(
 /** Runs a scenario that writes every item type and returns the items. */
 async function collectStoredItems(): Promise<Item[]> {
   const stored = new Map<string, Item>();
-  const server = await startTestServer({
-    usersWithEmail: ['ada'],
-    wrapPorts: (ports) => ({
-      ...ports,
-      store: {
-        ...ports.store,
-        async write(writes) {
-          for (const write of writes) if ('put' in write) stored.set(`${write.put.pk} ${write.put.sk}`, write.put);
-          return ports.store.write(writes);
+  const { server } = await startServerWithLlm(
+    {},
+    {
+      usersWithEmail: ['ada'],
+      wrapPorts: (ports) => ({
+        ...ports,
+        embedder: { model: 'constant', embed: async (texts) => texts.map(() => Float32Array.of(0.6, 0.8)) },
+        store: {
+          ...ports.store,
+          async write(writes) {
+            for (const write of writes) if ('put' in write) stored.set(`${write.put.pk} ${write.put.sk}`, write.put);
+            return ports.store.write(writes);
+          },
         },
-      },
-    }),
-  });
-  await server.deliver('not JSON');
+      }),
+    },
+  );
   const { document, version } = (await server.send('GET', '/api/v1/settings/triage', { as: 'owner' })).body;
   await server.send('PUT', '/api/v1/settings/triage', {
     as: 'owner',
@@ -50,6 +54,14 @@ async function collectStoredItems(): Promise<Item[]> {
     body: { verdict: 'approved', planHash: approvalRequest.planHash },
   });
   await server.until('the incident to recover', async () => findRecoveredIncident(server));
+  await ask(server, 'Why did it restart?');
+  // No rule explains an alert about a healthy workload, so the LLM investigates it.
+  await submitAlert(server);
+  await server.until('the LLM investigation', async () =>
+    [...stored.values()].find(({ type }) => type === 'LLMINVESTIGATION'),
+  );
+  await server.deliver('not JSON');
+  await server.drain();
   return [...stored.values()];
 }
 /** Invites a user and accepts the invitation through OIDC. */
@@ -62,7 +74,7 @@ async function inviteAndSignIn({ store, clock }: Ports): Promise<void> {
   const claims = { email: 'eve@example.com', email_verified: true };
   await acceptInvitation(store, { issuer, subject: 'e-1', claims }, clock.now());
 }
-const findRecoveredIncident = async (server: Awaited<ReturnType<typeof startTestServer>>) =>
+const findRecoveredIncident = async (server: HttpTestServer) =>
   (await server.incidents()).find((incident) => incident.status === 'recovered');
 
 describe('stored items', () => {

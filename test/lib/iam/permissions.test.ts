@@ -39,11 +39,13 @@ beforeAll(() => {
   emailTemplate = synthesizeStack({ emailFrom: 'mendgate@example.com' }).template;
 });
 
+const consume = (queue: string) =>
+  ['DeleteMessage', 'GetQueueAttributes', 'ReceiveMessage'].map((action) => `sqs:${action} ${queue}`);
 /** Event source permissions, written out independently of the implementation. */
 const triggerPermissions: Readonly<Record<string, readonly string[]>> = {
-  'alert-consumer': ['sqs:DeleteMessage', 'sqs:GetQueueAttributes', 'sqs:ReceiveMessage'].map(
-    (a) => `${a} AlertsQueue`,
-  ),
+  'alert-consumer': consume('AlertsQueue'),
+  'knowledge-worker': consume('KnowledgeQueue'),
+  'llm-worker': consume('LlmQueue'),
   'stream-consumer': [
     ...['DescribeStream', 'GetRecords', 'GetShardIterator', 'ListStreams'].map(
       (a) => `dynamodb:${a} IncidentsTable stream`,
@@ -66,8 +68,10 @@ function getExpectedPermissions(id: FunctionId, emailEnabled = false): string[] 
     .flatMap((port) => portPermissions[port])
     .flatMap((grant) => {
       if (!emailEnabled && grant.resource.startsWith('Email')) return [];
+      // The default deployment uses a collection and Bedrock.
+      if (/^Domain|ApiKey$/.test(grant.resource)) return [];
       if (grant.resource === 'Secrets') return grant.actions.map((action) => `${action} Secrets ${secrets}`);
-      const part = grant.prefix !== undefined ? ` ${grant.prefix}` : grant.executions ? ' executions' : '';
+      const part = grant.prefix ? ` ${grant.prefix}` : grant.executions ? ' executions' : '';
       const indexes = reads === undefined ? (grant.indexes ?? []) : [];
       return [
         ...grant.actions
@@ -76,6 +80,8 @@ function getExpectedPermissions(id: FunctionId, emailEnabled = false): string[] 
         ...indexes.map((index) => `dynamodb:Query ${grant.resource} ${index}`),
       ];
     });
+  if (functionSpecs[id].clusterIdentity === 'reader')
+    permissions.push('secretsmanager:GetSecretValue Secrets redaction');
   return [...new Set([...permissions, ...(triggerPermissions[id] ?? [])])].toSorted();
 }
 
@@ -105,7 +111,11 @@ function getResourceName(resource: unknown): string {
     [/^\{IncidentsTable\w+\.StreamArn\}$/, 'IncidentsTable stream'],
     [/^\{ObjectsBucket\w+\.Arn\}$/, 'ObjectsBucket'],
     [/^\{ObjectsBucket\w+\.Arn\}\/(.+\/)\*$/, 'ObjectsBucket $1'],
-    [/^\{AlertsQueue(?!DeadLetters)\w+\.Arn\}$/, 'AlertsQueue'],
+    [/^\{((?:Alerts|Knowledge|Llm)Queue)(?!DeadLetters)\w+\.Arn\}$/, '$1'],
+    [/^\{UploadsBucket\w+\.Arn\}(\/\*)?$/, 'UploadsBucket'],
+    [/^\{KnowledgeIndexCollection\w+\.Arn\}$/, 'Collection'],
+    [/:bedrock:.*anthropic\.claude/, 'LlmModels'],
+    [/:bedrock:.*amazon\.titan-embed/, 'EmbeddingModel'],
     [/^\{(UndeliveredOutbox|UndeliveredEvents)Queue\w+\.Arn\}$/, '$1'],
     [/:stateMachine:mendgate-investigation$/, 'InvestigationMachine'],
     [/:stateMachine:mendgate-remediation$/, 'RemediationMachine'],
@@ -113,6 +123,7 @@ function getResourceName(resource: unknown): string {
     [/:execution:mendgate-remediation:\*$/, 'RemediationMachine executions'],
     [/:secret:mendgate\/\w+\.\*$/, 'Secrets webhooks'],
     [/:secret:mendgate\/links-\?{6}$/, 'Secrets link-key'],
+    [/:secret:mendgate\/redaction-\?{6}$/, 'Secrets redaction'],
     [/:ses:.*:identity\/mendgate@example\.com$/, 'EmailIdentity'],
     [/:ses:.*:configuration-set\/mendgate$/, 'EmailConfiguration'],
     [/^\{DeploymentKey\w+\.Arn\}$/, 'EncryptionKey'],
@@ -139,6 +150,7 @@ describe('function policies match their declared ports', () => {
                 .map((action) => `${action} ${getResourceName(resource)}`),
             ),
       )
+      .filter((permission, index, all) => all.indexOf(permission) === index)
       .toSorted();
 
   test.each(functionIds)('%s', (id) => {
@@ -271,15 +283,18 @@ describe('clusters', () => {
     const names = read
       .flatMap((item) => toArray(item.Resource))
       .map((item) => renderValue(item).replace(/^.*:secret:/, ''));
+    expect(names.includes('mendgate/redaction-??????')).toBe(identity === 'reader');
     const granted = identity === 'reader' ? ['edge', 'metal'] : ['metal'];
-    expect(names).toEqual(granted.map((cluster) => `mendgate/cluster.${cluster}.${getIdentityName(identity)}-??????`));
+    expect(names.filter((name) => !name.includes('/redaction-'))).toEqual(
+      granted.map((cluster) => `mendgate/cluster.${cluster}.${getIdentityName(identity)}-??????`),
+    );
     expect(JSON.stringify(getStatements(kubeconfigTemplate, id))).not.toContain('sts:');
   });
 
   test('grants no role or kubeconfig access when no cluster is configured', () => {
     const all = JSON.stringify(functionIds.map((id) => getStatements(template, id)));
     expect(all).not.toContain('sts:');
-    expect(all.replaceAll('mendgate/links-??????', '')).not.toContain('??????');
+    expect(all.replaceAll(/mendgate\/(links|redaction)-\?{6}/g, '')).not.toContain('??????');
   });
 });
 

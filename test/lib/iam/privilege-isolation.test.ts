@@ -20,6 +20,7 @@ const clusters = [
   { kind: 'eks', id: 'prod' },
   { kind: 'kubeconfig', id: 'metal', secret: 'cluster.metal', reader: 'r', dryRun: 'd', executor: 'e' },
 ];
+const llmFunctions: FunctionId[] = ['llm-triage', 'llm-investigator', 'llm-worker'];
 const template = () => synthesizeStack({ tenant, clusters }).template;
 
 /** Returns the statements of a function's role and of the policies attached to it. */
@@ -96,7 +97,7 @@ describe('table', () => {
   test.each<[string, Key, FunctionId[]]>([
     ['policy', keys.setting(tenant, 'policy', 1), ['api']],
     ['the kill switch', keys.killSwitch(tenant), ['api']],
-    ['users', keys.user(tenant, 'ada'), ['api', 'diagnosis-api', 'webhook-admin-api', 'create-user']],
+    ['users', keys.user(tenant, 'ada'), ['api', 'diagnosis-api', 'webhook-admin-api', 'knowledge-api', 'create-user']],
     ['webhooks', keys.webhook('grafana'), ['webhook-admin-api', 'create-webhook']],
     [
       'approvals',
@@ -106,6 +107,7 @@ describe('table', () => {
         'alert-consumer',
         'workflow',
         'cluster-reader',
+        'knowledge-reader',
         'dry-run',
         'executor',
         'rollback',
@@ -114,10 +116,57 @@ describe('table', () => {
         'workflow-failure',
       ],
     ],
+    ['the LLM budget', keys.llmDayUsage(tenant, '2026-12-01'), llmFunctions],
+    ['the LLM status', keys.llmHealth(), llmFunctions],
+    ['knowledge documents', keys.document(tenant, 'd'), ['knowledge-api', 'knowledge-worker']],
+    ['the knowledge graph', keys.fixHistory(tenant, 'cause', 'action'), ['stream-consumer', 'sweeper']],
     ["another tenant's incidents", keys.incident('other', 'i'), []],
   ])('write access to %s is restricted', (_, key, writers) => {
     expect(allowedOnKey('PutItem', key)).toEqual(writers);
     expect(allowedOnKey('DeleteItem', key)).toEqual(writers);
+  });
+});
+
+describe('models and knowledge', () => {
+  const searchers = ['knowledge-api', 'knowledge-reader', 'knowledge-worker', 'llm-investigator', 'llm-worker'];
+  const getActions = (id: FunctionId) => roleStatements(id).flatMap(({ Action }) => toArray(Action));
+  const invokers = (model: string) =>
+    allowedFunctions('bedrock:InvokeModel', `arn:{AWS::Partition}:bedrock:{AWS::Region}::foundation-model/${model}`);
+
+  test('only the configured models can be invoked', () => {
+    expect(invokers('anthropic.claude-sonnet-4-5-20250929-v1:0')).toEqual(llmFunctions);
+    expect(invokers('amazon.titan-embed-text-v2:0')).toEqual(searchers);
+    expect(invokers('amazon.nova-pro-v1:0')).toEqual([]);
+  });
+
+  test.each(llmFunctions)('%s writes only LLM partitions and cannot start other work', (id) => {
+    const writes = roleStatements(id).filter(({ Action }) =>
+      /dynamodb:(?!GetItem|Query|ConditionCheck)/.test(String(Action)),
+    );
+    const partitions = ['acme#LLM#*', 'acme#LLMBUDGET#*', `\${*}#LLMBUDGET#health`];
+    expect(writes.map(({ Condition }) => Condition)).toEqual([
+      { 'ForAllValues:StringLike': { 'dynamodb:LeadingKeys': partitions } },
+    ]);
+    expect(getActions(id).join()).not.toMatch(/states:|lambda:|ses:|sqs:Send|s3:(Put|Delete)/);
+  });
+
+  test.each(['executor', 'rollback', 'dry-run', 'api', 'sweeper', 'public-api'] as const)(
+    '%s can access neither a model nor the collection',
+    (id) => {
+      expect(getActions(id).filter((action) => /^(bedrock|aoss|es):/.test(action))).toEqual([]);
+    },
+  );
+
+  test('only the knowledge worker writes to the collection or reads unredacted uploads', () => {
+    expect(allowedFunctions('aoss:APIAccessAll', getArn('AWS::OpenSearchServerless::Collection'))).toEqual(searchers);
+    const [[, policy] = []] = findResources(template(), 'AWS::OpenSearchServerless::AccessPolicy');
+    const [read, ...others] = JSON.parse(renderValue(policy?.Properties.Policy));
+    expect(read.Rules).toMatchObject([{ Permission: ['aoss:ReadDocument'] }]);
+    expect(read.Principal).toHaveLength(searchers.length - 1);
+    expect(others).toMatchObject([{ Principal: [expect.stringContaining('knowledgeworker')] }]);
+    expect(allowedFunctions('s3:GetObject', `${getArn('AWS::S3::Bucket', 'Uploads')}/part`)).toEqual([
+      'knowledge-worker',
+    ]);
   });
 });
 
@@ -141,7 +190,7 @@ describe('secrets', () => {
 });
 
 test.each<[string, FunctionId[]]>([
-  ['reader', ['diagnosis-api', 'cluster-reader']],
+  ['reader', ['diagnosis-api', 'cluster-reader', 'llm-investigator']],
   ['dry-run', ['dry-run']],
   ['executor', ['executor', 'rollback']],
 ])('the %s cluster identity is available only to %j', (identity, functions) => {

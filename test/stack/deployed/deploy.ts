@@ -1,13 +1,17 @@
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import knowledge from '../../../layers/default-config/knowledge.json' with { type: 'json' };
 import { type ControlPlane, startControlPlane, stopControlPlane } from '../../../tools/k8s/kube.ts';
+import { startOpenSearch } from '../../../tools/opensearch/server.ts';
 import { deploy } from '../../../tools/stack/deploy.ts';
 import { startMiniStack } from '../../../tools/stack/up.ts';
 import { ensureMiniStackVenv } from '../../../tools/stack/venv.ts';
 import { SIMULATOR_ANNOTATION_PREFIX } from '../../cluster/faults.ts';
+import { startScriptedServer } from '../../llm/scripted-server.ts';
 import { writeFastConfig } from '../../process/fast-config.ts';
 import { type Issuer, startIssuer } from './issuer.ts';
+import { answerModelRequest } from './models.ts';
 
 export interface Timing {
   readonly label: string;
@@ -32,6 +36,8 @@ export interface DeploymentInfo {
   readonly issuer: Issuer;
   /** The file that `recordTiming` appends to. */
   readonly timings: string;
+  /** The emulator's log of DynamoDB writes. */
+  readonly writeLog: string;
 }
 export interface RunningDeployment {
   readonly deployed: DeploymentInfo;
@@ -40,9 +46,14 @@ export interface RunningDeployment {
   close(): Promise<void>;
 }
 
+/** Longer search deadlines, so that a slow machine does not lose citations. */
+const profiles = Object.fromEntries(
+  Object.entries(knowledge.profiles).map(([name, profile]) => [name, { ...profile, timeoutSeconds: 30 }]),
+);
+
 export const emailFrom = 'mendgate@example.com';
 
-/** Starts a control plane, an OIDC issuer and the emulator, then deploys the stack. Cleans up on failure. */
+/** Starts the emulator and the servers that the functions use, then deploys the stack. Cleans up on failure. */
 export async function startDeployment(config: Parameters<typeof writeFastConfig>[0] = {}): Promise<RunningDeployment> {
   const cleanups: (() => Promise<void>)[] = [];
   const close = async (): Promise<void> => {
@@ -60,12 +71,17 @@ export async function startDeployment(config: Parameters<typeof writeFastConfig>
     const controlPlane = await startControlPlane({ nodes: 3 });
     cleanups.push(async () => void (await stopControlPlane({ dir: controlPlane.dir })));
     recordTiming(timings, 'control plane', controlPlane.readyMs);
-    const stack = await startMiniStack();
+    const opensearch = await startOpenSearch();
+    cleanups.push(opensearch.close);
+    const models = await startScriptedServer(answerModelRequest);
+    cleanups.push(models.close);
+    const stack = await startMiniStack({ opensearch: opensearch.url, models: `${models.url}/v1` });
     cleanups.push(() => stack.close());
     recordTiming(timings, 'MiniStack up', stack.readyMs);
     // Hide the simulator's annotations, which would reveal the injected fault.
     const defaultConfig = writeFastConfig({
       ...config,
+      knowledge: { profiles },
       diagnosis: { ignoredAnnotations: [SIMULATOR_ANNOTATION_PREFIX, 'kwok.x-k8s.io/'] },
     });
     cleanups.push(async () => rmSync(defaultConfig, { recursive: true, force: true }));
@@ -79,7 +95,14 @@ export async function startDeployment(config: Parameters<typeof writeFastConfig>
     const { endpoint } = stack;
     const log = () => readFileSync(join(stack.dir, 'ministack.log'), 'utf8').split('\n').slice(-150).join('\n');
     return {
-      deployed: { endpoint, outputs: deployment.outputs, controlPlane: { dir, kubeconfigs }, issuer, timings },
+      deployed: {
+        endpoint,
+        outputs: deployment.outputs,
+        controlPlane: { dir, kubeconfigs },
+        issuer,
+        timings,
+        writeLog: join(stack.dir, 'writes.jsonl'),
+      },
       log,
       close,
     };

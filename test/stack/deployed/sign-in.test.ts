@@ -99,7 +99,7 @@ describe('authentication', () => {
     const { status, body } = await deployment.request('GET', '/config.json');
     expect({ status, body }).toEqual({
       status: 200,
-      body: { mode: 'aws', demo: false, signIn, webSocketPath: '/live' },
+      body: { mode: 'aws', demo: false, llm: true, signIn, webSocketPath: '/live' },
     });
   });
 

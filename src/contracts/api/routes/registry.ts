@@ -5,12 +5,15 @@ import { WebSocketTicket } from '../auth.ts';
 import { Bytes, PageQuery } from '../common.ts';
 import { PodSummary, ReportList } from '../diagnoses.ts';
 import { AuditLogPage, AuditLogQuery, IncidentDetails, IncidentList } from '../incidents.ts';
+import { LlmCallList, LlmCallQuery, LlmUsageQuery, LlmUsageReport } from '../llm.ts';
 import { KillSwitchRequest, KillSwitchState, Setting, SettingDocument, UpdateSettingResponse } from '../settings.ts';
 import { Liveness, OpenApi, Readiness, SiteConfig } from '../system.ts';
 import { CurrentUser } from '../users.ts';
 import { DeadLetterDetails, DeadLetterList, DeliveryResponse, ReplayResponse } from '../webhooks.ts';
 import { approvalRoutes } from './approvals.ts';
 import { authRoutes } from './auth.ts';
+import { knowledgeRoutes } from './knowledge.ts';
+import { reasoningRoutes } from './reasoning.ts';
 import { allRoles, approverRoles, defineGetRoute, definePublicRoute, ownerRoles, type Route } from './route.ts';
 
 const defaultBodyLimit = 64 * 1024;
@@ -54,6 +57,22 @@ export const routes = [
     },
   ),
   defineGetRoute(
+    'list-llm-calls',
+    '/api/v1/incidents/:incident/llm-calls',
+    'llm-usage',
+    'List the LLM calls of an incident with their prompts and cost',
+    LlmCallList,
+    { query: LlmCallQuery, errors: ['InvalidInput', 'NotFound'] },
+  ),
+  defineGetRoute(
+    'get-llm-usage',
+    '/api/v1/llm/usage',
+    'llm-usage',
+    'Get LLM usage by tier, day and incident',
+    LlmUsageReport,
+    { query: LlmUsageQuery, errors: ['InvalidInput'] },
+  ),
+  defineGetRoute(
     'get-incident-approvals',
     '/api/v1/incidents/:incident/approvals',
     'incidents',
@@ -73,7 +92,7 @@ export const routes = [
     'get-alert-raw',
     '/api/v1/incidents/:incident/alerts/:alert/raw',
     'incidents',
-    'Download the original payload of an alert',
+    'Download the payload of an alert, with credentials redacted',
     Bytes,
     { errors: ['NotFound'] },
   ),
@@ -94,6 +113,7 @@ export const routes = [
     statuses: [200],
     errors: [],
   },
+  ...reasoningRoutes,
   ...approvalRoutes,
   {
     id: 'create-diagnosis',
@@ -215,6 +235,7 @@ export const routes = [
     statuses: [202],
     errors: ['InvalidInput', 'NotFound', 'Unsupported', 'Unprocessable'],
   },
+  ...knowledgeRoutes,
   ...authRoutes,
   definePublicRoute('get-config', '/config.json', 'config', 'Get the public configuration of the console', SiteConfig),
   definePublicRoute('get-openapi', '/api/v1/openapi.json', 'openapi', 'Get the OpenAPI 3.1 document', OpenApi, {

@@ -19,6 +19,10 @@ export interface Route {
   readonly description?: string;
   /** Larger request bodies are rejected before they are read. */
   readonly maxBodyBytes: number;
+  /** The media type of a body that has no schema. Defaults to JSON. */
+  readonly mediaType?: string;
+  /** Tells the client what to do about a body that is too large. */
+  readonly tooLargeHint?: string;
   /** Set if the route exists only in local mode. */
   readonly only?: 'local';
   /** The schema of the query parameters, if any. */

@@ -12,6 +12,7 @@ import { listCustomWorkloads } from '../model/workloads/custom-workloads.ts';
 import { longRunningKinds } from '../model/workloads/kinds.ts';
 import { findOrphanedWorkloads } from '../model/workloads/orphaned-workloads.ts';
 import { analyzeCandidate, runAnalyzer } from './analyze-candidate.ts';
+import { llmPrecondition } from './llm-precondition.ts';
 
 /** The outcome of checking a precondition against fresh evidence. */
 export type RevalidationResult =
@@ -30,7 +31,8 @@ export type RevalidationResult =
  * @returns `valid` only if the same analyzer version reports the same cause and facts on the same object.
  */
 export function revalidatePrecondition(precondition: Precondition, record: ClusterStateRecord): RevalidationResult {
-  const analyzer = getAnalyzer(precondition.analyzer);
+  const isFromLlm = precondition.analyzer === llmPrecondition.id;
+  const analyzer = isFromLlm ? llmPrecondition : getAnalyzer(precondition.analyzer);
   if (analyzer === undefined) return { is: 'changed', message: `this build has no analyzer ${precondition.analyzer}` };
   if (analyzer.version !== precondition.version) {
     return {
@@ -61,7 +63,7 @@ export function revalidatePrecondition(precondition: Precondition, record: Clust
     case 'finding': {
       const current = verdict.analysis;
       if (
-        current.cause.id === precondition.cause &&
+        (isFromLlm || current.cause.id === precondition.cause) &&
         isSameJson(current.facts, precondition.facts) &&
         isSameJson(current.object, precondition.object)
       ) {

@@ -1,4 +1,5 @@
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import { getOrigin } from '../../../contracts/remediation/plan.ts';
 import type { Action } from './action.ts';
 import { rollBackWorkload } from './roll-back.ts';
 import { setImage } from './set-image.ts';
@@ -7,9 +8,10 @@ import { setResources } from './set-resources.ts';
 
 /**
  * Whether an action remediates the diagnosed cause. A rollback also applies whenever a healthy earlier revision is
- * known.
+ * known. An LLM's actions are checked against the evidence instead, when its finding is validated.
  */
 export const isActionApplicable = (action: Action, analysis: AnalysisResult): boolean =>
+  getOrigin(analysis) === 'llm' ||
   action.causes.some((cause) => cause === analysis.cause.id) ||
   (action.id === rollBackWorkload.id && analysis.lastGood !== undefined);
 

@@ -14,7 +14,7 @@ type BatchRecord = { messageId: string } | { dynamodb: { SequenceNumber: string 
 export function processBatch<R extends BatchRecord>(
   name: string,
   source: 'SQS' | 'DynamoDBStreams',
-  store: R[],
+  records: R[],
   processRecord: (record: R) => Promise<void>,
 ): Promise<BatchResponse> {
   const processAndLog = (record: R) =>
@@ -23,7 +23,7 @@ export function processBatch<R extends BatchRecord>(
       throw error;
     });
   // Powertools reads only the identifier of a record.
-  const event = { Records: store as (SQSRecord | DynamoDBRecord)[] };
+  const event = { Records: records as (SQSRecord | DynamoDBRecord)[] };
   return processPartialResponse(event, processAndLog, new BatchProcessor(source), {
     processInParallel: false,
     // Failing the invocation over one poison message would make Lambda reduce its polling concurrency.

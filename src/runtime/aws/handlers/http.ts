@@ -113,7 +113,7 @@ export function createRouteHandler<G extends RouteGroup>(
 function toRouteRequest(event: HttpEvent, route: Route, params: ApiRequest['params']): ApiRequest {
   const body = Buffer.from(event.body, event.isBase64Encoded ? 'base64' : 'utf8');
   if (body.length > route.maxBodyBytes) {
-    const hint = 'Send a smaller request. Nothing was stored.';
+    const hint = route.tooLargeHint ?? 'Send a smaller request. Nothing was stored.';
     throw new MendgateError('TooLarge', `The request body exceeds ${route.maxBodyBytes} bytes`, hint);
   }
   const headerEntries = Object.entries(event.headers).map(([name, value]) => [name.toLowerCase(), value]);

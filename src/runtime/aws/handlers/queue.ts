@@ -70,14 +70,30 @@ export function createQueueHandler<N extends StepId>(
 ): LambdaHandler<BatchResponse> {
   const getRuntime = createLazyRuntime(factories, env);
   return withMiddleware(step.id, async (event) => {
-    const { Records: Store } = parseEvent(SqsEvent, event, 'SQS event');
+    const { Records } = parseEvent(SqsEvent, event, 'SQS event');
     const { ports, environment } = getRuntime();
     const stepPorts = ports as StepPorts<N> & { objects: ObjectStore; store: Store };
-    return processBatch(step.id, 'SQS', Store, async ({ body }) => {
+    return processBatch(step.id, 'SQS', Records, async ({ body }) => {
       const message = parseMessage(await decodeSqsMessage(body, stepPorts.objects));
       const delivery =
         (await toCloudWatchDelivery(message, stepPorts.store, () => environment('MENDGATE_TENANT'))) ?? message;
       await step.invoke(stepPorts, { delivery, now: toInstant(Date.now()) });
+    });
+  });
+}
+
+/** Creates the Lambda handler for a job queue. Each message is the input of the step. */
+export function createJobHandler<N extends StepId, I>(
+  step: Step<N, I, Json>,
+  factories: StepPortFactories<N>,
+  env?: NodeJS.ProcessEnv,
+): LambdaHandler<BatchResponse> {
+  const getRuntime = createLazyRuntime(factories, env);
+  return withMiddleware(step.id, async (event) => {
+    const { Records } = parseEvent(SqsEvent, event, 'SQS event');
+    const ports = getRuntime().ports as StepPorts<N>;
+    return processBatch(step.id, 'SQS', Records, async ({ body }) => {
+      await step.invoke(ports, parseMessage(body));
     });
   });
 }
@@ -89,7 +105,7 @@ function parseMessage(body: string): unknown {
     throw new MendgateError(
       'InvalidInput',
       'The queue message is not valid JSON',
-      'Inspect it in the dead-letter queue. Only Mendgate should write to the alerts queue.',
+      'Inspect it in the dead-letter queue. Only Mendgate should write to this queue.',
     );
   }
 }

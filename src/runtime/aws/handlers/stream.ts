@@ -30,9 +30,9 @@ export function createStreamHandler(
 ): LambdaHandler<BatchResponse> {
   const getRuntime = createLazyRuntime(factories, env);
   return withMiddleware(deliverOutbox.id, async (event) => {
-    const { Records: Store } = parseEvent(StreamEvent, event, 'DynamoDB stream event');
+    const { Records } = parseEvent(StreamEvent, event, 'DynamoDB stream event');
     const { ports } = getRuntime();
-    return processBatch(deliverOutbox.id, 'DynamoDBStreams', Store, async ({ eventName, dynamodb }) => {
+    return processBatch(deliverOutbox.id, 'DynamoDBStreams', Records, async ({ eventName, dynamodb }) => {
       const { NewImage: image, SequenceNumber: sequenceNumber } = dynamodb;
       if (eventName === 'REMOVE' || image === undefined) return;
       const item = fromAttributes(image);

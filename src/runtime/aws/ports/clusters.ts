@@ -18,8 +18,10 @@ import {
   type EksCluster,
   getIdentityName,
 } from '../../../contracts/deployment/clusters.ts';
+import { withRedactionKey } from '../../../core/policy/evidence-redactor.ts';
 import type { Attribution, ClusterIdentity, Clusters, SignalSource } from '../../../core/ports.ts';
 import { clientOptions, type EnvironmentReader, memoizePort } from './factory.ts';
+import { secrets as deploymentSecrets } from './secrets.ts';
 
 /** Creates the connector for EKS clusters. */
 const createEksConnector = () => createConnector({ sts: new STSClient(clientOptions) });
@@ -40,7 +42,10 @@ const createEksSignals = (
 /** The configured clusters, accessed through EKS, a kubeconfig secret or (on emulators) a kubeconfig file. */
 export const clusters = memoizePort((environment): Clusters => {
   const configs = readClusterConfigs(environment);
-  const provider = createKubernetesClusters(configs, {}, createConnectors(environment), Date.now);
+  const provider = withRedactionKey(
+    createKubernetesClusters(configs, {}, createConnectors(environment), Date.now),
+    deploymentSecrets(environment),
+  );
   return {
     async open(id, identity, caller) {
       const cluster = await provider.open(id, identity, caller);

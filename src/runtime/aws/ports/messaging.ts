@@ -6,12 +6,29 @@ import { clientOptions, memoizePort } from './factory.ts';
 import { objects } from './s3.ts';
 import { clock } from './system.ts';
 
+/** By default the queue URL overrides AWS_ENDPOINT_URL, and requests bypass the emulator. */
+const createClient = () => new SQSClient({ ...clientOptions, useQueueUrlAsEndpoint: false });
+
+const jobQueue = (variable: 'KNOWLEDGE_QUEUE_URL' | 'LLM_QUEUE_URL') =>
+  memoizePort(
+    (environment): Queue =>
+      createSqsQueue({ client: createClient(), url: environment(variable), tenant: environment('MENDGATE_TENANT') }),
+  );
+
+/** The queue of ingestion and embedding jobs. */
+export const knowledgeJobs = jobQueue('KNOWLEDGE_QUEUE_URL');
+/** The queue of questions and incident summaries. */
+export const llmJobs = jobQueue('LLM_QUEUE_URL');
+
 /** The SQS alerts queue. Large messages are stored in S3. */
 export const alerts = memoizePort((environment): Queue => {
-  // Otherwise the queue URL overrides AWS_ENDPOINT_URL, and requests bypass the emulator.
-  const client = new SQSClient({ ...clientOptions, useQueueUrlAsEndpoint: false });
   const url = environment('ALERTS_QUEUE_URL');
-  return createSqsQueue({ client, url, tenant: environment('MENDGATE_TENANT'), objects: objects(environment) });
+  return createSqsQueue({
+    client: createClient(),
+    url,
+    tenant: environment('MENDGATE_TENANT'),
+    objects: objects(environment),
+  });
 });
 
 /** Verifies SNS messages and confirms subscriptions. Certificates are cached across invocations. */

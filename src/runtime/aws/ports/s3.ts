@@ -1,10 +1,17 @@
 import { S3Client } from '@aws-sdk/client-s3';
 import { createS3ObjectStore } from '../../../adapters/s3/object-store.ts';
-import type { ObjectStore } from '../../../core/ports.ts';
+import { createS3UploadStore } from '../../../adapters/s3/upload-store.ts';
+import type { ObjectStore, UploadStore } from '../../../core/ports.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 
 /** Content-addressed object storage. A separate module, so that only its users load the S3 client. */
 export const objects = memoizePort(
   (environment): ObjectStore =>
     createS3ObjectStore({ client: new S3Client(clientOptions), bucket: environment('OBJECTS_BUCKET') }),
+);
+
+/** Temporary storage for files that are being ingested. */
+export const uploads = memoizePort(
+  (environment): UploadStore =>
+    createS3UploadStore({ client: new S3Client(clientOptions), bucket: environment('UPLOADS_BUCKET') }),
 );

@@ -14,5 +14,6 @@ export const ids = (): IdGenerator => ({ next: () => ulid(), secret: () => rando
 export const site = memoizePort((environment): Site => {
   const url = environment('SITE_URL');
   const signIn = { kind: 'oidc', issuer: environment('ISSUER'), client: environment('CLIENT_ID') } as const;
-  return { getConfig: () => ({ mode: 'aws', url, demo: false, signIn, webSocketPath: '/live' }) };
+  const llm = environment('LLM_PROVIDER') !== undefined;
+  return { getConfig: () => ({ mode: 'aws', url, demo: false, llm, signIn, webSocketPath: '/live' }) };
 });

@@ -113,7 +113,7 @@ async function handleRequest(
       params: context.req.param() as Record<string, string>,
       query: context.req.query(),
       headers,
-      body: await readBody(context, route.maxBodyBytes),
+      body: await readBody(context, route),
     };
     return toResponse(await authenticate(route, request, () => handle(ports, request)));
   } catch (error) {
@@ -128,7 +128,7 @@ async function handleRequest(
  *
  * @throws MendgateError `TooLarge` if it exceeds `maxSize` bytes, or `InvalidInput` if the client disconnects first.
  */
-async function readBody(context: Context<AppEnv>, maxSize: number): Promise<Uint8Array> {
+async function readBody(context: Context<AppEnv>, { maxBodyBytes: maxSize, tooLargeHint }: Route): Promise<Uint8Array> {
   try {
     return await getRawBody(context.env.incoming, {
       limit: maxSize,
@@ -139,7 +139,7 @@ async function readBody(context: Context<AppEnv>, maxSize: number): Promise<Uint
       throw new MendgateError(
         'TooLarge',
         `the body is larger than ${maxSize} bytes`,
-        'Nothing was stored. Send a smaller request.',
+        tooLargeHint ?? 'Nothing was stored. Send a smaller request.',
       );
     throw new MendgateError('InvalidInput', 'the request body is incomplete', 'Send the request again.');
   }

@@ -6,6 +6,7 @@ import {
 } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { type ObservedChange, SignalType } from '../../../../contracts/diagnosis/signals.ts';
 import { type Kind, kinds as kindInfo } from '../../../../contracts/kubernetes/core.ts';
+import { createEvidenceRedactor } from '../../../policy/evidence-redactor.ts';
 import type { Cluster } from '../../../ports.ts';
 import { analyzers } from '../../analyzers/registry.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
@@ -23,7 +24,7 @@ const LARGEST_KINDS: readonly Kind[] = ['Event', 'Pod'];
 const largestFirst = (query: EvidenceQuery): number =>
   query.verb === 'list' && LARGEST_KINDS.includes(query.kind) ? 0 : 1;
 
-type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster'> & {
+type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & {
   cluster: QueryContext['cluster'] & Pick<Cluster, 'toClusterTime'>;
   source: string;
   scope: Scope;
@@ -58,7 +59,8 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
     ...getSignalQueries(options, namespace),
   ];
   const changes: ObservedChange[] = [];
-  const results = await runQueries({ ...options, onChange: (change) => changes.push(change) }, queries, {
+  const redactor = createEvidenceRedactor(await options.cluster.getRedactionKey?.());
+  const results = await runQueries({ ...options, redactor, onChange: (change) => changes.push(change) }, queries, {
     priority: largestFirst,
   });
   const reads = mergeChanges([...results, ...getUnlistedNamespaceGaps(options, kinds)], changes, namespace);
@@ -77,7 +79,7 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
     if (next.length === 0) break;
     for (const query of next) completed.add(formatQuery(query));
     budget -= next.length;
-    reads.push(...(await runQueries({ ...options, at }, next, { resolveEquivalent })));
+    reads.push(...(await runQueries({ ...options, redactor, at }, next, { resolveEquivalent })));
   }
   return record();
 }

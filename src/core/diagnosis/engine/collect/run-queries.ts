@@ -10,8 +10,9 @@ import {
 } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { ObservedChange } from '../../../../contracts/diagnosis/signals.ts';
 import { highVolumeKinds, type KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { createEvidenceRedactor } from '../../../policy/evidence-redactor.ts';
 import { redactText } from '../../../policy/redaction.ts';
-import type { Cluster } from '../../../ports.ts';
+import type { Cluster, EvidenceRedactor } from '../../../ports.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { listContainers } from '../../model/pods/pod-state.ts';
 import { extractChanges } from './changes.ts';
@@ -44,7 +45,9 @@ const SIGNAL_BUDGET = { calls: 60, bytes: 32_000_000, seconds: 15 };
 
 /** The cluster, time and settings used to run queries. */
 export interface QueryContext {
-  cluster: Pick<Cluster, 'list' | 'get' | 'logs' | 'signals' | 'hasLocalLogs' | 'missingLists'>;
+  cluster: Pick<Cluster, 'list' | 'get' | 'logs' | 'signals' | 'hasLocalLogs' | 'missingLists' | 'getRedactionKey'>;
+  /** Shared by related queries, so that a password in a pod's environment is also recognized in its log. */
+  redactor: EvidenceRedactor;
   at: Instant;
   settings: DiagnosisSettings;
   /** Called for each recent change found in the managed fields of listed objects. */
@@ -82,12 +85,30 @@ export async function runQueries(
   );
   return queries.flatMap((query, index) => {
     const result = results[index];
-    return result === undefined ? [] : [{ query, result }];
+    return result === undefined ? [] : [{ query, result: context.redactor.repeats(result) }];
   });
 }
 
-async function runQuery({ cluster, settings, at, onChange }: QueryContext, query: EvidenceQuery): Promise<QueryResult> {
-  const sanitize = (object: KubeObject) => sanitizeObject(object, settings.ignoredAnnotations);
+/**
+ * Runs a query outside of a collection. It first reads the pods and ConfigMaps that are in scope, so that their secrets
+ * are recognized where the result repeats them.
+ */
+export async function runSingleQuery(
+  options: Omit<QueryContext, 'redactor'>,
+  query: EvidenceQuery,
+): Promise<QueryResult> {
+  const context = { ...options, redactor: createEvidenceRedactor(await options.cluster.getRedactionKey?.()) };
+  const { namespace } = query;
+  if (namespace !== undefined)
+    for (const kind of ['Pod', 'ConfigMap'] as const) await runQuery(context, { verb: 'list', kind, namespace });
+  return context.redactor.repeats(await runQuery(context, query));
+}
+
+async function runQuery(
+  { cluster, settings, at, onChange, redactor }: QueryContext,
+  query: EvidenceQuery,
+): Promise<QueryResult> {
+  const sanitize = (object: KubeObject) => sanitizeObject(object, settings.ignoredAnnotations, redactor);
   try {
     switch (query.verb) {
       case 'list': {
@@ -105,13 +126,15 @@ async function runQuery({ cluster, settings, at, onChange }: QueryContext, query
       case 'logs': {
         const { namespace, pod, container, previous } = query;
         const text = await cluster.logs({ namespace, pod, container, previous, lines: settings.logLines });
-        return text === undefined ? { is: 'absent' } : { is: 'text', text: sanitizeLog(text, settings.logLines) };
+        return text === undefined
+          ? { is: 'absent' }
+          : { is: 'text', text: sanitizeLog(text, settings.logLines, redactor) };
       }
       case 'signals': {
         const { of, namespace } = query;
         const budget = settings.signals ?? SIGNAL_BUDGET;
         const items = await cluster.signals?.read(of, { ...(namespace !== undefined && { namespace }), at, budget });
-        return items === undefined ? { is: 'absent' } : sanitizeSignals(of, items);
+        return items === undefined ? { is: 'absent' } : sanitizeSignals(of, items, redactor);
       }
     }
   } catch (error) {

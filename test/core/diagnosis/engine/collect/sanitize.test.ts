@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { sanitizeLog, sanitizeObject } from '../../../../../src/core/diagnosis/engine/collect/sanitize.ts';
+import { createEvidenceRedactor } from '../../../../../src/core/policy/evidence-redactor.ts';
 
 const ESC = String.fromCharCode(27);
 const annotations = {
@@ -93,7 +94,11 @@ describe('sanitizeObject', () => {
   test('uses the same placeholder only for equal secrets', () => {
     const value = (text: string) =>
       JSON.stringify(
-        sanitizeObject({ ...object, spec: { env: [{ name: 'PASSWORD', value: text }] } } as unknown as KubeObject, []),
+        sanitizeObject(
+          { ...object, spec: { env: [{ name: 'PASSWORD', value: text }] } } as unknown as KubeObject,
+          [],
+          createEvidenceRedactor('key'),
+        ),
       );
     expect(value('a')).toBe(value('a'));
     expect(value('a')).not.toBe(value('b'));

@@ -1,0 +1,140 @@
+import Alert from '@cloudscape-design/components/alert';
+import Box from '@cloudscape-design/components/box';
+import Button from '@cloudscape-design/components/button';
+import FileDropzone from '@cloudscape-design/components/file-dropzone';
+import FileInput from '@cloudscape-design/components/file-input';
+import ProgressBar from '@cloudscape-design/components/progress-bar';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import StatusIndicator from '@cloudscape-design/components/status-indicator';
+import { useMutation } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import type { DocumentType } from '../../src/contracts/knowledge/document.ts';
+import { EmptyResponse, fetchJson } from '../api/client.ts';
+import { useEmbeddingStatus, useKnowledgeJobs } from '../api/knowledge.ts';
+import { listItems } from '../api/queries.ts';
+import { uploadFiles } from '../api/upload.ts';
+import { useNotifications } from '../app/notifications.tsx';
+import { canApprove, useCurrentUser } from '../app/session.ts';
+import { LoadMore, QueryContent, Section } from '../components/section.tsx';
+import { InlineText, Paragraph } from '../components/untrusted-text.tsx';
+import { pluralize } from '../view-models/format.ts';
+import { toDisplayLine } from '../view-models/text.ts';
+import { JobList } from './job-list.tsx';
+import { TypeSelect } from './type-select.tsx';
+
+/** Uploads files and shows what became of each one. */
+export function UploadTab(): ReactNode {
+  const me = useCurrentUser();
+  const [started, setStarted] = useState<readonly string[]>([]);
+  const jobs = useKnowledgeJobs(started);
+  const onJob = (id: string) => {
+    setStarted((ids) => [...ids, id]);
+    void jobs.refetch();
+  };
+  return (
+    <SpaceBetween size="l">
+      <Section
+        title="Upload files"
+        description="Secrets are redacted before indexing. A page or log replaces an earlier one with the same file name."
+      >
+        {canApprove(me) ? (
+          <UploadForm onJob={onJob} />
+        ) : (
+          <Box color="text-body-secondary">Only approvers and owners can add documents.</Box>
+        )}
+      </Section>
+      <Section title="Recent uploads" description={<EmbeddingProgress />}>
+        <QueryContent query={jobs} label="Recent uploads">
+          {(data) => <JobList jobs={listItems(data)} expanded={started} />}
+        </QueryContent>
+        <LoadMore query={jobs} />
+      </Section>
+    </SpaceBetween>
+  );
+}
+
+function UploadForm({ onJob }: { onJob(id: string): void }): ReactNode {
+  const { notifyError } = useNotifications();
+  const [type, setType] = useState<DocumentType>();
+  const [progress, setProgress] = useState({ path: '', fraction: 0 });
+  const [skipped, setSkipped] = useState<readonly string[]>([]);
+  const upload = useMutation({
+    // Files that are dropped during an upload wait for it to finish.
+    scope: { id: 'upload' },
+    mutationFn: async ({ files, ...options }: { files: File[]; type: DocumentType | undefined }) => {
+      const confirmLeaving = (event: Event) => event.preventDefault();
+      addEventListener('beforeunload', confirmLeaving);
+      await uploadFiles(files, options, {
+        onProgress: (path, fraction) => setProgress({ path, fraction }),
+        onJob: ({ id }) => onJob(id),
+        onSkip: (path, reason) => setSkipped((lines) => [...lines, `${path}: ${reason}`]),
+      }).finally(() => removeEventListener('beforeunload', confirmLeaving));
+    },
+    onError: (error) => notifyError('The upload failed. Add the files again', error),
+  });
+  const add = ({ detail }: { detail: { value: File[] } }) => upload.mutate({ files: detail.value, type });
+  return (
+    <SpaceBetween size="m">
+      <div className="mg-field-narrow">
+        <TypeSelect value={type} emptyLabel="Detect automatically" onChange={setType} />
+      </div>
+      <FileDropzone onChange={add}>
+        <SpaceBetween size="xs" alignItems="center">
+          <Box variant="strong">Drop files here</Box>
+          <Box color="text-body-secondary" textAlign="center">
+            Markdown, HTML, text, logs, Slack exports, and ServiceNow or Jira CSV. Zip and gzip files are unpacked.
+          </Box>
+          <FileInput multiple value={[]} onChange={add}>
+            Choose files
+          </FileInput>
+        </SpaceBetween>
+      </FileDropzone>
+      {upload.isPending && (
+        <ProgressBar label="Uploading" value={progress.fraction * 100} additionalInfo={toDisplayLine(progress.path)} />
+      )}
+      {skipped.length > 0 && (
+        <Alert
+          type="error"
+          header={`${pluralize(skipped.length, 'file')} not uploaded`}
+          dismissible
+          onDismiss={() => setSkipped([])}
+        >
+          <Paragraph text={skipped.join('\n')} />
+        </Alert>
+      )}
+    </SpaceBetween>
+  );
+}
+
+const embeddingStates = {
+  disabled: ['stopped', 'Embeddings are off, so search uses keywords only.'],
+  outdated: ['warning', 'Some passages have no embedding from the current model.'],
+  running: ['in-progress', 'Computing embeddings. Keyword search already works.'],
+  completed: ['success', 'Embeddings are up to date.'],
+  failed: ['warning', 'Embedding failed. Keyword search still works.'],
+} as const;
+
+function EmbeddingProgress(): ReactNode {
+  const me = useCurrentUser();
+  const { notifyError } = useNotifications();
+  const { data, refetch } = useEmbeddingStatus();
+  const start = useMutation({
+    mutationFn: () => fetchJson(EmptyResponse, '/api/v1/knowledge/embeddings', { method: 'POST' }),
+    onSuccess: () => refetch(),
+    onError: (error) => notifyError('Failed to start embedding', error),
+  });
+  if (data === undefined) return null;
+  const [type, text] = embeddingStates[data.status];
+  return (
+    <span className="mg-metadata">
+      <StatusIndicator type={type}>{text}</StatusIndicator>
+      {data.status === 'running' && `${pluralize(data.embedded, 'passage')} done.`}
+      {data.error && <InlineText text={data.error} />}
+      {type === 'warning' && canApprove(me) && (
+        <Button variant="inline-link" loading={start.isPending} onClick={() => start.mutate()}>
+          Compute embeddings
+        </Button>
+      )}
+    </span>
+  );
+}

@@ -1,0 +1,118 @@
+import Alert from '@cloudscape-design/components/alert';
+import Box from '@cloudscape-design/components/box';
+import ColumnLayout from '@cloudscape-design/components/column-layout';
+import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import type { ReactNode } from 'react';
+import type { Finding } from '../../src/contracts/diagnosis/diagnosis.ts';
+import type { CitedText, LlmTriage, ReasoningNote } from '../../src/contracts/llm/reasoning.ts';
+import { useSiteConfig } from '../app/session.ts';
+import { EvidenceLines } from '../components/evidence-lines.tsx';
+import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
+import { LazyDetails, Section } from '../components/section.tsx';
+import { InlineText, Paragraph, TextBlock } from '../components/untrusted-text.tsx';
+import { formatDuration, formatPercent, pluralize } from '../view-models/format.ts';
+import { toDisplayLine } from '../view-models/text.ts';
+
+/** Explains what an LLM would add. Renders nothing if one is configured. */
+export function LlmSetupHint(): ReactNode {
+  const { llm, mode } = useSiteConfig();
+  if (llm) return null;
+  return (
+    <Alert header="No LLM is configured">
+      Mendgate is using rules and the knowledge base. An LLM would also:
+      <ul>
+        <li>investigate incidents that no rule explains, with read-only access, and propose a plan for approval</li>
+        <li>add a second opinion to triage, and summarize closed incidents</li>
+        <li>answer follow-up questions, citing the evidence</li>
+      </ul>
+      To connect one, see{' '}
+      <span className="mg-code">docs/guides/{mode === 'aws' ? 'use-bedrock' : 'connect-llm'}.md</span>.
+    </Alert>
+  );
+}
+
+/** Explains why retrieval or an LLM stage was skipped or is incomplete. */
+export const ReasoningNotes = ({ notes }: { notes: readonly ReasoningNote[] }): ReactNode => (
+  <Alert type={notes.some(({ level }) => level === 'warning') ? 'warning' : 'info'}>
+    <Paragraph text={notes.map(({ message }) => toDisplayLine(message, 1000)).join('\n')} maxLength={800} />
+  </Alert>
+);
+
+/** Shows text that a model wrote, with the sources that it cited. */
+export const CitedTextView = ({ text, sources, model }: CitedText): ReactNode => (
+  <SpaceBetween size="xxs">
+    <Paragraph text={text} />
+    {sources.length === 0 ? (
+      <Box variant="small">{toDisplayLine(model, 80)} cited no sources</Box>
+    ) : (
+      <LazyDetails title={`${pluralize(sources.length, 'source')} cited by ${toDisplayLine(model, 80)}`}>
+        {() => <EvidenceLines evidence={sources} />}
+      </LazyDetails>
+    )}
+  </SpaceBetween>
+);
+
+/** Shows a model's triage. */
+export const LlmTriageSection = ({ triage }: { triage: LlmTriage }): ReactNode => (
+  <Section title="LLM triage" info={<LlmLabel />} description="A second opinion. No decision depends on it.">
+    <SpaceBetween size="m">
+      <KeyValuePairs
+        columns={4}
+        items={[
+          { label: 'Severity', value: <SeverityLabel severity={triage.severity} /> },
+          { label: 'Category', value: toDisplayLine(triage.category) },
+          { label: 'Confidence', value: formatPercent(triage.confidence) },
+          { label: 'Likely false positive', value: triage.likelyFalsePositive ? 'yes' : 'no' },
+          { label: 'Affected', value: toDisplayLine(triage.affectedServices.join(', ') || 'none', 300) },
+        ]}
+      />
+      <ColumnLayout columns={2}>
+        <div>
+          <Box variant="h4">Summary</Box>
+          <CitedTextView text={triage.summary} sources={triage.sources} model={triage.model} />
+        </div>
+        <div>
+          <Box variant="h4">Likely cause</Box>
+          <Paragraph text={triage.likelyCause} />
+        </div>
+      </ColumnLayout>
+      <StepList title="Recommended checks" steps={triage.recommendedActions} />
+    </SpaceBetween>
+  </Section>
+);
+
+/** Shows the manual steps that a model suggested for a finding, if any. */
+export const ManualSteps = ({ finding: { cause, resolution } }: { finding: Finding }): ReactNode =>
+  resolution && (
+    <Section title="Suggested manual steps" info={<LlmLabel />} description={<InlineText text={cause.title} />}>
+      <SpaceBetween size="s">
+        <Alert type="warning">
+          Mendgate has not verified these steps and does not run them. Text in logs or documents can mislead a model, so
+          check each command before you use it.
+        </Alert>
+        <Box>
+          The model estimates {resolution.risk} risk and {formatDuration(resolution.estimatedMinutes * 60)}.
+        </Box>
+        <StepList title="Steps" steps={resolution.steps} />
+        {resolution.commands.length > 0 && (
+          <TextBlock text={resolution.commands.join('\n')} label="Unverified commands" />
+        )}
+        <StepList title="Rollback" steps={resolution.rollbackSteps} />
+      </SpaceBetween>
+    </Section>
+  );
+
+const StepList = ({ title, steps }: { title: string; steps: readonly string[] }): ReactNode =>
+  steps.length > 0 && (
+    <div>
+      <Box variant="h4">{title}</Box>
+      <ol>
+        {[...steps.entries()].map(([position, step]) => (
+          <li key={position}>
+            <InlineText text={step} maxLength={1000} />
+          </li>
+        ))}
+      </ol>
+    </div>
+  );

@@ -1,0 +1,158 @@
+import Alert from '@cloudscape-design/components/alert';
+import Box from '@cloudscape-design/components/box';
+import Container from '@cloudscape-design/components/container';
+import Header from '@cloudscape-design/components/header';
+import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
+import SegmentedControl from '@cloudscape-design/components/segmented-control';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import Table from '@cloudscape-design/components/table';
+import { type ReactNode, useState } from 'react';
+import type { LlmUsageReport } from '../../src/contracts/api/llm.ts';
+import type { LlmTotals } from '../../src/contracts/llm/call.ts';
+import { useLlmUsage } from '../api/llm.ts';
+import { RouterLink } from '../components/router-link.tsx';
+import { EmptyState, QueryContent, Section } from '../components/section.tsx';
+import { formatCost, formatCount, formatPercent, formatUsd, pluralize } from '../view-models/format.ts';
+import { BudgetBars } from './calls.tsx';
+import { LlmSetupHint } from './reasoning.tsx';
+
+const periods = [
+  { id: '1', text: 'Today' },
+  { id: '7', text: '7 days' },
+  { id: '30', text: '30 days' },
+  { id: '90', text: '90 days' },
+];
+
+/** Reports tokens and cost by tier, incident and day, compared with using the strong model for every call. */
+export function LlmUsagePage(): ReactNode {
+  const [days, setDays] = useState('7');
+  const query = useLlmUsage(days);
+  return (
+    <SpaceBetween size="l">
+      <Header
+        variant="h1"
+        description={
+          <>
+            Costs are estimated from the prices in the{' '}
+            <RouterLink href="/settings/llm" variant="primary">
+              LLM settings
+            </RouterLink>
+            . Days are in UTC.
+          </>
+        }
+        actions={
+          <SegmentedControl
+            label="Period"
+            options={periods}
+            selectedId={days}
+            onChange={({ detail }) => setDays(detail.selectedId)}
+          />
+        }
+      >
+        LLM usage
+      </Header>
+      <LlmSetupHint />
+      <QueryContent query={query} label="LLM usage" lines={8}>
+        {(report) =>
+          report.usage.total.calls === 0 ? (
+            <Container>
+              <EmptyState title="No LLM calls in this period" />
+            </Container>
+          ) : (
+            <Report report={report} />
+          )
+        }
+      </QueryContent>
+    </SpaceBetween>
+  );
+}
+
+function Report({ report: { usage, budget, days, incidents } }: { report: LlmUsageReport }): ReactNode {
+  const { total } = usage;
+  const figures = {
+    Cost: formatCost(total),
+    'Saved by the cheap model': formatSavings(total),
+    Calls: formatCount(total.calls),
+    Tokens: formatCount(total.inputTokens + total.outputTokens),
+  };
+  return (
+    <SpaceBetween size="l">
+      {total.unpricedTokens > 0 && (
+        <Alert>
+          The costs exclude {pluralize(total.unpricedTokens, 'token')} of models that have no price. Only the token
+          budget limits those models.
+        </Alert>
+      )}
+      <Container>
+        <KeyValuePairs
+          columns={4}
+          minColumnWidth={150}
+          items={Object.entries(figures).map(([label, value]) => ({
+            label,
+            value: <Box fontSize="heading-xl">{value}</Box>,
+          }))}
+        />
+      </Container>
+      {days[0] && (
+        <Section
+          title="Today's budget"
+          description="When either limit is reached, incidents get the rule-based result."
+        >
+          <BudgetBars used={days[0].usage.total} limit={budget.perDay} />
+        </Section>
+      )}
+      <UsageTable
+        title="By model tier"
+        heading="Tier"
+        rows={[
+          { name: 'cheap', ...usage.cheap },
+          { name: 'strong', ...usage.strong },
+        ]}
+      />
+      <UsageTable
+        title="Most expensive incidents"
+        heading="Incident"
+        rows={incidents.map((item) => ({
+          name: <RouterLink href={`/incidents/${encodeURIComponent(item.incident)}/llm`}>{item.incident}</RouterLink>,
+          ...item.usage.total,
+        }))}
+      />
+      <UsageTable
+        title="By day"
+        heading="Day"
+        rows={days.map((item) => ({ name: item.day, ...item.usage.total })).filter(({ calls }) => calls > 0)}
+      />
+    </SpaceBetween>
+  );
+}
+
+function formatSavings({ costUsd, baselineCostUsd }: LlmTotals): string {
+  const saved = baselineCostUsd - costUsd;
+  return baselineCostUsd === 0 ? '–' : `${formatUsd(saved)} (${formatPercent(saved / baselineCostUsd)})`;
+}
+
+interface UsageTableProps {
+  title: string;
+  heading: string;
+  rows: (LlmTotals & { name: ReactNode })[];
+}
+
+const UsageTable = ({ title, heading, rows }: UsageTableProps): ReactNode => (
+  <Table<UsageTableProps['rows'][number]>
+    header={<Header>{title}</Header>}
+    ariaLabels={{ tableLabel: title }}
+    items={rows}
+    columnDefinitions={[
+      { header: heading, isRowHeader: true, width: 290, cell: ({ name }) => name },
+      { header: 'Calls', cell: ({ calls }) => formatCount(calls) },
+      { header: 'Input tokens', cell: ({ inputTokens }) => formatCount(inputTokens) },
+      { header: 'Output tokens', cell: ({ outputTokens }) => formatCount(outputTokens) },
+      { header: 'Cost', cell: formatCost },
+      {
+        header: 'With only the strong model',
+        cell: ({ baselineCostUsd }) => (baselineCostUsd === 0 ? '–' : formatUsd(baselineCostUsd)),
+      },
+      { header: 'Saved', cell: formatSavings },
+    ]}
+  />
+);

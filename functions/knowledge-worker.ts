@@ -1,0 +1,18 @@
+import { processKnowledgeJob } from '../src/core/steps/process-knowledge-job.ts';
+import { createJobHandler } from '../src/runtime/aws/handlers/queue.ts';
+import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { embedder, knowledge } from '../src/runtime/aws/ports/knowledge.ts';
+import { knowledgeJobs } from '../src/runtime/aws/ports/messaging.ts';
+import { uploads } from '../src/runtime/aws/ports/s3.ts';
+import { clock } from '../src/runtime/aws/ports/system.ts';
+
+/** Parses, indexes and embeds documents from the knowledge queue. */
+export const handler = createJobHandler(processKnowledgeJob, {
+  clock,
+  store,
+  settings,
+  uploads,
+  knowledgeJobs,
+  knowledge,
+  embedder,
+});

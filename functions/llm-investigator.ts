@@ -1,0 +1,21 @@
+import { investigateWithLlm } from '../src/core/steps/investigate-with-llm.ts';
+import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
+import { clusters } from '../src/runtime/aws/ports/clusters.ts';
+import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { embedder, knowledge, reranker } from '../src/runtime/aws/ports/knowledge.ts';
+import { llm } from '../src/runtime/aws/ports/llm.ts';
+import { objects } from '../src/runtime/aws/ports/s3.ts';
+import { clock } from '../src/runtime/aws/ports/system.ts';
+
+/** Runs the investigation agent with read-only cluster access. */
+export const handler = createStepHandler([investigateWithLlm], {
+  clock,
+  store,
+  objects,
+  clusters,
+  settings,
+  llm,
+  knowledge,
+  embedder,
+  reranker,
+});

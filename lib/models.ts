@@ -1,0 +1,58 @@
+import type { Stack } from 'aws-cdk-lib';
+import { modelSecretNames } from '../src/adapters/aws/permissions.ts';
+import type { Environment } from '../src/contracts/deployment/environment.ts';
+import type { DeployContext } from './context.ts';
+import { secretArn } from './iam/cluster-access.ts';
+
+/** Global inference profiles have the same ID in every Region. */
+const bedrockDefaults = {
+  strong: 'global.anthropic.claude-sonnet-4-5-20250929-v1:0',
+  cheap: 'global.anthropic.claude-haiku-4-5-20251001-v1:0',
+  embedding: 'amazon.titan-embed-text-v2:0',
+};
+
+/** Returns the function variables and the resources to grant for the configured LLM and embedding model. */
+export function resolveModels(stack: Stack, secretsPrefix: string, context: DeployContext) {
+  const { llm, embeddings } = context;
+  const strong = context.llmModel ?? bedrockDefaults.strong;
+  // A chosen model also serves the cheap tier, so that no prompt goes to a default that the operator did not select.
+  const cheap = context.llmCheapModel ?? context.llmModel ?? bedrockDefaults.cheap;
+  const embedding = context.embeddingModel ?? bedrockDefaults.embedding;
+  const getModelArns = (provider: string, ...models: string[]) =>
+    provider === 'bedrock' ? [...new Set(models)].flatMap((model) => getBedrockArns(stack, model)) : [];
+  const getKeyArns = (provider: string, name: string) =>
+    provider === 'bedrock' || provider === 'off' ? [] : [secretArn(stack, `${secretsPrefix}/${name}`)];
+  return {
+    environment: {
+      ...(llm !== 'off' && {
+        LLM_PROVIDER: llm,
+        LLM_MODEL: strong,
+        LLM_CHEAP_MODEL: cheap,
+        LLM_BASE_URL: context.llmBaseUrl,
+      }),
+      ...(embeddings !== 'off' && { EMBEDDING_MODEL: embedding, EMBEDDING_BASE_URL: context.embeddingBaseUrl }),
+    } satisfies Partial<Environment>,
+    arns: {
+      LlmModels: getModelArns(llm, strong, cheap),
+      LlmApiKey: getKeyArns(llm, modelSecretNames.llm),
+      EmbeddingModel: getModelArns(embeddings, embedding),
+      EmbeddingApiKey: getKeyArns(embeddings, modelSecretNames.embedding),
+    },
+  };
+}
+
+/**
+ * An inference profile needs access to itself and to its model in every Region that it routes to.
+ *
+ * @see Amazon Bedrock User Guide, "Prerequisites for inference profiles".
+ */
+function getBedrockArns(stack: Stack, id: string): string[] {
+  const modelArn = (resourceName: string, region: string) =>
+    stack.formatArn({ service: 'bedrock', region, account: '', resource: 'foundation-model', resourceName });
+  const profileModel = /^(?:global|apac|us-gov|[a-z]{2})\.(.+\..+)$/.exec(id)?.[1];
+  if (profileModel === undefined) return [modelArn(id, stack.region)];
+  return [
+    stack.formatArn({ service: 'bedrock', resource: 'inference-profile', resourceName: id }),
+    modelArn(profileModel, '*'),
+  ];
+}

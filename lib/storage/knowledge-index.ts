@@ -1,0 +1,100 @@
+import { hash } from 'node:crypto';
+import { type RemovalPolicy, Stack } from 'aws-cdk-lib';
+import {
+  CfnAccessPolicy,
+  CfnCollection,
+  CfnCollectionGroup,
+  CfnSecurityPolicy,
+} from 'aws-cdk-lib/aws-opensearchserverless';
+import { Construct } from 'constructs';
+import { collectionDataActions } from '../../src/adapters/aws/permissions.ts';
+import { getIndexName } from '../../src/adapters/opensearch/mapping.ts';
+import type { Environment } from '../../src/contracts/deployment/environment.ts';
+import type { DeployContext } from '../context.ts';
+import { functionIds, functionSpecs } from '../lambda/function-specs.ts';
+import type { Functions } from '../lambda/functions.ts';
+
+/**
+ * The search index of the knowledge base: an existing OpenSearch collection or domain if one is configured, otherwise a
+ * new Serverless collection that scales to zero.
+ */
+export class KnowledgeIndex extends Construct {
+  readonly environment: Pick<Environment, `OPENSEARCH_${'ENDPOINT' | 'SERVICE' | 'REGION' | 'INDEX_PREFIX'}`>;
+  readonly arns: Record<'Collection' | 'DomainSearch' | 'DomainWrite', string[]>;
+  readonly indexName: string;
+  private collection: CfnCollection | undefined;
+
+  constructor(scope: Construct, id: string, props: { context: DeployContext; removalPolicy: RemovalPolicy }) {
+    super(scope, id);
+    const { stack, tenant, openSearch, openSearchMaxOcu } = props.context;
+    const { arn, endpoint } = openSearch ?? this.createCollection(openSearchMaxOcu, props.removalPolicy);
+    const [, , service, region = Stack.of(this).region] = openSearch?.arn.split(':') ?? [];
+    const isDomain = service === 'es';
+    this.indexName = getIndexName(stack, tenant);
+    this.environment = {
+      OPENSEARCH_ENDPOINT: endpoint,
+      OPENSEARCH_SERVICE: isDomain ? 'es' : 'aoss',
+      OPENSEARCH_REGION: region,
+      OPENSEARCH_INDEX_PREFIX: stack,
+    };
+    const domainPaths = (...paths: string[]) =>
+      isDomain ? paths.map((path) => `${arn}/${this.indexName}${path}`) : [];
+    this.arns = {
+      Collection: isDomain ? [] : [arn],
+      DomainSearch: domainPaths('/_search'),
+      DomainWrite: domainPaths('', '/_mapping', '/_mget', '/_bulk'),
+    };
+  }
+
+  /** Creates the data access policy of the stack's own collection. IAM alone cannot tell reads from writes. */
+  grantDataAccess(functions: Functions): void {
+    if (this.collection === undefined) return;
+    const { name } = this.collection;
+    const statements = Object.entries(collectionDataActions).map(([access, Permission]) => ({
+      Description: access,
+      Rules: [{ ResourceType: 'index', Resource: [`index/${name}/${this.indexName}`], Permission }],
+      Principal: functionIds
+        .filter((id) => functionSpecs[id].knowledge === access)
+        .map((id) => functions.getRole(id).roleArn),
+    }));
+    new CfnAccessPolicy(this, 'DataAccess', { name, type: 'data', policy: Stack.of(this).toJsonString(statements) });
+  }
+
+  private createCollection(maxOcu: number, removalPolicy: RemovalPolicy): { arn: string; endpoint: string } {
+    const { stackName } = Stack.of(this);
+    // Names are limited to 32 lowercase characters.
+    const name = `${stackName.toLowerCase().slice(0, 23)}-${hash('sha256', stackName).slice(0, 8)}`;
+    const group = new CfnCollectionGroup(this, 'Group', {
+      name,
+      // The default generation bills for idle capacity.
+      generation: 'NEXTGEN',
+      standbyReplicas: 'ENABLED',
+      capacityLimits: {
+        minIndexingCapacityInOcu: 0,
+        minSearchCapacityInOcu: 0,
+        maxIndexingCapacityInOcu: maxOcu,
+        maxSearchCapacityInOcu: maxOcu,
+      },
+    });
+    // The functions are not in a VPC. Requests must still be signed, and Dashboards stays unreachable.
+    const network = new CfnSecurityPolicy(this, 'Network', {
+      name,
+      type: 'network',
+      policy: JSON.stringify([
+        { Rules: [{ ResourceType: 'collection', Resource: [`collection/${name}`] }], AllowFromPublic: true },
+      ]),
+    });
+    this.collection = new CfnCollection(this, 'Collection', {
+      name,
+      type: 'VECTORSEARCH',
+      collectionGroupName: name,
+      encryptionConfig: { awsOwnedKey: true },
+      // GPU index builds are billed separately.
+      vectorOptions: { serverlessVectorAcceleration: 'DISABLED' },
+    });
+    this.collection.node.addDependency(group, network);
+    // The collection has the only copy of the documents' text.
+    for (const resource of [group, this.collection]) resource.applyRemovalPolicy(removalPolicy);
+    return { arn: this.collection.attrArn, endpoint: this.collection.attrCollectionEndpoint };
+  }
+}

@@ -1,0 +1,44 @@
+import Anthropic from '@anthropic-ai/sdk';
+import * as z from 'zod';
+import { toStructuralSchema } from './json-schema.ts';
+import { limitedFetch, type Provider, parseUsage } from './provider.ts';
+
+const Reply = z.object({ content: z.array(z.object({ text: z.string().default('') })) });
+
+/** Creates a provider for the Anthropic Messages API. */
+export function createAnthropicProvider(baseUrl = 'https://api.anthropic.com'): Provider {
+  // Unlike OpenAI's, this SDK adds the version to the path.
+  const baseURL = baseUrl.replace(/\/v1\/?$/, '');
+  return async ({ model, system, messages, schema, temperature, maxTokens }, { signal, apiKey, unsupported }) => {
+    // Without an explicit timeout, the SDK refuses large token limits. The signal always ends a request sooner.
+    const client = new Anthropic({
+      baseURL,
+      apiKey: apiKey ?? 'none',
+      authToken: null,
+      maxRetries: 0,
+      timeout: 600_000,
+      fetch: limitedFetch,
+    });
+    const response = await client.messages.create(
+      {
+        model,
+        system,
+        messages: messages.map(({ role, text }) => ({ role, content: text })),
+        max_tokens: maxTokens,
+        // Deprecated by the API. If a model rejects it, the request is repeated without it.
+        ...(temperature !== undefined && { temperature }),
+        ...(!unsupported.has('schema') && {
+          output_config: { format: { type: 'json_schema', schema: toStructuralSchema(schema) } },
+        }),
+      },
+      { signal },
+    );
+    const { content } = Reply.parse(response);
+    return {
+      ok: true,
+      text: content.map(({ text }) => text).join(''),
+      truncated: response.stop_reason === 'max_tokens',
+      usage: parseUsage(response.usage?.input_tokens, response.usage?.output_tokens),
+    };
+  };
+}

@@ -1,0 +1,89 @@
+import * as z from 'zod';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { LlmFailure } from '../../contracts/llm/call.ts';
+import type { FailedCompletion } from '../../core/ports.ts';
+import type { LlmConfig } from './config.ts';
+import { ResponseTooLargeError } from './provider.ts';
+
+/** A failed request with the details that decide whether and when to repeat it. */
+export interface FailedAttempt extends FailedCompletion {
+  retryAfterSeconds?: number;
+}
+
+/** The fields that the errors of the three SDKs may have. */
+interface SdkError extends Error {
+  code?: unknown;
+  status?: number;
+  headers?: Headers;
+  $metadata?: { httpStatusCode?: number };
+  $response?: { headers?: Record<string, string> };
+}
+
+const apiHints = {
+  timeout: "Use a faster model, or raise the task's timeoutSeconds and deadlineSeconds in the llm setting.",
+  throttled: "Wait and retry. If this continues, check the provider's quota and your credit balance.",
+  unavailable: 'Check that the LLM provider is running and reachable at LLM_BASE_URL.',
+  unauthorized: 'Set LLM_API_KEY, or store a valid key as the secret llm-api-key.',
+  rejected: "Check LLM_MODEL, the model's context size, and LLM_BASE_URL, which usually ends in /v1.",
+} satisfies Partial<Record<LlmFailure['reason'], string>>;
+const bedrockHints = {
+  ...apiHints,
+  unavailable: 'Check that Amazon Bedrock is reachable in AWS_REGION.',
+  unauthorized:
+    'Check AWS_REGION and the AWS credentials, and allow bedrock:InvokeModel for the model and its inference profile.',
+  rejected: 'Check that the model or inference profile exists in this region and that the account has access to it.',
+};
+
+/** Network errors that occur before anything is sent. */
+const connectErrors = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|UND_ERR_CONNECT_TIMEOUT)$|CERT|SSL/;
+/** After these statuses, the model may have run: a timeout, a model error or a gateway that gave up. */
+const indeterminateStatuses = new Set([408, 424, 502, 504, 524]);
+
+/** Converts anything that a provider threw to a failure with a corrective hint. */
+export function toFailedAttempt(
+  thrown: unknown,
+  { provider, apiKey }: Pick<LlmConfig, 'provider' | 'apiKey'>,
+): FailedAttempt {
+  const fail = (reason: keyof typeof apiHints, text: string, mayBeBilled: boolean): FailedAttempt => {
+    // Some servers repeat the key in their error message. Short keys are placeholders for local servers.
+    const message = apiKey !== undefined && apiKey.length >= 8 ? text.replaceAll(apiKey, '[API key]') : text;
+    const hint = (provider === 'bedrock' ? bedrockHints : apiHints)[reason];
+    return { ok: false, failure: { reason, message, hint }, mayBeBilled };
+  };
+  const error: SdkError = thrown instanceof Error ? thrown : new Error(String(thrown));
+  const cause = findRootCause(error);
+  const status = error.status ?? error.$metadata?.httpStatusCode;
+  if (thrown instanceof DOMException && thrown.name === 'TimeoutError')
+    return fail('timeout', 'the LLM did not answer in time', true);
+  if (status !== undefined && status >= 300) {
+    const message = `the LLM provider returned HTTP ${status}: ${error.message.replace(/^\d{3} /, '')}`;
+    const retryAfter = error.headers?.get('retry-after') ?? error.$response?.headers?.['retry-after'];
+    return {
+      ...fail(classifyStatus(status), message, indeterminateStatuses.has(status)),
+      retryAfterSeconds: Number(retryAfter) || 0,
+    };
+  }
+  if (cause instanceof ResponseTooLargeError) return fail('rejected', "the LLM provider's response is too large", true);
+  if (error instanceof z.ZodError || cause instanceof SyntaxError)
+    return fail('rejected', `the response does not follow the ${provider} API`, true);
+  if (
+    error instanceof MendgateError ||
+    error.name === 'CredentialsProviderError' ||
+    error.message === 'Region is missing'
+  )
+    return fail('unauthorized', `cannot authenticate to the LLM provider: ${error.message}`, false);
+  return fail(
+    'unavailable',
+    `no response from the LLM provider: ${cause.message || cause.code}`,
+    !connectErrors.test(String(cause.code)),
+  );
+}
+
+const findRootCause = (error: Error): SdkError => (error.cause instanceof Error ? findRootCause(error.cause) : error);
+
+function classifyStatus(status: number): keyof typeof apiHints {
+  if (status === 401 || status === 403) return 'unauthorized';
+  if (status === 408) return 'timeout';
+  if (status === 429) return 'throttled';
+  return status >= 500 || status === 424 ? 'unavailable' : 'rejected';
+}

@@ -1,0 +1,38 @@
+// Providers enforce different subsets of JSON Schema. A keyword that is dropped here is still stated in the prompt and
+// checked when the reply is validated.
+
+type Schema = Record<string, unknown>;
+type KeywordFilter = (keyword: string, value: unknown) => boolean;
+
+const structuralKeywords = new Set(['type', 'required', 'enum', 'const', 'description', '$ref']);
+/** llama.cpp expands a bound into grammar rules, and ignores the whole schema if there are too many. */
+const maxGrammarRepetitions = 1500;
+
+/** Converts a schema for Bedrock and Anthropic, which reject bounds, `oneOf` and open objects. */
+export const toStructuralSchema = (schema: Schema): Schema => convertSchema(schema, () => false);
+
+/**
+ * Converts a schema for OpenAI-compatible servers. Bounds are kept because they stop a small model from repeating
+ * itself. Patterns are dropped because llama.cpp ignores the whole schema if one contains an escape such as `\d`.
+ */
+export const toGrammarSchema = (schema: Schema): Schema =>
+  convertSchema(
+    schema,
+    (keyword, value) =>
+      /^(min|max)(imum|Length|Items)$/.test(keyword) && Math.abs(Number(value)) <= maxGrammarRepetitions,
+  );
+
+function convertSchema(schema: Schema, isSupported: KeywordFilter): Schema {
+  const convert = (child: unknown) => convertSchema(child as Schema, isSupported);
+  const result: Schema = {};
+  for (const [keyword, value] of Object.entries(schema)) {
+    if (keyword === 'properties' || keyword === '$defs')
+      result[keyword] = Object.fromEntries(
+        Object.entries(value as Schema).map(([name, child]) => [name, convert(child)]),
+      );
+    else if (keyword === 'anyOf' || keyword === 'oneOf') result.anyOf = (value as unknown[]).map(convert);
+    else if (keyword === 'items') result.items = convert(value);
+    else if (structuralKeywords.has(keyword) || isSupported(keyword, value)) result[keyword] = value;
+  }
+  return result.type === 'object' ? { ...result, additionalProperties: false } : result;
+}

@@ -1,0 +1,83 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { LlmFailure } from '../../contracts/llm/call.ts';
+import type { Completion, CompletionRequest, Llm, Secrets } from '../../core/ports.ts';
+import type { LlmConfig } from './config.ts';
+import { disabledLlm } from './disabled.ts';
+import { type FailedAttempt, toFailedAttempt } from './errors.ts';
+import { optionalFeatures, type Provider } from './provider.ts';
+
+/** Dependencies of {@link createLlm}. */
+export interface LlmDependencies {
+  /** Holds `llm-api-key`. It is read for every request, so a rotated key needs no restart. */
+  secrets?: Secrets | undefined;
+  /** Waits between attempts. */
+  wait?(milliseconds: number): Promise<void>;
+}
+
+type Feature = keyof typeof optionalFeatures;
+
+/** An SDK is loaded on first use, to keep it out of the startup time of every command. */
+const providers: Record<LlmConfig['provider'], (baseUrl?: string) => Promise<Provider>> = {
+  openai: async (baseUrl) => (await import('./openai.ts')).createOpenAiProvider(baseUrl),
+  anthropic: async (baseUrl) => (await import('./anthropic.ts')).createAnthropicProvider(baseUrl),
+  bedrock: async (baseUrl) => (await import('./bedrock.ts')).createBedrockProvider(baseUrl),
+};
+
+const transientReasons: ReadonlySet<LlmFailure['reason']> = new Set(['throttled', 'timeout', 'unavailable']);
+const jitter = 0.1;
+
+/** Creates the `Llm` port, with the same timeouts, retries and error handling for every provider. */
+export function createLlm(config: LlmConfig | undefined, { secrets, wait = sleep }: LlmDependencies = {}): Llm {
+  if (config === undefined) return disabledLlm;
+  let loading: Promise<Provider> | undefined;
+  return {
+    models: config.models,
+    async complete(request) {
+      loading ??= providers[config.provider](config.baseUrl);
+      const provider = await loading;
+      const deadline = performance.now() + request.deadlineSeconds * 1000;
+      for (let attempt = 1; ; attempt++) {
+        const timeout = Math.min(request.timeoutSeconds * 1000, deadline - performance.now());
+        const signal = AbortSignal.timeout(Math.max(0, Math.ceil(timeout)));
+        const result = await sendRequest({ provider, config, secrets }, request, signal);
+        if (result.ok || !transientReasons.has(result.failure.reason) || attempt >= request.retry.attempts)
+          return result;
+        const delay = Math.max(computeBackoffSeconds(request.retry, attempt), result.retryAfterSeconds ?? 0) * 1000;
+        if (performance.now() + delay >= deadline || !(await request.beforeRetry(result))) return result;
+        await wait(delay);
+      }
+    },
+  };
+}
+
+function computeBackoffSeconds(
+  { initialDelaySeconds, maxDelaySeconds }: CompletionRequest['retry'],
+  attempt: number,
+): number {
+  return Math.min(initialDelaySeconds * 2 ** (attempt - 1) * (1 + jitter * (2 * Math.random() - 1)), maxDelaySeconds);
+}
+
+/** Sends a request. If the model rejects an optional feature, which is not billed, sends it again without that. */
+async function sendRequest(
+  { provider, config, secrets }: { provider: Provider; config: LlmConfig; secrets: Secrets | undefined },
+  request: CompletionRequest,
+  signal: AbortSignal,
+): Promise<Completion | FailedAttempt> {
+  const unsupported = new Set<Feature>();
+  let { apiKey } = config;
+  for (;;) {
+    try {
+      if (config.provider !== 'bedrock') apiKey ??= (await secrets?.read('llm-api-key'))?.[0]?.trim() || undefined;
+      const temperature = unsupported.has('temperature') ? undefined : request.temperature;
+      return await provider({ ...request, temperature }, { signal, apiKey, unsupported });
+    } catch (error) {
+      const failed = toFailedAttempt(signal.aborted ? signal.reason : error, { ...config, apiKey });
+      if (failed.failure.reason !== 'rejected' || failed.mayBeBilled) return failed;
+      const feature = (Object.keys(optionalFeatures) as Feature[]).find(
+        (name) => !unsupported.has(name) && optionalFeatures[name].test(failed.failure.message),
+      );
+      if (feature === undefined) return failed;
+      unsupported.add(feature);
+    }
+  }
+}

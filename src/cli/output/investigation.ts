@@ -1,0 +1,20 @@
+import { sanitizeLine } from '../../contracts/common/text.ts';
+import type { OfflineInvestigation } from '../../runtime/local/offline-investigation.ts';
+import { type FormatOptions, formatSection } from './finding.ts';
+import { colorize } from './terminal.ts';
+
+/** Formats the agent's steps, its notes and the cost. */
+export function formatInvestigation({ steps, notes, usage }: OfflineInvestigation, options: FormatOptions): string[] {
+  const { calls, inputTokens, outputTokens, unpricedTokens, costUsd } = usage.total;
+  const cost = unpricedTokens > 0 ? 'no price configured' : `$${costUsd.toFixed(3)}`;
+  const lines = steps.flatMap(({ number, tool, input, reason }) => [
+    `${number}. ${tool}: ${tool === 'answer' ? reason : input}`,
+    ...(options.verbose && tool !== 'answer' ? [reason] : []),
+  ]);
+  return [
+    colorize('bold', 'LLM investigation'),
+    ...formatSection('Steps', lines.map(sanitizeLine), options),
+    ...formatSection('Notes', notes.map(sanitizeLine), options),
+    ...formatSection('Usage', [`${calls} calls, ${inputTokens + outputTokens} tokens, ${cost}`], options),
+  ];
+}

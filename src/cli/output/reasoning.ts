@@ -1,0 +1,59 @@
+import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
+import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
+import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
+import type { CitedText, LlmTriage } from '../../contracts/llm/reasoning.ts';
+import type { IncidentResponse } from '../client/api-client.ts';
+import { formatSection } from './finding.ts';
+import { getTerminalWidth } from './terminal.ts';
+
+const section = (label: string, texts: readonly string[]): string[] =>
+  formatSection(label, texts.map(sanitizeLine), {
+    at: new Date().toISOString(),
+    width: getTerminalWidth(),
+    verbose: false,
+  });
+
+const formatSource = ({ id, from, message }: EvidenceLine): string => `[${id}] ${from}: ${truncateText(message, 160)}`;
+
+const formatPassage = (citation: Citation): string =>
+  `${formatCitation(citation)}${citation.title && citation.title !== citation.document.title ? `: ${citation.title}` : ''}`;
+
+/** Formats a model's answer or summary with the sources that it cites. */
+export const formatCitedText = (label: string, { text, sources, model }: CitedText): string[] => [
+  ...section(label, [text, `Written by the LLM ${model}.`]),
+  ...section('Sources', sources.map(formatSource)),
+];
+
+/** Formats what the knowledge base and the LLM added to an incident. */
+export function formatReasoning({ reasoning, summary }: IncidentResponse): string[] {
+  const { triage, investigation, citations = [], similarFixes = [], solutions = [], notes = [] } = reasoning ?? {};
+  const related = citations.filter(({ id }) => !similarFixes.some((fix) => fix.id === id));
+  return [
+    ...(summary ? formatCitedText('Summary', summary) : []),
+    ...(triage ? formatTriage(triage) : []),
+    ...section(
+      'Agent',
+      (investigation?.steps ?? []).map(({ number, tool, input }) => `${number}. ${input || tool}`),
+    ),
+    ...section(
+      'Similar',
+      similarFixes.map((fix) => `${formatCitation(fix)}, score ${fix.score.toFixed(2)}`),
+    ),
+    ...section('Related', related.map(formatPassage)),
+    ...section(
+      'History',
+      solutions.map(({ cause, action, successes, uses }) => `${action} fixed ${cause} in ${successes} of ${uses} uses`),
+    ),
+    ...notes.flatMap(({ level, message }) => section(level === 'warning' ? 'Warning' : 'Note', [message])),
+  ];
+}
+
+const formatTriage = (triage: LlmTriage): string[] => [
+  ...section('LLM', [
+    `${triage.severity}, ${triage.category} (advice from ${triage.model}): ${triage.summary}`,
+    ...(triage.likelyFalsePositive ? ['The alert may be a false positive.'] : []),
+    `Likely cause: ${triage.likelyCause}`,
+    ...triage.recommendedActions.map((action) => `- ${action}`),
+  ]),
+  ...section('Sources', triage.sources.map(formatSource)),
+];

@@ -1,0 +1,72 @@
+import * as z from 'zod';
+import { LlmTask, LlmTier } from '../llm/call.ts';
+
+const Limit = z.strictObject({ usd: z.number().min(0).max(1_000_000), tokens: z.int().min(0) });
+
+const TaskSettings = z.strictObject({
+  enabled: z.boolean(),
+  tier: LlmTier,
+  /** Replaces the tier's model for this task. */
+  model: z.string().min(1).max(300).optional(),
+  /** Omit it for models that accept only their default temperature. */
+  temperature: z.number().min(0).max(2).optional(),
+  /** The maximum length of a reply. */
+  maxTokens: z.int().min(1).max(32_000),
+  /** The time limit for one request. */
+  timeoutSeconds: z.number().positive().max(300),
+  /** The time limit for an answer, including retries and repair attempts. */
+  deadlineSeconds: z.number().positive().max(900),
+});
+
+/** Budgets, prices and per-task settings. The provider and its API key are part of the deployment. */
+export const LlmSettings = z.strictObject({
+  /** Days are UTC. A call is made only if its worst case fits all four limits. */
+  budget: z.strictObject({ perIncident: Limit, perDay: Limit }),
+  tasks: z.record(LlmTask, TaskSettings),
+  agent: z.strictObject({
+    /** The agent runs unless rules find a cause with at least this confidence. */
+    belowConfidence: z.number().min(0).max(1),
+    /** Tool calls plus the answer. */
+    maxSteps: z.int().min(1).max(20),
+    /** The last third is reserved for the answer. The maximum fits the timeout of the workflow step. */
+    timeLimitSeconds: z.int().min(3).max(540),
+  }),
+  /** How often a model may correct an invalid reply. */
+  maxRepairs: z.int().min(0).max(3),
+  /** Exponential backoff for rate limits, timeouts, connection errors and 5xx responses. */
+  retry: z.strictObject({
+    attempts: z.int().min(1).max(10),
+    initialDelaySeconds: z.number().min(0).max(60),
+    maxDelaySeconds: z.number().min(0).max(300),
+  }),
+  /** US dollars per million tokens. The longest key that occurs in the model ID applies. */
+  prices: z.record(
+    z.string().min(1).max(300),
+    z.strictObject({ input: z.number().min(0).max(10_000), output: z.number().min(0).max(10_000) }),
+  ),
+});
+export type LlmSettings = z.infer<typeof LlmSettings>;
+
+/** Accepts only variables and balanced sections. Contracts cannot depend on the Mustache library. */
+function findTemplateError(text: string): string | undefined {
+  const openSections: string[] = [];
+  for (const part of text.split('{{').slice(1)) {
+    const [, type, name] = /^([#^/]?) *([\w.]+) *\}\}/.exec(part) ?? [];
+    if (name === undefined) return `expected a variable or section at "{{${part.slice(0, 30)}"`;
+    if (type === '#' || type === '^') openSections.push(name);
+    if (type === '/' && openSections.pop() !== name) return `{{/${name}}} has no matching opening tag`;
+  }
+  return openSections.length === 0 ? undefined : `the section ${openSections.at(-1)} is not closed`;
+}
+
+const Template = z
+  .string()
+  .min(1)
+  .max(20_000)
+  .superRefine((text, context) => {
+    const error = findTemplateError(text);
+    if (error !== undefined) context.addIssue({ code: 'custom', message: `invalid Mustache template: ${error}` });
+  });
+
+/** The system prompt of each task, as a Mustache template. The defaults are the files `prompts/<task>.md`. */
+export const Prompts = z.record(LlmTask, Template);

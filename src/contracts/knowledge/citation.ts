@@ -1,0 +1,20 @@
+import * as z from 'zod';
+import { DocumentRef } from './document.ts';
+
+/** A retrieved passage. It is a copy, so it stays readable after the document is changed or removed. */
+export const Citation = z.strictObject({
+  /** The label that statements refer to, such as `K1`. */
+  id: z.string(),
+  chunk: z.string(),
+  document: DocumentRef.omit({ metadata: true }),
+  /** The section heading, or an empty string. */
+  title: z.string(),
+  text: z.string(),
+  /** Relevance, from 0 to 1. */
+  score: z.number(),
+});
+export type Citation = z.infer<typeof Citation>;
+
+/** Formats a citation as one line, without the passage. */
+export const formatCitation = ({ id, document }: Citation): string =>
+  `[${id}] ${document.title} (${document.type}, ${document.path})`;

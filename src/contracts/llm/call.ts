@@ -1,0 +1,90 @@
+import * as z from 'zod';
+import { Instant } from '../common/time.ts';
+
+/** What an LLM is used for. Each task has its own settings and prompt. */
+export const LlmTask = z.enum(['triage', 'summary', 'digest', 'investigation', 'planning', 'question']);
+export type LlmTask = z.infer<typeof LlmTask>;
+
+/** The two models of a deployment. They may be the same model. */
+export const LlmTier = z.enum(['cheap', 'strong']);
+export type LlmTier = z.infer<typeof LlmTier>;
+
+/** One turn of a conversation. */
+export const LlmMessage = z.object({ role: z.enum(['user', 'assistant']), text: z.string() });
+export type LlmMessage = z.infer<typeof LlmMessage>;
+
+/** Why there is no usable reply. `message` and `hint` can be shown to users. */
+export const LlmFailure = z.object({
+  reason: z.enum([
+    'disabled',
+    'budget_exceeded',
+    'too_large',
+    'invalid_reply',
+    'timeout',
+    'throttled',
+    'unavailable',
+    'unauthorized',
+    'rejected',
+  ]),
+  message: z.string(),
+  hint: z.string(),
+});
+export type LlmFailure = z.infer<typeof LlmFailure>;
+
+/** The result of every call in a deployment without an LLM. */
+export const notConfigured: LlmFailure = {
+  reason: 'disabled',
+  message: 'no LLM is configured',
+  hint: 'Set LLM_MODEL, and LLM_BASE_URL or LLM_PROVIDER. See docs/guides/connect-llm.md.',
+};
+
+/** Tokens and their cost in US dollars. */
+export const LlmCharge = z.object({
+  inputTokens: z.int(),
+  outputTokens: z.int(),
+  /** Tokens of models that have no price. They are not included in the costs. */
+  unpricedTokens: z.int(),
+  costUsd: z.number(),
+  /** What the same tokens would cost on the strong model. */
+  baselineCostUsd: z.number(),
+});
+export type LlmCharge = z.infer<typeof LlmCharge>;
+
+/** The record of one call to a model. A repair attempt is a separate call. All text is redacted. */
+export const LlmCall = z.object({
+  /** The position among the incident's calls, starting at 1. */
+  seq: z.int(),
+  tenant: z.string(),
+  incident: z.string(),
+  at: Instant,
+  task: LlmTask,
+  tier: LlmTier,
+  model: z.string(),
+  temperature: z.number().optional(),
+  maxTokens: z.int(),
+  /** A call stays `pending` if the process stopped before the reply arrived. */
+  status: z.enum(['pending', 'succeeded', 'failed']),
+  system: z.string(),
+  messages: z.array(LlmMessage),
+  reply: z.string().optional(),
+  failure: LlmFailure.optional(),
+  /** Requests that were repeated after a transient error. */
+  retries: z.int(),
+  durationSeconds: z.number().optional(),
+  ...LlmCharge.shape,
+  /** Whether tokens and cost are upper bounds, because the provider did not report them for every request. */
+  estimated: z.boolean(),
+});
+export type LlmCall = z.infer<typeof LlmCall>;
+
+/** The sum of several calls. */
+export const LlmTotals = LlmCharge.extend({ calls: z.int() });
+export type LlmTotals = z.infer<typeof LlmTotals>;
+
+/** Usage by tier, including the reservations of pending calls. */
+export const LlmCounter = z.object({ cheap: LlmTotals, strong: LlmTotals });
+export type LlmCounter = z.infer<typeof LlmCounter>;
+
+/** Whether the provider answered the most recent call. */
+export const LlmHealth = z.object({ status: z.enum(['ok', ...LlmFailure.shape.reason.options]) });
+export type LlmHealth = z.infer<typeof LlmHealth>;

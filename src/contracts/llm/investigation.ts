@@ -1,0 +1,113 @@
+import * as z from 'zod';
+import { Resolution } from '../diagnosis/diagnosis.ts';
+import { SignalType } from '../diagnosis/signals.ts';
+import { Kind } from '../kubernetes/core.ts';
+
+// Replies use null instead of optional fields, because strict structured output requires every field.
+const name = z
+  .string()
+  .max(253)
+  .regex(/^[a-zA-Z0-9][a-zA-Z0-9.:_-]*$/);
+const namespace = name.nullable();
+const filter = z.string().max(200).nullable();
+
+/** A read that the agent requests. `Kind` does not include Secret, so a Secret cannot be requested. */
+export const ToolCall = z.union([
+  z.strictObject({ tool: z.literal('objects'), kind: Kind, namespace, name: name.nullable(), filter }),
+  z.strictObject({ tool: z.literal('events'), namespace, filter }),
+  z.strictObject({ tool: z.literal('logs'), namespace, pod: name, container: name, previous: z.boolean(), filter }),
+  z.strictObject({ tool: z.literal('metrics'), type: SignalType, namespace, filter }),
+  z.strictObject({ tool: z.literal('knowledge'), query: z.string().min(1).max(500) }),
+]);
+export type ToolCall = z.infer<typeof ToolCall>;
+
+/** An executable action as a model proposes it. It applies to the finding's object and cannot name another target. */
+export const ProposedAction = z.union([
+  z.strictObject({ id: z.literal('workload.roll-back'), revision: z.int().min(1).max(999_999_999) }),
+  z.strictObject({ id: z.literal('workload.set-image'), container: name, image: z.string().min(1).max(512) }),
+  z.strictObject({ id: z.literal('workload.set-resources'), container: name, memoryLimit: z.string().min(1).max(20) }),
+  z.strictObject({
+    id: z.literal('workload.set-probe'),
+    container: name,
+    probe: z.enum(['readinessProbe', 'livenessProbe', 'startupProbe']),
+    handler: z.enum(['httpGet', 'tcpSocket', 'grpc']),
+    port: z.int().min(1).max(65535),
+  }),
+]);
+export type ProposedAction = z.infer<typeof ProposedAction>;
+
+/** A statement, the ID of the observation that supports it, and a literal quote from that observation. */
+const Statement = z.strictObject({
+  observation: z.string().max(10),
+  quote: z.string().min(1).max(400),
+  text: z.string().min(1).max(400),
+});
+
+/** A root cause as a model states it. It becomes a finding only after validation against the evidence. */
+export const ProposedFinding = z.strictObject({
+  statements: z.array(Statement).min(1).max(6),
+  object: z.strictObject({ kind: Kind, namespace, name }),
+  /** An ID from the cause catalog, or `other`. */
+  cause: z.string().max(100),
+  title: z.string().min(1).max(200),
+  confidence: z.number().min(0).max(1),
+  /** Alternatives, best first. */
+  actions: z.array(ProposedAction).max(3),
+  resolution: Resolution,
+});
+export type ProposedFinding = z.infer<typeof ProposedFinding>;
+
+const reason = z.string().max(1500);
+
+/** The reply to the `investigation` prompt: a tool call, or `answer` if the model has read enough. */
+export const AgentReply = z.strictObject({
+  reason,
+  next: z.union([...ToolCall.options, z.strictObject({ tool: z.literal('answer') })]),
+});
+
+/** The reply to the `planning` prompt, which ends an investigation. */
+export const AgentAnswer = z.strictObject({ reason, findings: z.array(ProposedFinding).max(3) });
+export type AgentAnswer = z.infer<typeof AgentAnswer>;
+
+/** The reply to the `digest` prompt: a summary of a long log or list of metrics, and its important lines. */
+export const Digest = z.strictObject({
+  lines: z.array(z.string().min(1).max(600)).max(8),
+  summary: z.string().max(1000),
+});
+
+/** Redacted text that the agent was shown and can cite. */
+export const Observation = z.strictObject({
+  id: z.string(),
+  /** A finding needs `cluster` evidence. `context` is alerts and knowledge. A `notice` cannot be cited. */
+  type: z.enum(['cluster', 'context', 'notice']),
+  from: z.string(),
+  text: z.string(),
+  /** The cheap model's summary of a long log. It cannot be cited. */
+  summary: z.string().optional(),
+});
+export type Observation = z.infer<typeof Observation>;
+
+/** One step of the agent, as shown on the incident. */
+export const AgentStep = z.strictObject({
+  number: z.int().min(1),
+  tool: z.enum(['objects', 'events', 'logs', 'metrics', 'knowledge', 'answer']),
+  /** The model's explanation of the step. It is not verified. */
+  reason: z.string(),
+  /** What was read, such as `logs of pod/shop/cart-1 app`. Empty for the answer. */
+  input: z.string(),
+  /** The beginning of the result. For the answer, what the model was asked to correct. */
+  output: z.string(),
+});
+export type AgentStep = z.infer<typeof AgentStep>;
+
+/** The result of an investigation. Its findings are untrusted until `applyInvestigation` has validated them. */
+export const InvestigationResult = z.strictObject({
+  /** Why the agent stopped. It is asked for a final answer when it reaches a limit. */
+  status: z.enum(['answered', 'step_limit', 'time_limit', 'size_limit', 'failed']),
+  /** Why a model call failed. */
+  failure: z.string().optional(),
+  steps: z.array(AgentStep),
+  observations: z.array(Observation),
+  findings: z.array(ProposedFinding).max(3),
+});
+export type InvestigationResult = z.infer<typeof InvestigationResult>;

@@ -1,0 +1,81 @@
+import * as z from 'zod';
+import { Instant } from '../common/time.ts';
+import { EvidenceLine } from '../diagnosis/evidence.ts';
+import { Triage } from '../incidents/incident.ts';
+import { Citation } from '../knowledge/citation.ts';
+import { Solution } from '../knowledge/graph.ts';
+import { InvestigationResult } from './investigation.ts';
+
+/** Explains why a stage was skipped or is incomplete, and what to do about it. */
+export const ReasoningNote = z.strictObject({
+  stage: z.enum(['knowledge', 'triage', 'investigation']),
+  level: z.enum(['info', 'warning']),
+  message: z.string(),
+});
+export type ReasoningNote = z.infer<typeof ReasoningNote>;
+
+/** A model's assessment. It is shown next to the rule-based triage, and no decision depends on it. */
+export const LlmTriage = Triage.omit({ actionable: true, reasons: true }).extend({
+  model: z.string(),
+  likelyFalsePositive: z.boolean(),
+  /** The evidence and passages that the model cited. */
+  sources: z.array(EvidenceLine),
+});
+export type LlmTriage = z.infer<typeof LlmTriage>;
+
+/** The triage result as the LLM step stores it. `clusterState` is the digest of the evidence that it is based on. */
+export const LlmTriageResult = z.strictObject({
+  clusterState: z.string(),
+  triage: LlmTriage.optional(),
+  failure: z.string().optional(),
+});
+export type LlmTriageResult = z.infer<typeof LlmTriageResult>;
+
+/** Text that a model wrote, with the evidence and passages that it cited. */
+export const CitedText = z.strictObject({ text: z.string(), sources: z.array(EvidenceLine), model: z.string() });
+export type CitedText = z.infer<typeof CitedText>;
+
+/** What the knowledge base and the LLM added to an incident. */
+export const Reasoning = z.strictObject({
+  /** The passages that were retrieved for triage. */
+  citations: z.array(Citation),
+  /** The passages that were retrieved for planning, by cause ID. Each proposal gets a copy. */
+  planCitations: z.record(z.string(), z.array(Citation)),
+  /** Past incidents and tickets that resemble this one. */
+  similarFixes: z.array(Citation),
+  /** How earlier fixes of the diagnosed causes turned out. */
+  solutions: z.array(Solution),
+  triage: LlmTriage.optional(),
+  investigation: InvestigationResult.pick({ status: true, steps: true }).optional(),
+  notes: z.array(ReasoningNote),
+});
+export type Reasoning = z.infer<typeof Reasoning>;
+
+/** A follow-up question about an incident. */
+export const QuestionRequest = z.strictObject({
+  text: z.string().trim().min(1, 'the question must not be empty').max(2000),
+});
+
+/** A follow-up question. It has an `answer` if its status is `answered`, and a `failure` if it is `failed`. */
+export const Question = z.strictObject({
+  id: z.string(),
+  text: z.string(),
+  by: z.string(),
+  at: Instant,
+  status: z.enum(['pending', 'answered', 'failed']),
+  answer: CitedText.optional(),
+  failure: z.string().optional(),
+});
+export type Question = z.infer<typeof Question>;
+
+/** The questions about an incident, oldest first. */
+export const QuestionList = z.strictObject({ items: z.array(Question) });
+export type QuestionList = z.infer<typeof QuestionList>;
+
+const jobScope = { tenant: z.string(), incident: z.string() };
+/** A message on the `llmJobs` queue. */
+export const LlmJob = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('question'), ...jobScope, question: z.string() }),
+  z.strictObject({ kind: z.literal('summary'), ...jobScope }),
+]);
+export type LlmJob = z.infer<typeof LlmJob>;

@@ -1,0 +1,166 @@
+import type { Alert } from '../../contracts/alerts/alert.ts';
+import { truncateText } from '../../contracts/common/text.ts';
+import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Citation } from '../../contracts/knowledge/citation.ts';
+import type { SearchHit, SearchResult } from '../../contracts/knowledge/search.ts';
+import type { Reasoning, ReasoningNote } from '../../contracts/llm/reasoning.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { getAnalyzer } from '../diagnosis/analyzers/registry.ts';
+import { measureTermOverlap } from '../knowledge/retrieval/relevance.ts';
+import { searchKnowledge } from '../knowledge/retrieval/search.ts';
+import { redactText } from '../policy/redaction.ts';
+import type { Store } from '../ports.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+
+// These limits keep the reasoning record within the size limit of an item.
+const maxCauses = 3;
+const maxTriageCitations = 10;
+const maxPlanCitations = 2;
+const maxSimilarFixes = 5;
+const maxPassageLength = 1500;
+
+/** Two or three words of a typical cause's title. */
+const minCauseOverlap = 1;
+
+const statusMessages: Record<SearchResult['status'], string[]> = {
+  found: [],
+  empty: ['The knowledge base is empty. Add runbooks and past incidents with `mendgate knowledge add`.'],
+  no_match: ['No document in the knowledge base is relevant. Consider adding a runbook for this alert.'],
+};
+
+/** The reasoning of an incident for which nothing was retrieved. */
+export const emptyReasoning: Reasoning = {
+  citations: [],
+  planCitations: {},
+  similarFixes: [],
+  solutions: [],
+  notes: [],
+};
+
+/**
+ * Selects the findings that are on the alert's workload or affect it. For an alert with only a namespace, selects all
+ * findings there. Unrelated findings are left to their own alerts.
+ */
+export const selectRelevantFindings = ({ diagnosis, namespace, workload }: Incident): Finding[] =>
+  (diagnosis?.findings ?? []).filter(({ object, affected }) =>
+    workload === undefined ? namespace !== undefined : [object, ...affected].some(({ name }) => name === workload),
+  );
+
+/** Lists the highest-ranked distinct causes that are relevant to the alert. */
+export const listCauses = (incident: Incident): Finding['cause'][] =>
+  keepFirst(selectRelevantFindings(incident), ({ cause }) => cause.id)
+    .slice(0, maxCauses)
+    .map(({ cause }) => cause);
+
+/**
+ * Searches for triage passages, similar fixes and planning passages. The searches run at the same time, so an
+ * unavailable index costs one timeout.
+ *
+ * @throws MendgateError `Unavailable` if the index is unreachable or still starting.
+ */
+export async function retrieveCitations(
+  ports: Parameters<typeof searchKnowledge>[0],
+  incident: Incident,
+  alerts: readonly Alert[],
+): Promise<Omit<Reasoning, 'solutions'>> {
+  const { tenant } = incident;
+  const causes = listCauses(incident);
+  const query = (selected: Finding['cause'][]) => buildQuery(incident, alerts, selected);
+  const [triage, similar, ...planning] = await Promise.all([
+    searchKnowledge(ports, tenant, { text: query(causes), profile: 'triage' }),
+    searchKnowledge(ports, tenant, {
+      text: query(causes.slice(0, 1)),
+      profile: 'planning',
+      filter: { types: ['incident', 'ticket'] },
+    }),
+    ...causes.map((cause) => searchKnowledge(ports, tenant, { text: query([cause]), profile: 'planning' })),
+  ]);
+  const similarFixes = keepBestPerDocument(keepRelatedToCauses(similar.items, incident, causes.slice(0, 1))).slice(
+    0,
+    maxSimilarFixes,
+  );
+  const labels = new Map<string, string>();
+  const cite = (hit: SearchHit): Citation => {
+    const label = labels.get(hit.id) ?? `K${labels.size + 1}`;
+    labels.set(hit.id, label);
+    return toCitation(hit, label);
+  };
+  const planCitations = causes.map(({ id }, index) => {
+    const hits = selectPlanCitations(index === 0 ? similarFixes : [], planning[index]?.items ?? []);
+    return [id, hits.map(cite)] as const;
+  });
+  return {
+    planCitations: Object.fromEntries(planCitations),
+    citations: keepRelatedToCauses(triage.items, incident, causes).slice(0, maxTriageCitations).map(cite),
+    similarFixes: similarFixes.map(cite),
+    notes: [...(labels.size === 0 ? statusMessages[triage.status] : []), ...triage.warnings].map(
+      (message): ReasoningNote => ({ stage: 'knowledge', level: 'info', message }),
+    ),
+  };
+}
+
+/** Builds a query from the alert names and the causes. Without a cause, it uses the symptoms instead. */
+function buildQuery(incident: Incident, alerts: readonly Alert[], causes: readonly Finding['cause'][]): string {
+  const names = [...new Set([incident.title, ...alerts.map(({ title }) => title)])].slice(0, 3);
+  const observations = (incident.diagnosis?.evidenceGaps ?? []).flatMap((gap) => gap.observations ?? []);
+  const details =
+    causes.length > 0
+      ? causes.map(({ title }) => title)
+      : [alerts[0]?.description, ...observations.slice(0, 3).map(({ message }) => message)];
+  // An unknown cause has a generic title. The logged error is at the end of its evidence.
+  const errors = selectRelevantFindings(incident)
+    .filter(({ cause }) => causes.includes(cause) && getAnalyzer(cause.id)?.category === 'unknown')
+    .map(({ evidence }) => evidence.at(-1)?.message);
+  // The query may be sent to a remote embedding model.
+  return [...names, incident.workload, ...errors, ...details]
+    .flatMap((text) => (text ? truncateText(redactText(text), 300) : []))
+    .join('\n');
+}
+
+/**
+ * One alert can have many causes, so its name also finds unrelated incidents. If the causes are known, this keeps the
+ * best hit, the alert's own runbook and the documents that describe a cause.
+ */
+function keepRelatedToCauses(hits: SearchHit[], incident: Incident, causes: readonly Finding['cause'][]): SearchHit[] {
+  if (causes.length === 0 || causes.some(({ id }) => getAnalyzer(id)?.category === 'unknown')) return hits;
+  const overlaps = causes.map(({ title }) => measureTermOverlap(title, hits));
+  return hits.filter(
+    ({ document }, rank) =>
+      rank === 0 ||
+      (document.type === 'runbook' &&
+        document.title.replaceAll(' ', '').includes(incident.title.replaceAll(' ', ''))) ||
+      overlaps.some((overlap) => (overlap.get(document.id) ?? 0) >= minCauseOverlap),
+  );
+}
+
+/** Selects the closest past incident and the best other document. Lower ranks are too often unrelated to the fix. */
+export const selectPlanCitations = <T extends SearchHit | Citation>(
+  similar: readonly T[],
+  passages: readonly T[],
+): T[] => keepBestPerDocument([...similar.slice(0, 1), ...passages]).slice(0, maxPlanCitations);
+
+/** Lists each retrieved passage once, starting with those of the plans. */
+export const listCitations = ({ planCitations, citations, similarFixes }: Reasoning): Citation[] =>
+  keepFirst([...Object.values(planCitations), citations, similarFixes].flat(), ({ chunk }) => chunk);
+
+/** Copies a search hit into a citation with the given label. */
+export function toCitation({ id, document, title, text, score }: SearchHit, label: string): Citation {
+  const { metadata: _metadata, ...reference } = document;
+  return { id: label, chunk: id, document: reference, title, text: truncateText(text, maxPassageLength), score };
+}
+
+/** Adds the passages that were retrieved for the plan's cause. */
+export async function addCitations(store: Store, proposal: Proposal): Promise<Proposal> {
+  const reasoning = await loadItem(store, schemas.reasoning, keys.reasoning(proposal.tenant, proposal.incident));
+  const citations = new Map(Object.entries(reasoning?.value.planCitations ?? {})).get(proposal.plan.pattern) ?? [];
+  return citations.length === 0 ? proposal : { ...proposal, citations };
+}
+
+const keepFirst = <T>(items: readonly T[], getKey: (item: T) => string): T[] =>
+  items.filter((item, index) => items.findIndex((other) => getKey(other) === getKey(item)) === index);
+
+const keepBestPerDocument = <T extends SearchHit | Citation>(hits: readonly T[]) =>
+  keepFirst(hits, ({ document }) => document.id);

@@ -1,0 +1,92 @@
+import type { DocumentList, DocumentQuery } from '../../contracts/api/knowledge.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { DocumentRef, KnowledgeDocument } from '../../contracts/knowledge/document.ts';
+import type { DocumentRecord, KnowledgeMessage } from '../../contracts/knowledge/ingestion.ts';
+import type { Ports, Store, Write } from '../ports.ts';
+import { documentPartition, keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { deleteItem, parseItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+
+/** Bounds the work of one filtered list request. */
+const maxPagesPerList = 50;
+
+/** Whether the tenant has any documents. Does not use the search index. */
+export async function hasDocuments(store: Pick<Store, 'query'>, tenant: string): Promise<boolean> {
+  return (await store.query({ pk: documentPartition(tenant), limit: 1 })).items.length > 0;
+}
+
+/** Reads a document's record. Returns undefined if it does not exist. */
+export const loadDocument = (store: Store, tenant: string, id: string): Promise<Stored<DocumentRecord> | undefined> =>
+  loadItem(store, schemas.document, keys.document(tenant, id));
+
+/** Returns the fields of a document that its chunks carry. */
+export const toDocumentRef = ({ id, title, path, type, source, metadata }: DocumentRef): DocumentRef => ({
+  id,
+  title,
+  path,
+  type,
+  source,
+  metadata,
+});
+
+/** Lists documents in ID order, which keeps the documents of one file together. */
+export async function listDocuments(store: Store, tenant: string, query: DocumentQuery): Promise<DocumentList> {
+  const items: KnowledgeDocument[] = [];
+  let after = query.cursor;
+  for (let pages = 0; pages < maxPagesPerList; pages++) {
+    const page = await store.query({ pk: documentPartition(tenant), limit: 200, ...(after && { after }) });
+    for (const item of page.items) {
+      if (items.length === query.limit) return { items, cursor: after ?? null };
+      const { document } = parseItem(schemas.document, item).value;
+      const { type = document.type, source = document.source } = query;
+      if (document.type === type && document.source === source) items.push(document);
+      after = item.sk;
+    }
+    if (page.cursor === undefined) return { items, cursor: null };
+  }
+  return { items, cursor: after ?? null };
+}
+
+/** Queues the removal of a document. It stays listed until its chunks have left the index. */
+export async function requestRemoval(
+  { store, knowledgeJobs }: Pick<Ports, 'store' | 'knowledgeJobs'>,
+  tenant: string,
+  stored: Stored<DocumentRecord>,
+): Promise<void> {
+  const { document, staleChunkIds = [] } = stored.value;
+  await writeOrThrow(store, [updateItem(schemas.document, stored, { ...stored.value, staleChunkIds, removing: true })]);
+  await knowledgeJobs.send(
+    JSON.stringify({ kind: 'remove', tenant, document: document.id } satisfies KnowledgeMessage),
+  );
+}
+
+/** Removes a document and its chunks. If this is interrupted, the document can be removed or added again. */
+export async function removeDocument(
+  { store, knowledge }: Pick<Ports, 'store' | 'knowledge'>,
+  tenant: string,
+  stored: Stored<DocumentRecord>,
+): Promise<void> {
+  const { document, chunkIds, staleChunkIds = [] } = stored.value;
+  await writeOrThrow(store, [updateItem(schemas.document, stored, { ...stored.value, staleChunkIds })]);
+  await knowledge.remove(tenant, [...chunkIds, ...staleChunkIds]);
+  await writeOrThrow(store, [
+    deleteItem({ ...stored, rev: stored.rev + 1 }),
+    ...(await releaseContentHash(store, tenant, document)),
+  ]);
+}
+
+/** Builds the write that deletes a document's content hash, unless it now points to another document. */
+export async function releaseContentHash(store: Store, tenant: string, document: KnowledgeDocument): Promise<Write[]> {
+  const pointer = await loadItem(store, schemas.contentHash, keys.contentHash(tenant, document.hash));
+  return pointer?.value.document === document.id ? [deleteItem(pointer)] : [];
+}
+
+/**
+ * Applies writes atomically.
+ *
+ * @throws MendgateError `Contended` if a condition fails.
+ */
+export async function writeOrThrow(store: Store, writes: readonly Write[]): Promise<void> {
+  if (writes.length > 0 && !(await store.write(writes)).ok)
+    throw new MendgateError('Contended', 'another request changed the same document', 'Retry the request.');
+}

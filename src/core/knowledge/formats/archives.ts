@@ -1,0 +1,92 @@
+import { type FileEntry, Uint8ArrayReader, ZipReader } from '@zip.js/zip.js/lib/zip-core-native.js';
+import { type Bytes, MIB, readAll } from './bytes.ts';
+import { invalidFile } from './document.ts';
+
+/** The index of a zip file is at its end, so the compressed file is held in memory. */
+const MAX_ZIP_SIZE = 100 * MIB;
+const MAX_ENTRIES = 50_000;
+const MAX_EXPANDED_SIZE = 1024 * MIB;
+/** Repetitive logs reach about 300:1. The maximum of DEFLATE is 1032:1. */
+const MAX_RATIO = 500;
+
+/** The bytes decompressed from one upload. Nested streams share the count, so nesting cannot multiply the limit. */
+export interface Expansion {
+  expanded: number;
+}
+
+/** A file in a zip archive. */
+export interface ArchiveEntry {
+  name: string;
+  read(): Bytes;
+}
+
+function checkExpansion(compressed: number, expanded: number, total: number): void {
+  if (total <= MAX_EXPANDED_SIZE && expanded <= Math.max(MIB, compressed * MAX_RATIO)) return;
+  throw invalidFile(
+    `The file may be a zip bomb: it expands to more than ${MAX_RATIO} times its size or ${MAX_EXPANDED_SIZE / MIB} MiB`,
+    'If you trust it, extract it and add its files.',
+  );
+}
+
+async function* limitExpansion(bytes: Bytes, expansion: Expansion, getCompressedSize: () => number): Bytes {
+  let size = 0;
+  for await (const piece of bytes) {
+    expansion.expanded += piece.length;
+    size += piece.length;
+    checkExpansion(getCompressedSize(), size, expansion.expanded);
+    yield piece;
+  }
+}
+
+/** Decompresses a gzip stream within the expansion limits. */
+export function gunzip(bytes: Bytes, expansion: Expansion): Bytes {
+  const pieces = bytes[Symbol.asyncIterator]();
+  let size = 0;
+  const compressed = new ReadableStream({
+    async pull(controller) {
+      const next = await pieces.next();
+      if (next.done) return controller.close();
+      size += next.value.length;
+      controller.enqueue(next.value);
+    },
+  });
+  return limitExpansion(compressed.pipeThrough(new DecompressionStream('gzip')), expansion, () => size);
+}
+
+async function* readEntry(entry: FileEntry, expansion: Expansion): Bytes {
+  if (entry.encrypted) throw invalidFile('The file is encrypted', 'Extract the archive and add its files.');
+  checkExpansion(entry.compressedSize, entry.uncompressedSize, expansion.expanded + entry.uncompressedSize);
+  let fail: (error: unknown) => void;
+  const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>({
+    start(controller) {
+      fail = (error) => controller.error(error);
+    },
+  });
+  // The stream ends only after the checksum is verified.
+  entry
+    .getData(writable, { checkSignature: true, preventClose: true })
+    .then(() => writable.close())
+    .catch((error) => fail(error));
+  yield* limitExpansion(readable, expansion, () => entry.compressedSize);
+}
+
+/**
+ * Lists the files of a zip archive by name, without hidden files. Nothing is written to disk.
+ *
+ * @throws If the archive is corrupt, too large or an office document.
+ */
+export async function listZipEntries(bytes: Bytes, expansion: Expansion): Promise<ArchiveEntry[]> {
+  const content = new Uint8Array(Buffer.concat(await readAll(bytes, MAX_ZIP_SIZE)));
+  const reader = new ZipReader(new Uint8ArrayReader(content), { useWebWorkers: false, filenameValidation: 'tolerant' });
+  const entries: ArchiveEntry[] = [];
+  for await (const entry of reader.getEntriesGenerator()) {
+    const name = entry.filename.replaceAll('\\', '/');
+    if (name === '[Content_Types].xml' || name === 'mimetype')
+      throw invalidFile('The file is a binary office document', 'Export it as HTML or CSV.');
+    if (entry.directory || /(^|\/)(\.[^./]|__MACOSX\/)/.test(name)) continue;
+    if (entries.length === MAX_ENTRIES)
+      throw invalidFile(`The archive has more than ${MAX_ENTRIES} files`, 'Split it.');
+    entries.push({ name, read: () => readEntry(entry, expansion) });
+  }
+  return entries.sort((a, b) => (a.name < b.name ? -1 : 1));
+}

@@ -1,0 +1,128 @@
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { DocumentType } from '../../../contracts/knowledge/document.ts';
+import type { SearchRequest, SearchResult } from '../../../contracts/knowledge/search.ts';
+import { getPassageText, splitCamelCase } from '../../../contracts/knowledge/text.ts';
+import type { Embedder, Embedding, KnowledgeIndex, Ports, Reranker, SearchCandidates } from '../../ports.ts';
+import { hasDocuments } from '../documents.ts';
+import { type Candidate, fuseRankings, selectResults } from './ranking.ts';
+import { filterRelevant } from './relevance.ts';
+
+/** The ports that a search uses. */
+export type SearchPorts = Pick<Ports, 'store' | 'settings' | 'knowledge' | 'embedder' | 'reranker'>;
+
+/** The minimum number of candidates requested from each retriever. */
+const minCandidates = 50;
+/** How many log passages are kept when they crowd out other documents. */
+const maxCrowdingLogs = 3;
+/** The status, severity and links of a pasted notification say nothing about the problem. */
+const alertBoilerplate =
+  /\[(?:FIRING|RESOLVED)(?::\d+)?\]|\bseverity ?[=:] ?"?\w+"?|\b(?:source|generatorURL) ?[=:] ?https?:\S+/gi;
+
+/**
+ * Searches a tenant's knowledge base by keywords and vectors. If the embedding model or the reranker fails, the search
+ * continues without it and the result has a warning. An empty knowledge base is answered without calling the index.
+ *
+ * @throws MendgateError `Unavailable` if the index is unreachable or still starting.
+ */
+export async function searchKnowledge(
+  ports: SearchPorts,
+  tenant: string,
+  request: SearchRequest,
+): Promise<SearchResult> {
+  if (!(await hasDocuments(ports.store, tenant))) return { status: 'empty', items: [], warnings: [] };
+  return searchIndex(ports, tenant, request);
+}
+
+/** Runs the retrieval pipeline of {@link searchKnowledge} without checking that there are documents. */
+export async function searchIndex(
+  ports: Omit<SearchPorts, 'store'>,
+  tenant: string,
+  request: SearchRequest,
+): Promise<SearchResult> {
+  const { value: settings } = await ports.settings.read(tenant, 'knowledge');
+  const profile = settings.profiles[request.profile ?? 'search'];
+  const { timeoutSeconds } = profile;
+  const text = request.text.replace(alertBoilerplate, ' ').trim() || request.text;
+  const { filter, limit = profile.limit } = request;
+  const warnings: string[] = [];
+  const warn = (consequence: string) => (error: unknown) => {
+    if (!(error instanceof MendgateError)) throw error;
+    warnings.push(`${consequence}: ${error.message}. ${error.hint}`);
+    return undefined;
+  };
+  const warnKeywordsOnly = warn('Searched by keywords only');
+
+  const retrieve = async (embedding?: Embedding) => {
+    const weights = embedding === undefined ? { keyword: 1, vector: 0 } : settings.weights;
+    const rankings = await findCandidates(ports.knowledge, tenant, {
+      ...(weights.keyword > 0 && { text }),
+      ...(embedding && { embedding }),
+      ...(filter && { filter }),
+      limit: Math.max(minCandidates, limit * 2),
+      timeoutSeconds,
+    });
+    return filterRelevant(fuseRankings(rankings, weights, { text, embedding }), settings.relevance);
+  };
+  const embedding =
+    settings.weights.vector > 0
+      ? await embedQuery(ports.embedder, text, timeoutSeconds / 2).catch(warnKeywordsOnly)
+      : undefined;
+  const candidates = await retrieve(embedding).catch((error) => {
+    const isVectorRejected =
+      embedding !== undefined && error instanceof MendgateError && error.code === 'Unprocessable';
+    if (!isVectorRejected) throw error;
+    warnKeywordsOnly(error);
+    return retrieve();
+  });
+
+  const top = candidates.slice(0, settings.rerankCandidates);
+  const reranked = await rerank(ports.reranker, text, top, timeoutSeconds / 2).catch(warn('Skipped reranking'));
+  const items = selectResults(
+    [...(reranked ?? top), ...candidates.slice(top.length)],
+    { ...profile, limit },
+    settings.diversity,
+  );
+  return { status: items.length > 0 ? 'found' : 'no_match', items, warnings };
+}
+
+/** A log can repeat an error thousands of times. If logs fill a ranking, the other types are searched separately. */
+async function findCandidates(
+  index: KnowledgeIndex,
+  tenant: string,
+  query: Parameters<KnowledgeIndex['search']>[1],
+): Promise<SearchCandidates> {
+  const all = await index.search(tenant, query);
+  const getLogs = (retriever: keyof SearchCandidates) =>
+    all[retriever].filter(({ chunk }) => chunk.document.type === 'log');
+  const types = (query.filter?.types ?? DocumentType.options).filter((type) => type !== 'log');
+  if (types.length === 0 || Math.max(getLogs('keyword').length, getLogs('vector').length) < query.limit / 2) return all;
+  const others = await index.search(tenant, { ...query, filter: { ...query.filter, types } });
+  const merge = (retriever: keyof SearchCandidates) =>
+    [...others[retriever], ...getLogs(retriever).slice(0, maxCrowdingLogs)].sort((a, b) => b.score - a.score);
+  return { keyword: merge('keyword'), vector: merge('vector') };
+}
+
+async function embedQuery(embedder: Embedder, text: string, timeoutSeconds: number): Promise<Embedding | undefined> {
+  if (embedder.model === undefined) return undefined;
+  const [vector] = await embedder.embed([splitCamelCase(text)], { purpose: 'query', timeoutSeconds });
+  return vector && { model: embedder.model, vector };
+}
+
+/** Reorders candidates. Each position keeps its score, so the scores stay comparable with those further down. */
+async function rerank(
+  reranker: Reranker,
+  text: string,
+  candidates: Candidate[],
+  timeoutSeconds: number,
+): Promise<Candidate[]> {
+  if (reranker.model === undefined || candidates.length < 2) return candidates;
+  const scores = await reranker.score(
+    splitCamelCase(text),
+    candidates.map(({ chunk }) => getPassageText(chunk)),
+    { timeoutSeconds },
+  );
+  return candidates
+    .map((candidate, index) => ({ ...candidate, score: scores[index] ?? 0 }))
+    .sort((a, b) => b.score - a.score)
+    .map((candidate, index) => ({ ...candidate, score: candidates[index]?.score ?? 0 }));
+}

@@ -1,0 +1,77 @@
+import type { Guardrails } from '../../../contracts/config/settings.ts';
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { AnalysisResult, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
+import { recommendedActions } from '../../../contracts/diagnosis/recommended-actions.ts';
+import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import type { ProposedAction } from '../../../contracts/llm/investigation.ts';
+import type { ActionCall } from '../../../contracts/remediation/plan.ts';
+import type { WorkloadView } from '../../diagnosis/model/workloads/workload-view.ts';
+import type { ActionRefusal } from '../../planning/actions/action.ts';
+import { formatMemoryLimit } from '../../planning/actions/set-resources.ts';
+import { buildPlan } from '../../planning/build-plan.ts';
+import { findMissingRollbackConfig } from '../../planning/feasibility.ts';
+
+/** The finding that an action is proposed for, and the evidence to check it against. */
+interface ActionContext {
+  analysis: AnalysisResult;
+  view: WorkloadView;
+  /** The numbers in the verified quotes from cluster evidence. */
+  quotedNumbers: readonly number[];
+  clusterState: ClusterStateRecord;
+  guardrails: Guardrails;
+}
+
+/** Checks a model's action against the workload's own history, then against the guardrails of every plan. */
+export function validateAction(proposed: ProposedAction, context: ActionContext): SuggestedAction | ActionRefusal {
+  const { analysis, clusterState, guardrails } = context;
+  const resolved = resolveParams(proposed, context);
+  if ('refused' in resolved) return resolved;
+  const action = { id: proposed.id, params: resolved.params, risk: recommendedActions[proposed.id].risk };
+  const missing = findMissingRollbackConfig(clusterState, analysis.object, action);
+  if (missing !== undefined) return { refused: `that revision needs ${missing}, which no longer exists` };
+  const objects = clusterState.reads.flatMap(({ result }) => (result.is === 'objects' ? result.objects : []));
+  const built = buildPlan({ analysis, action, objects, guardrails, demo: false });
+  return 'refused' in built ? built : { ...action, message: built.plan.title, executable: true };
+}
+
+function resolveParams(
+  action: ProposedAction,
+  { view, quotedNumbers }: ActionContext,
+): Pick<ActionCall, 'params'> | ActionRefusal {
+  if (action.id === 'workload.roll-back') {
+    const revision = view.earlier.find(({ number }) => number === action.revision);
+    if (revision === undefined) return { refused: `${view.name} has no earlier revision ${action.revision}` };
+    return { params: { revision: revision.number, replicaSet: revision.replicaSet } };
+  }
+  const container = findContainer(view.template, action.container);
+  if (container === undefined) return { refused: `${view.name} has no container ${action.container}` };
+  const { id: _, ...params } = action;
+  switch (action.id) {
+    case 'workload.set-image':
+      if (getRepository(action.image) !== getRepository(container.image ?? ''))
+        return { refused: 'the image is from another repository' };
+      // Anyone who can write a log line can suggest a tag, so only the workload's history is trusted.
+      return view.earlier.some(({ template }) => findContainer(template, container.name)?.image === action.image)
+        ? { params }
+        : { refused: 'no earlier revision used that image' };
+    case 'workload.set-resources': {
+      const current = parseQuantity(container.resources?.limits?.memory);
+      const limit = parseQuantity(action.memoryLimit);
+      if (current === undefined || limit === undefined || limit <= current)
+        return { refused: 'the value must be a quantity above an existing memory limit' };
+      return { params: { ...params, memoryLimit: formatMemoryLimit(limit, 'up') } };
+    }
+    case 'workload.set-probe': {
+      const isDeclared = container.ports?.some(({ containerPort }) => containerPort === action.port);
+      return isDeclared || quotedNumbers.includes(action.port)
+        ? { params }
+        : { refused: `port ${action.port} is neither declared by the container nor in the cited evidence` };
+    }
+  }
+}
+
+const findContainer = ({ spec }: PodTemplate, name: string) =>
+  [...spec.containers, ...(spec.initContainers ?? [])].find((container) => container.name === name);
+
+const getRepository = (image: string): string => image.replace(/@.*$/, '').replace(/:[^:/]*$/, '');

@@ -1,0 +1,137 @@
+import type { Alert } from '../../../contracts/alerts/alert.ts';
+import { truncateText } from '../../../contracts/common/text.ts';
+import type { Kind } from '../../../contracts/kubernetes/core.ts';
+import type { Reasoning } from '../../../contracts/llm/reasoning.ts';
+import { findCandidates } from '../../diagnosis/engine/candidates.ts';
+import { createClusterState } from '../../diagnosis/model/cluster-state/cluster-state.ts';
+import { formatObjectRef } from '../../diagnosis/model/finding.ts';
+import { toObjectKey, toTargetKey } from '../../diagnosis/model/format.ts';
+import { buildLogQueries } from '../../diagnosis/model/pods/pod-state.ts';
+import { getWorkloadView } from '../../diagnosis/model/workloads/workload-view.ts';
+import { filterExecutable } from '../../planning/suggestions.ts';
+import { redactJson } from '../../policy/redaction.ts';
+import { joinLines, renderEvents, renderObject, renderPods, renderReplicas, renderRevisions } from './render.ts';
+import { runTool, type ToolContext, type ToolResult } from './tools.ts';
+import type { InvestigationSubject } from './validate.ts';
+
+/** What an incident adds to the cluster evidence. The CLI has none of it. */
+export interface Background {
+  alerts?: readonly Alert[];
+  knowledge?: Pick<Reasoning, 'citations' | 'planCitations' | 'similarFixes' | 'solutions'> | undefined;
+}
+
+/** The size limit, in characters, of each overview. The tools return more. */
+const overviewLength = 2500;
+const passageLength = 1500;
+
+/** Collects what an engineer would look at first, so that the agent spends its steps on testing hypotheses. */
+export async function collectInitialObservations(context: ToolContext, background: Background): Promise<ToolResult[]> {
+  const { subject } = context;
+  return [
+    ...describeAlerts(background),
+    ...describeCluster(subject),
+    ...(await describeMainWorkload(context)),
+    ...describeKnowledge(background),
+  ];
+}
+
+const toOverview = (type: ToolResult['type'], from: string, lines: readonly string[]): ToolResult[] =>
+  lines.length === 0 ? [] : [{ type, from, text: joinLines(lines, overviewLength) }];
+
+const describeAlerts = ({ alerts = [] }: Background): ToolResult[] =>
+  toOverview(
+    'context',
+    'alerts',
+    alerts.map(({ title, startedAt, description, labels }) =>
+      JSON.stringify(redactJson({ title, startedAt, description, labels })),
+    ),
+  );
+
+function describeCluster({ clusterState, diagnosis, scope }: InvestigationSubject): ToolResult[] {
+  const cluster = createClusterState(clusterState);
+  const list = (kind: Kind) => {
+    const result = cluster.list(kind, scope.namespace);
+    return result.is === 'found' ? result.objects : [];
+  };
+  const changes = cluster.signals('changes', scope.namespace);
+  const findings = diagnosis.findings.flatMap(({ object, cause, confidence, evidence, actions }) => [
+    `${toTargetKey(object)}: ${cause.title} (${cause.id}, confidence ${confidence})`,
+    ...filterExecutable(actions).map(({ id, params }) => `  proposed fix: ${id} ${JSON.stringify(params)}`),
+    ...evidence.map(({ from, message }) => `  ${from}: ${message}`),
+  ]);
+  const gaps = diagnosis.evidenceGaps.flatMap(({ source, reason, observations = [] }) => [
+    `${source}: ${reason}`,
+    ...observations.map(({ from, message }) => `  ${from}: ${message}`),
+  ]);
+  const signals = clusterState.reads.flatMap(({ result }) => {
+    if (result.is === 'metrics') return [`metrics: ${[...new Set(result.items.map(({ name }) => name))].join(', ')}`];
+    return 'items' in result ? [`${result.is}: ${result.items.length} items`] : [];
+  });
+  return [
+    ...toOverview('cluster', 'rule-based diagnosis', findings),
+    ...toOverview('cluster', 'evidence gaps', gaps),
+    ...toOverview('cluster', 'workload status', renderReplicas([...list('Deployment'), ...list('StatefulSet')])),
+    ...toOverview('cluster', 'pod status', renderPods(list('Pod'))),
+    ...toOverview('cluster', 'warning events', renderEvents(list('Event').filter(({ type }) => type === 'Warning'))),
+    ...toOverview(
+      'cluster',
+      'recent changes',
+      changes.is === 'found' ? changes.items.map((item) => JSON.stringify(item)) : [],
+    ),
+    ...toOverview('notice', 'available to the metrics tool', signals.length > 0 ? signals : ['nothing']),
+  ];
+}
+
+/** Describes the alert's workload or, without one, the first workload that has a finding or unhealthy pods. */
+async function describeMainWorkload(context: ToolContext): Promise<ToolResult[]> {
+  const { clusterState, diagnosis, scope } = context.subject;
+  const cluster = createClusterState(clusterState);
+  const { candidates } = findCandidates(
+    cluster,
+    scope.namespace === undefined ? {} : { namespace: scope.namespace },
+    [],
+  );
+  const workloads = candidates.flatMap((object) => {
+    const result = getWorkloadView(cluster, object);
+    return result.is === 'found' ? [{ object, view: result.view }] : [];
+  });
+  const reported = new Set(diagnosis.findings.map(({ object }) => toTargetKey(object)));
+  const main =
+    workloads.find(({ view }) => view.name === scope.workload) ??
+    workloads.find(({ object }) => reported.has(toObjectKey(object))) ??
+    workloads.find(({ view }) => view.problems.length > 0);
+  if (main === undefined) return [];
+
+  const { object, view } = main;
+  const pod = view.problems[0]?.pod ?? view.pods[0];
+  const logs = pod === undefined ? [] : [...buildLogQueries(pod), ...buildLogQueries(pod, true)];
+  const log = logs.find((query) => cluster.logs(query).is === 'found') ?? logs[0];
+  return [
+    { type: 'cluster', from: formatObjectRef(object), text: renderObject(object) },
+    { type: 'cluster', from: `revisions of ${formatObjectRef(object)}`, text: renderRevisions(view) },
+    ...(log === undefined ? [] : [await runTool(context, { ...log, tool: 'logs', filter: null })]),
+  ];
+}
+
+function describeKnowledge({ knowledge }: Background): ToolResult[] {
+  if (knowledge === undefined) return [];
+  const fixes = knowledge.similarFixes.slice(0, 2);
+  const passages = [...Object.values(knowledge.planCitations).flat(), ...knowledge.citations];
+  const unique = new Map([...fixes, ...passages].map((citation) => [citation.chunk, citation]));
+  return [
+    ...[...unique.values()].slice(0, 4).map(
+      ({ document, text }, index): ToolResult => ({
+        type: 'context',
+        from: `${index < fixes.length ? 'similar past fix' : document.type}: ${document.title}`,
+        text: truncateText(text, passageLength),
+      }),
+    ),
+    ...toOverview(
+      'context',
+      'knowledge graph',
+      knowledge.solutions.map(
+        ({ cause, action, successes, uses }) => `${action} fixed ${cause} in ${successes} of ${uses} uses`,
+      ),
+    ),
+  ];
+}

@@ -1,0 +1,16 @@
+import type { InvestigationResult } from '../../../contracts/llm/investigation.ts';
+import type { Store } from '../../ports.ts';
+import { keys } from '../../store/keys.ts';
+import { loadItem } from '../../store/read.ts';
+import { schemas } from '../../store/schemas.ts';
+
+/** Reads the investigation of the evidence with this digest. Returns undefined if the agent did not run. */
+export async function loadInvestigation(
+  store: Pick<Store, 'get'>,
+  tenant: string,
+  incident: string,
+  clusterState: string,
+): Promise<InvestigationResult | undefined> {
+  return (await loadItem(store, schemas.llmInvestigation, keys.llmInvestigation(tenant, incident, clusterState)))
+    ?.value;
+}

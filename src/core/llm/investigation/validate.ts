@@ -1,0 +1,185 @@
+import { normalizeLine } from '../../../contracts/common/text.ts';
+import type { Guardrails } from '../../../contracts/config/settings.ts';
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { AnalysisResult, Diagnosis, Resolution, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
+import { formatObjectRef, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
+import { getAnalyzer } from '../../diagnosis/analyzers/registry.ts';
+import { llmPrecondition } from '../../diagnosis/engine/llm-precondition.ts';
+import { createClusterState } from '../../diagnosis/model/cluster-state/cluster-state.ts';
+import { toTargetKey } from '../../diagnosis/model/format.ts';
+import { getWorkloadView, type WorkloadView } from '../../diagnosis/model/workloads/workload-view.ts';
+import type { ActionRefusal } from '../../planning/actions/action.ts';
+import { redactText } from '../../policy/redaction.ts';
+import { validateAction } from './actions.ts';
+
+/** What an investigation is about. None of it comes from a model. */
+export interface InvestigationSubject {
+  /** `namespace` limits reads and findings. `workload` also limits actions. */
+  scope: { namespace?: string | undefined; workload?: string | undefined };
+  clusterState: ClusterStateRecord;
+  /** The rule-based diagnosis of `clusterState`. */
+  diagnosis: Diagnosis;
+  guardrails: Guardrails;
+}
+
+/** A model's finding that passed validation, with the actions that did. */
+export interface AcceptedFinding {
+  analysis: AnalysisResult;
+  actions: SuggestedAction[];
+  resolution?: Resolution;
+}
+
+/** A model's own estimate is not calibrated, so it is never reported as higher than this. */
+export const maxLlmConfidence = 0.7;
+/** A shorter quote would match almost any observation. */
+const minQuoteLength = 8;
+
+/**
+ * Checks the citations, objects and actions of a model's findings.
+ *
+ * @returns At most one finding per object, and a sentence for each finding or action that was rejected.
+ */
+export function validateFindings(
+  findings: readonly ProposedFinding[],
+  observations: readonly Observation[],
+  subject: InvestigationSubject,
+): { accepted: AcceptedFinding[]; problems: string[] } {
+  const accepted = new Map<string, AcceptedFinding>();
+  const problems: string[] = [];
+  for (const finding of findings) {
+    const { kind, name } = finding.object;
+    const namespace = kinds[kind].namespaced ? (finding.object.namespace ?? subject.scope.namespace) : undefined;
+    const ref = { kind, ...(namespace !== undefined && { namespace }), name };
+    const label = formatObjectRef(ref);
+    if (accepted.has(label)) continue;
+    const problem = checkObject(ref, observations, subject) ?? checkCitations(finding, observations);
+    if (problem !== undefined) {
+      problems.push(`The LLM's finding on ${label} was rejected: ${problem}.`);
+      continue;
+    }
+    const { refusals, ...result } = buildFinding(finding, ref, observations, subject);
+    problems.push(...refusals);
+    accepted.set(label, result);
+  }
+  return { accepted: [...accepted.values()], problems };
+}
+
+function checkObject(
+  ref: ObjectRef,
+  observations: readonly Observation[],
+  { scope, clusterState }: InvestigationSubject,
+): string | undefined {
+  if (scope.namespace !== undefined && ref.namespace !== undefined && ref.namespace !== scope.namespace)
+    return `it is outside namespace ${scope.namespace}`;
+  if (createClusterState(clusterState).get(ref).is === 'found') return undefined;
+  // The agent can read kinds that the analyzers do not collect.
+  const startsWithRef = (line: string) => line.split(' ', 1)[0] === formatObjectRef(ref);
+  const wasRead = observations.some(
+    ({ type, from, text }) =>
+      type === 'cluster' && (from.startsWith(`list ${ref.kind} `) ? text.split('\n') : [from]).some(startsWithRef),
+  );
+  return wasRead ? undefined : 'the object is not in the evidence';
+}
+
+function checkCitations({ statements }: ProposedFinding, observations: readonly Observation[]): string | undefined {
+  let citesCluster = false;
+  for (const [index, statement] of statements.entries()) {
+    const cited = observations.find(({ id, type }) => id === statement.observation && type !== 'notice');
+    if (cited === undefined) return `statement ${index + 1} cites evidence that does not exist`;
+    const quote = normalizeQuote(statement.quote);
+    if (quote.length < minQuoteLength) return `the quote of statement ${index + 1} is too short`;
+    if (!normalizeQuote(cited.text).includes(quote))
+      return `the quote of statement ${index + 1} does not occur in ${cited.id} (${cited.from})`;
+    citesCluster ||= cited.type === 'cluster';
+  }
+  return citesCluster ? undefined : 'it cites no evidence from the cluster';
+}
+
+/** Ignores the whitespace, quotation marks and escapes that change when text is copied through JSON. */
+const normalizeQuote = (text: string): string => text.replace(/\\+[nt]|[\s"'\\]/g, '');
+
+const listNumbers = (text: string): number[] => (text.match(/\d+/g) ?? []).map(Number);
+
+/** Makes a model's text safe to store and to print next to an approval prompt. */
+export const sanitizeReply = (text: string): string => normalizeLine(redactText(text), 1000);
+
+function buildFinding(
+  finding: ProposedFinding,
+  ref: ObjectRef,
+  observations: readonly Observation[],
+  subject: InvestigationSubject,
+): AcceptedFinding & { refusals: string[] } {
+  const target = findActionTarget(ref, subject);
+  const citations = finding.statements.flatMap((statement) =>
+    observations
+      .filter(({ id }) => id === statement.observation)
+      .map(({ from, type, text }) => ({ ...statement, from, type, original: text })),
+  );
+  const analysis: AnalysisResult = {
+    ...('refused' in target ? { facts: {}, failureStats: { restarts: 0, longestGapSeconds: 0 } } : target.failure),
+    analyzer: llmPrecondition.id,
+    version: llmPrecondition.version,
+    object: ref,
+    cause: { id: getAnalyzer(finding.cause)?.id ?? 'llm.other', title: sanitizeReply(finding.title) },
+    confidence: Math.min(finding.confidence, maxLlmConfidence),
+    evidence: citations.map(({ from, text, quote }) => ({
+      from: sanitizeReply(from),
+      message: `"${sanitizeReply(quote)}" (LLM: ${sanitizeReply(text)})`,
+    })),
+  };
+  // A quote can end in the middle of a number, so "port 80" must not count if the original says "port 8080".
+  const quotedNumbers = citations
+    .filter(({ type }) => type === 'cluster')
+    .flatMap(({ quote, original }) => listNumbers(quote).filter((number) => listNumbers(original).includes(number)));
+  const actions: SuggestedAction[] = [];
+  const refusals: string[] = [];
+  for (const proposed of finding.actions) {
+    // Approvers select an alternative by its action ID.
+    if (actions.some(({ id }) => id === proposed.id)) continue;
+    const result =
+      'refused' in target
+        ? target
+        : validateAction(proposed, { ...subject, analysis, view: target.view, quotedNumbers });
+    if ('refused' in result)
+      refusals.push(
+        `The LLM's action ${proposed.id} on ${formatObjectRef(ref)} was rejected: ${result.refused.replace(/\.$/, '')}.`,
+      );
+    else actions.push(result);
+  }
+  // The manual steps probably describe the rejected action, and must not ask a user to do it instead.
+  if (refusals.length > 0) return { analysis, actions, refusals };
+  return { analysis, actions, refusals, resolution: sanitizeResolution(finding.resolution) };
+}
+
+/** Returns the workload and its current failure, if the model may propose actions for it. */
+function findActionTarget(
+  ref: ObjectRef,
+  { scope, clusterState, diagnosis }: InvestigationSubject,
+): { view: WorkloadView; failure: AnalysisResult } | ActionRefusal {
+  const isLinkedByRules = diagnosis.findings.some(
+    ({ object, affected }) =>
+      toTargetKey(object) === toTargetKey(ref) && affected.some(({ name }) => name === scope.workload),
+  );
+  if (scope.workload !== undefined && ref.name !== scope.workload && !isLinkedByRules)
+    return { refused: `the incident is about ${scope.workload}` };
+  const cluster = createClusterState(clusterState);
+  const lookup = cluster.get(ref);
+  if (ref.kind !== 'Deployment' || lookup.is !== 'found') return { refused: 'actions apply only to Deployments' };
+  const verdict = llmPrecondition.analyze(cluster, lookup.object);
+  const result = getWorkloadView(cluster, lookup.object);
+  if (verdict.is !== 'finding' || result.is !== 'found')
+    return { refused: 'Mendgate detects no failure of this workload, so it could not verify a fix' };
+  return { view: result.view, failure: verdict.analysis };
+}
+
+function sanitizeResolution(resolution: Resolution): Resolution {
+  const sanitize = (lines: string[]) => lines.map((line) => normalizeLine(redactText(line), 400));
+  return {
+    ...resolution,
+    steps: sanitize(resolution.steps),
+    commands: sanitize(resolution.commands),
+    rollbackSteps: sanitize(resolution.rollbackSteps),
+    requiresApproval: true,
+  };
+}

@@ -1,0 +1,75 @@
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { LlmSettings } from '../../contracts/config/llm.ts';
+import type { LlmCall, LlmCounter, LlmFailure, LlmHealth } from '../../contracts/llm/call.ts';
+import type { Key, Store } from '../ports.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas, upsertItem } from '../store/schemas.ts';
+import { addCharges, addTotals, checkBudget, emptyCounter, noCharge } from './cost.ts';
+
+/** A call record. `seq` is assigned when it is first saved. */
+export type CallDraft = Omit<LlmCall, 'seq'> & { seq?: number };
+type SaveResult = { ok: true; call: LlmCall } | { ok: false; failure: LlmFailure };
+
+/** All calls of a tenant update the same daily counter, so conflicts are common during an alert storm. */
+const maxAttempts = 100;
+
+/**
+ * Saves a call record and applies the change in its charge to the usage counters, in one transaction. The counters
+ * therefore always equal the sum of the records. A call belongs to the day on which it started.
+ *
+ * @param budget - If given, nothing is saved unless the change fits.
+ * @throws MendgateError `Contended` if every attempt conflicts.
+ */
+export async function saveCall(store: Store, draft: CallDraft, budget?: LlmSettings['budget']): Promise<SaveResult> {
+  for (let attempt = 0; attempt < maxAttempts; attempt++) {
+    try {
+      const result = await trySaveCall(store, draft, budget);
+      if (result !== undefined) return result;
+    } catch (error) {
+      if (!(error instanceof MendgateError && error.code === 'Contended')) throw error;
+    }
+  }
+  throw new MendgateError('Contended', 'too many concurrent updates to the LLM budget', 'Wait and retry.');
+}
+
+async function trySaveCall(
+  store: Store,
+  draft: CallDraft,
+  budget?: LlmSettings['budget'],
+): Promise<SaveResult | undefined> {
+  const { tenant, incident, tier } = draft;
+  const day = draft.at.slice(0, 10);
+  const [previous, perIncident, perDay, share] = await Promise.all([
+    draft.seq === undefined ? undefined : loadItem(store, schemas.llmCall, keys.llmCall(tenant, incident, draft.seq)),
+    loadCounter(store, keys.llmIncidentUsage(tenant, incident)),
+    loadCounter(store, keys.llmDayUsage(tenant, day)),
+    loadCounter(store, keys.llmShare(tenant, day, incident)),
+  ]);
+  const change = { ...addCharges(draft, previous?.value ?? noCharge, -1), calls: previous === undefined ? 1 : 0 };
+  const failure = budget && checkBudget(budget, { perIncident: perIncident.value, perDay: perDay.value }, change);
+  if (failure !== undefined) return { ok: false, failure };
+  const call = { ...draft, seq: draft.seq ?? countCalls(perIncident.value) + 1 };
+  const { ok } = await store.write([
+    upsertItem(schemas.llmCall, keys.llmCall(tenant, incident, call.seq), previous, call),
+    ...[perIncident, perDay, share].map(({ key, stored, value }) =>
+      upsertItem(schemas.llmCounter, key, stored, { ...value, [tier]: addTotals(value[tier], change) }),
+    ),
+  ]);
+  return ok ? { ok, call } : undefined;
+}
+
+const countCalls = ({ cheap, strong }: LlmCounter) => cheap.calls + strong.calls;
+
+async function loadCounter(store: Store, key: Key) {
+  const stored = await loadItem(store, schemas.llmCounter, key);
+  return { key, stored, value: stored?.value ?? emptyCounter };
+}
+
+/** Records whether the provider answered, for the health endpoint. Writes only if the status has changed. */
+export async function saveHealth(store: Store, status: LlmHealth['status']): Promise<void> {
+  const stored = await loadItem(store, schemas.llmHealth, keys.llmHealth());
+  if (stored?.value.status === status) return;
+  // A conflict means that a concurrent call has recorded an equally recent status.
+  await store.write([upsertItem(schemas.llmHealth, keys.llmHealth(), stored, { status })]);
+}

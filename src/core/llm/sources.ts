@@ -1,0 +1,84 @@
+import * as z from 'zod';
+import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import { truncateText } from '../../contracts/common/text.ts';
+import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
+import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
+import type { Citation } from '../../contracts/knowledge/citation.ts';
+import { redactJson, redactText } from '../policy/redaction.ts';
+
+/** Limits each kind of record, so that a prompt does not grow with the incident. */
+const maxRecords = 5;
+const maxEvidenceLines = 4;
+const maxSourceLength = 1500;
+
+type Source = Omit<EvidenceLine, 'id'>;
+
+/** Builds the schema of a citation list. It names the valid IDs, so that a provider can constrain the reply to them. */
+export function buildSourceIdsSchema(sources: readonly EvidenceLine[]) {
+  const ids = sources.map(({ id }) => id);
+  return z
+    .array(z.enum(ids, { error: ({ input }) => `unknown source ${truncateText(String(input), 20)}` }))
+    .min(1)
+    .max(10);
+}
+
+/**
+ * Lists the redacted texts that a model is shown and can cite. Records are labeled `S1`, `S2` and so on, and passages
+ * keep their labels.
+ *
+ * @param findings - The findings that are relevant to the alert.
+ */
+export function listSources(
+  details: IncidentDetails,
+  findings: readonly Finding[],
+  citations: readonly Citation[],
+): EvidenceLine[] {
+  const { title, cluster, namespace, workload, openedAt, status, reason, diagnosis } = details.incident;
+  const location = [cluster, namespace, workload].filter(Boolean).join('/');
+  const records: Source[] = [
+    { from: 'incident', message: `${title} in ${location}, opened ${openedAt}, now ${status}: ${reason}` },
+    ...details.alerts.slice(0, maxRecords).map(({ alert, resolvedAt }) => ({
+      from: `alert ${alert.title} (${resolvedAt === undefined ? 'firing' : 'resolved'})`,
+      message: `${alert.description ?? ''}\n${JSON.stringify(redactJson(alert.labels))}`.trim(),
+    })),
+    ...findings.slice(0, maxRecords).flatMap(({ origin, object, cause, evidence }) => [
+      {
+        from: `${origin === 'llm' ? 'LLM' : 'rule-based'} finding on ${object.kind}/${object.name}`,
+        message: cause.title,
+      },
+      ...evidence.slice(0, maxEvidenceLines),
+    ]),
+    ...(diagnosis?.evidenceGaps ?? [])
+      .slice(0, maxRecords)
+      .flatMap((gap) => [
+        { from: `evidence gap: ${gap.source}`, message: gap.reason },
+        ...(gap.observations ?? []).slice(0, maxEvidenceLines),
+      ]),
+    ...describeRemediations(details),
+  ];
+  return [
+    ...records.map((record, index) => ({ ...record, id: `S${index + 1}` })),
+    ...citations.map(({ id, document, text }) => ({ id, from: `${document.type}: ${document.title}`, message: text })),
+  ].map(({ id, from, message }) => ({
+    id,
+    from: redactText(from),
+    message: truncateText(redactText(message), maxSourceLength),
+  }));
+}
+
+function describeRemediations({ remediations, proposals, decisions, reasoning }: IncidentDetails): Source[] {
+  const plans = remediations.map(({ proposal, outcome, reason }) => {
+    const plan = proposals.find(({ id }) => id === proposal)?.plan;
+    const description = plan && `${plan.title} (${plan.action.risk} risk). Basis: ${plan.basis}`;
+    return { from: 'plan', message: `${description ?? 'None'}\nOutcome: ${outcome} (${reason})` };
+  });
+  const reviews = decisions.map(({ verdict, at, reason = '' }) => ({
+    from: 'decision',
+    message: `${verdict} at ${at}. ${reason}`.trim(),
+  }));
+  const history = (reasoning?.solutions ?? []).map(({ cause, action, successes, uses }) => ({
+    from: 'earlier incidents',
+    message: `${action} fixed ${cause} in ${successes} of ${uses} uses`,
+  }));
+  return [plans, reviews, history].flatMap((records) => records.slice(0, maxRecords));
+}

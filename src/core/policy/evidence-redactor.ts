@@ -1,0 +1,93 @@
+import { createHmac } from 'node:crypto';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type ChildMapper, mapChildren, omitField } from '../../contracts/common/json.ts';
+import { sanitizeText } from '../../contracts/common/text.ts';
+import { redactionSecretName } from '../../contracts/deployment/clusters.ts';
+import type { Clusters, EvidenceRedactor, Secrets } from '../ports.ts';
+import { createRedactor } from './redaction.ts';
+
+/** Copies of the object and binary data, which diagnosis does not use. */
+const omittedFields = new Set(['kubectl.kubernetes.io/last-applied-configuration', 'binaryData']);
+/** Fields that can repeat a secret. Names, labels and selectors link objects, so they are not searched. */
+const freeTextFields = new Set(['annotations', 'args', 'command', 'data', 'message', 'note', 'path', 'text', 'value']);
+const nameFields = new Set(['name', 'namespace', 'secretName', 'key']);
+const MAX_KNOWN_SECRETS = 5000;
+
+/** A password such as `postgres` also occurs as an ordinary word, and replacing that would corrupt the evidence. */
+const isDistinctive = (secret: string): boolean =>
+  /^\S{8,200}$/.test(secret) && !/^[A-Z]?[a-z]{1,14}$|^[\d.:]+$|secret:/.test(secret);
+
+/**
+ * Creates the redactor for one collection or snapshot. Equal secrets get equal pseudonyms, so that diagnosis can tell
+ * whether a value changed.
+ *
+ * @param key - Makes pseudonyms an HMAC, comparable across collections. Without it, secrets are numbered in order of
+ * appearance. In neither case can a reader confirm a guessed value.
+ */
+export function createEvidenceRedactor(key?: string): EvidenceRedactor {
+  const pseudonyms = new Map<string, string>();
+  const known = new Set<string>();
+  const names = new Set<string>();
+  let knownPattern: RegExp | undefined;
+
+  function pseudonymize(secret: string): string {
+    const id =
+      pseudonyms.get(secret) ??
+      (key === undefined
+        ? String(pseudonyms.size + 1).padStart(8, '0')
+        : createHmac('sha256', key).update(secret).digest('hex').slice(0, 8));
+    pseudonyms.set(secret, id);
+    return `secret:${id}`;
+  }
+  const texts = createRedactor(pseudonymize);
+  const objects = createRedactor((secret) => {
+    if (known.size < MAX_KNOWN_SECRETS && !known.has(secret.trim()) && isDistinctive(secret.trim())) {
+      known.add(secret.trim());
+      knownPattern = undefined;
+    }
+    return pseudonymize(secret);
+  });
+
+  // Control characters are removed first, because a color code could split a secret.
+  const clean: ChildMapper = (value, field) => {
+    if (omittedFields.has(field)) return omitField;
+    if (typeof value !== 'string') return mapChildren(value, clean);
+    if (nameFields.has(field)) names.add(value);
+    return sanitizeText(value);
+  };
+
+  function replaceKnown(value: unknown): unknown {
+    if (typeof value !== 'string') return mapChildren(value, replaceKnown);
+    if (known.size === 0) return value;
+    knownPattern ??= new RegExp(
+      [...known]
+        .sort((a, b) => b.length - a.length)
+        .map((secret) => secret.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
+        .join('|'),
+      'g',
+    );
+    return value.replace(knownPattern, (secret) => (names.has(secret) ? secret : pseudonymize(secret)));
+  }
+  const visitFreeText: ChildMapper = (value, field) =>
+    freeTextFields.has(field) ? replaceKnown(value) : mapChildren(value, visitFreeText);
+
+  return {
+    json: <T>(value: T) => objects.json(clean(value, ''), '') as T,
+    text: (text) => texts.text(replaceKnown(sanitizeText(text)) as string),
+    repeats: <T>(value: T) => (known.size === 0 ? value : (visitFreeText(value, '') as T)),
+  };
+}
+
+/** Gives clusters the deployment's pseudonym key, so that preconditions can be compared across collections. */
+export function withRedactionKey(clusters: Clusters, secrets: Secrets): Clusters {
+  async function getRedactionKey(): Promise<string> {
+    const [key] = await secrets.read(redactionSecretName);
+    if (key !== undefined) return key;
+    throw new MendgateError(
+      'Unavailable',
+      `secret ${redactionSecretName} does not exist`,
+      'Restart the local server, or restore the secret in Secrets Manager.',
+    );
+  }
+  return { open: async (...args) => ({ ...(await clusters.open(...args)), getRedactionKey }) };
+}

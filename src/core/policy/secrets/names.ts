@@ -1,0 +1,97 @@
+// Decides from a name and a value whether the value is a credential.
+import { LRUCache } from 'lru-cache';
+
+/** `secret`: the value is a credential. `suspect`: it is one unless it reads like a name or a setting. */
+export type NameClass = 'secret' | 'suspect' | 'other';
+
+/** Matches part of every name that is not of the class `other`. */
+export const nameKeywords =
+  'pass|pw|psw|secret|token|key|cred|auth|cookie|salt|pepper|sig|psk|licen[cs]e|sess|seed|hmac|jwt|bearer|mnemonic|community|otp|encrypt|login|app_?id|(?<![a-z])(?:pin|pat|sk|sas|sid|code)(?![a-z])';
+
+// The patterns below match names in snake case.
+const secretEnding = new RegExp(
+  `(?:${[
+    'passw(?:or[dt]|d)s?|pass_?(?:phrase|code)|[a-z_]pwd|pswd?|secret|token|credentials?|mnemonic',
+    '(?:_|require|db|pg|ssh|store|key|root|admin|user|smtp|bind|auth)(?:pass|pw)',
+    '(?:^|_)(?:creds|salt|pepper|psk|pin|authorization|masterauth)|(?:erlang|release|auth|secret)_cookie|setcookie',
+    '(?:api|app|access|account|admin|auth|client|crypt(?:ion|o)?|hmac|jwt|licen[cs]e|master|priv(?:ate)?|secret|security|shared|sign(?:ing)?|subscription|unseal|write)_?keys?',
+    '(?:redis|redis_?cli|basic|4_?j)_auth|snmp_community|r[ow]community|(?:seed|recovery)_phrase',
+  ].join('|')})$`,
+);
+const suspectWord =
+  /passw|secret|token|credential|key$|sess(?:ion)?_?id|(?:auth|access|recovery|backup)_code|(?:^|_)(?:pass|pwd?|keys?|auth|cookies?|sig|signature|licen[cs]e|session|seed|hmac|jwt|bearer|community|t?otp|pat|sk|sas|sid|salts?)(?:_|$)|(?:encrypt|login|appid)$/;
+const qualifiers =
+  /(?:_?\d+|_(?:base|b|hex|hash|value|data|string|plain|text|raw|old|new|previous|prod|staging|dev)){1,3}$/;
+/** Names of addresses, references and options. Diagnosis needs their values. */
+const settingEnding =
+  /(?:^|_)(?:urls?|uri|hosts?|hostname|addr|address|endpoint|server|service|port|names?|namespace|ref|arn|path|file|dir|ttl|timeout|expiry|seconds|enabled|type|backend|provider|encoder|policy|mode|method|algorithm|length|size|count|version|image|prefix|error|exception|at|time)$|(?:topology|partition|cache|sort|foreign|idempotency|public|label|object|group|issue|item|correlation)_key$|(?:proxy|cgi|uwsgi|grpc)_pass$|(?:existing|pull|tls)_secret$|^checksum_|(?:^|_)max_(?:[a-z]+_)?tokens$/;
+
+const classes = new LRUCache<string, NameClass>({ max: 5000, memoMethod: classify });
+
+function classify(name: string): NameClass {
+  const words = name
+    .replace(/([a-z\d])([A-Z])/g, '$1_$2')
+    .toLowerCase()
+    .replace(/[^a-z\d]+/g, '_')
+    .replace(/^_|_$/g, '');
+  if (settingEnding.test(words)) return 'other';
+  const stem = words.replace(/\d+/g, (digits) => digits.slice(-1)).replace(qualifiers, '');
+  if (secretEnding.test(stem) || /^(?:[Pp]wd|pass)$/.test(name)) return 'secret';
+  return suspectWord.test(stem) ? 'suspect' : 'other';
+}
+
+/** Classifies the name of a variable, field, flag or header, in any naming convention. */
+export const classifyName = (name: string): NameClass => classes.memo(name.slice(-80));
+
+/** Whether a value is empty, a switch or a reference to where the credential is kept. */
+export const isReference = (value: string): boolean =>
+  /^(?:|[Tt]rue|[Ff]alse|yes|no|YES|NO|on|off|null|none|\*+|\$\(.*|\$\{[\w.:]+\}?|\$[A-Z_]+|\$[A-Z][A-Z\d]*_[A-Z\d_]+|\$(?:[a-z]+_)*(?:password|token|secret|key)|[.~]?\/[\w./-]+\.(?:json|key|pem|txt|p12|jks|ya?ml)|\{\{.*|<[\w -]+>|\/(?:etc|var|run|mnt|opt|vault|secrets?|certs?|tls)\/[\w./-]+|https?:\/\/\S*|arn:aws\S+)$/.test(
+    value,
+  );
+
+const plainWord =
+  /^(?:(?:(?:OOM)?[A-Z]?[a-z]{1,15}(?:[A-Z][a-z]{1,14}){0,6}|[A-Z]{1,14})(?:\d|32|64|256|512)?|\d{0,5}[A-Za-z]{0,2}|k8s|x509)$/;
+
+/** Whether a value consists of words and small numbers, like `orders.created` or `auth-v2:8080`. */
+export const isPlain = (value: string): boolean =>
+  value.split(/[\s_./:,;=()[\]-]/).every((word) => plainWord.test(word));
+
+/** Whether a value mixes letters with digits or symbols in a way that names, versions and quantities do not. */
+export const isPasswordLike = (value: string): boolean =>
+  /^(?=.*[A-Za-z])(?=.*[\d!#%^*])[\w!@#$%^&*+-]{8,}$/.test(value) &&
+  !/^[a-z\d]+[_-][a-z\d_-]+$|^[A-Z\d_-]+$/.test(value) &&
+  !isPlain(value);
+
+/** Whether a value looks randomly generated: it has mixed case, and little of it forms words. */
+export function isGenerated(value: string): boolean {
+  const changes = value.match(/[a-z]\d*[A-Z]|[A-Z]\d+[a-z]|[A-Z]{2}[a-z]/g)?.length ?? 0;
+  if (changes < Math.max(2, value.length / 16)) return false;
+  const words = (value.match(/[A-Z]?[a-z]{3,}/g) ?? []).filter((word) => /[aeiouy]/i.test(word));
+  return words.join('').length < value.length * (/\d/.test(value) ? 0.5 : 0.3);
+}
+
+/** Whether a value is a credential, given the class of its name. */
+export function isSecretValue(nameClass: NameClass, value: string): boolean {
+  if (nameClass === 'other' || isReference(value)) return false;
+  return nameClass === 'secret' || (value.length >= 6 && !isPlain(value));
+}
+
+/** Matches the names of values that look like keys but are not secret. */
+export const identifierName =
+  /sha|commit|rev|digest|checksum|hash|version|build|release|tag|id$|name$|tenant|host|bucket|image/i;
+
+/** Whether the whole value of an environment variable or ConfigMap entry is a credential. It errs towards yes. */
+export function isSecretVariable(name: string, value: string): boolean {
+  if (isReference(value)) return false;
+  const nameClass = classifyName(name);
+  if (nameClass === 'secret') return true;
+  // Files, sentences and URLs are searched as text instead.
+  if (/\s|:\/\//.test(value.trim())) return false;
+  if (nameClass === 'suspect') {
+    const isLikely = /(?:^|[_.-])(?:pass|passw\w+|secret)(?:[_.-]|$)|(?<!routing)[_.-]key$/i.test(name);
+    return (isLikely && !/^\d{1,4}$/.test(value)) || isSecretValue(nameClass, value);
+  }
+  if (identifierName.test(name)) return false;
+  const isOpaque = /^(?:[a-z\d]{24,}|[\da-f-]{36})$/i.test(value) && /\d/.test(value);
+  return isOpaque || (/^[^\s:;,."]{12,200}$/.test(value) && !/=[^=]|^-/.test(value) && isGenerated(value));
+}

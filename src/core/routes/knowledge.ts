@@ -1,0 +1,93 @@
+import { PageQuery } from '../../contracts/api/common.ts';
+import {
+  AddDocumentRequest,
+  ChunkQuery,
+  CreateKnowledgeJobRequest,
+  DocumentQuery,
+} from '../../contracts/api/knowledge.ts';
+import { GraphQuery } from '../../contracts/knowledge/graph.ts';
+import { SearchRequest } from '../../contracts/knowledge/search.ts';
+import { listDocuments, requestRemoval } from '../knowledge/documents.ts';
+import { listSolutions } from '../knowledge/graph.ts';
+import { getEmbeddingStatus, requestEmbedding } from '../knowledge/ingestion/embedding.ts';
+import { encodeChunk } from '../knowledge/ingestion/export-format.ts';
+import { createJob, enqueueDocument, getPartKey, toJobView } from '../knowledge/ingestion/jobs.ts';
+import { searchKnowledge } from '../knowledge/retrieval/search.ts';
+import type { Store } from '../ports.ts';
+import { indexes, keys } from '../store/keys.ts';
+import { requireItem } from '../store/read.ts';
+import { parseItem, schemas } from '../store/schemas.ts';
+import { type ApiRequest, defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
+
+function requireDocument(store: Store, request: ApiRequest) {
+  const id = getPathParam(request, 'document');
+  return requireItem(store, schemas.document, keys.document(getCaller(request).tenant, id), `document ${id}`);
+}
+
+/** Handlers for loading, listing and searching the knowledge base. */
+export const knowledgeHandlers = defineHandlers('knowledge', {
+  'search-knowledge': async (ports, request) =>
+    ok(await searchKnowledge(ports, getCaller(request).tenant, parseBody(request, SearchRequest))),
+  'upload-knowledge-part': async ({ uploads, ids }, request) => {
+    const id = ids.next();
+    await uploads.put(getPartKey(getCaller(request).tenant, id), request.body);
+    return { status: 201, body: { id } };
+  },
+  'create-knowledge-job': async (ports, request) => {
+    const { files } = parseBody(request, CreateKnowledgeJobRequest);
+    const { tenant, id: createdBy } = getCaller(request);
+    return { status: 202, body: await createJob(ports, tenant, files, { id: ports.ids.next(), createdBy }) };
+  },
+  'add-knowledge-document': async (ports, request) => {
+    const document = parseBody(request, AddDocumentRequest);
+    const { tenant, id: createdBy } = getCaller(request);
+    return { status: 202, body: await enqueueDocument(ports, tenant, document, { id: ports.ids.next(), createdBy }) };
+  },
+  'list-knowledge-jobs': async ({ store }, request) => {
+    const { limit, cursor } = parseQuery(request, PageQuery);
+    const page = await store.queryIndex({
+      list: indexes.knowledgeJobs(getCaller(request).tenant),
+      newestFirst: true,
+      limit,
+      ...(cursor !== undefined && { cursor }),
+    });
+    return ok({
+      items: page.items.map((item) => toJobView(parseItem(schemas.knowledgeJob, item).value)),
+      cursor: page.cursor ?? null,
+    });
+  },
+  'get-knowledge-job': async ({ store }, request) => {
+    const id = getPathParam(request, 'job');
+    const key = keys.knowledgeJob(getCaller(request).tenant, id);
+    return ok(toJobView((await requireItem(store, schemas.knowledgeJob, key, `job ${id}`)).value));
+  },
+  'list-knowledge-documents': async ({ store }, request) =>
+    ok(await listDocuments(store, getCaller(request).tenant, parseQuery(request, DocumentQuery))),
+  'get-knowledge-document': async ({ store }, request) => ok((await requireDocument(store, request)).value.document),
+  'list-knowledge-chunks': async ({ store, knowledge }, request) => {
+    const { limit, cursor, include } = parseQuery(request, ChunkQuery);
+    const { document } = (await requireDocument(store, request)).value;
+    const page = await knowledge.list(getCaller(request).tenant, {
+      document: document.id,
+      limit,
+      ...(cursor !== undefined && { cursor }),
+    });
+    return ok({
+      items: page.items.map((item) => encodeChunk(include === 'embeddings' ? item : { chunk: item.chunk })),
+      cursor: page.cursor ?? null,
+    });
+  },
+  'remove-knowledge-document': async (ports, request) => {
+    const stored = await requireDocument(ports.store, request);
+    await requestRemoval(ports, getCaller(request).tenant, stored);
+    return { status: 202, body: stored.value.document };
+  },
+  'get-knowledge-graph': async ({ store }, request) =>
+    ok({ solutions: await listSolutions(store, getCaller(request).tenant, parseQuery(request, GraphQuery).cause) }),
+  'get-knowledge-embeddings': async (ports, request) => ok(await getEmbeddingStatus(ports, getCaller(request).tenant)),
+  'start-knowledge-embeddings': async (ports, request) => {
+    const { tenant } = getCaller(request);
+    await requestEmbedding(ports, tenant);
+    return { status: 202, body: await getEmbeddingStatus(ports, tenant) };
+  },
+});

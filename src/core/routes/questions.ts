@@ -1,0 +1,48 @@
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { type LlmJob, type Question, QuestionRequest } from '../../contracts/llm/reasoning.ts';
+import { redactText } from '../policy/redaction.ts';
+import type { Store } from '../ports.ts';
+import { keys, llmPartition, prefixes } from '../store/keys.ts';
+import { loadItems, requireItem } from '../store/read.ts';
+import { createItem, schemas } from '../store/schemas.ts';
+import { defineHandlers, getCaller, getPathParam, ok, parseBody } from './handler.ts';
+
+/** The list of questions is not paginated, so its size is limited. */
+const maxQuestions = 100;
+/** A question that is pending for longer has probably lost its job. */
+const maxPendingSeconds = 900;
+
+/** Handlers for follow-up questions. They only queue the question; `process-llm-job` answers it. */
+export const questionHandlers = defineHandlers('questions', {
+  'ask-question': async ({ store, clock, ids, llmJobs }, request) => {
+    const { tenant, id: by } = getCaller(request);
+    const incident = getPathParam(request, 'incident');
+    const { text } = parseBody(request, QuestionRequest);
+    if ((await listQuestions(store, tenant, incident)).length >= maxQuestions)
+      throw new MendgateError(
+        'Unprocessable',
+        `incident ${incident} has reached the limit of ${maxQuestions} questions`,
+        'Read the earlier answers, or use `mendgate knowledge search`.',
+      );
+    const question: Question = { id: ids.next(), text: redactText(text), by, at: clock.now(), status: 'pending' };
+    await store.write([createItem(schemas.question, keys.question(tenant, incident, question.id), question)]);
+    await llmJobs.send(JSON.stringify({ kind: 'question', tenant, incident, question: question.id } satisfies LlmJob));
+    return { status: 202, body: question };
+  },
+  'list-questions': async ({ store, clock }, request) => {
+    const questions = await listQuestions(store, getCaller(request).tenant, getPathParam(request, 'incident'));
+    return ok({ items: questions.map((question) => failIfOverdue(question, clock.now())) });
+  },
+});
+
+async function listQuestions(store: Store, tenant: string, incident: string): Promise<Question[]> {
+  await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
+  const stored = await loadItems(store, schemas.question, llmPartition(tenant, incident), prefixes.question);
+  return stored.map(({ value }) => value);
+}
+
+const failIfOverdue = (question: Question, now: Instant): Question =>
+  question.status === 'pending' && secondsBetween(question.at, now) > maxPendingSeconds
+    ? { ...question, status: 'failed', failure: 'The question was not answered in time. Ask it again.' }
+    : question;

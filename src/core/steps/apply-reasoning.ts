@@ -1,0 +1,135 @@
+import * as z from 'zod';
+import { formatIssues } from '../../contracts/common/errors.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Reasoning, ReasoningNote } from '../../contracts/llm/reasoning.ts';
+import { loadClusterState } from '../diagnosis/engine/collect/load.ts';
+import { emptyReasoning, selectPlanCitations } from '../incidents/citations.ts';
+import { buildFailureNote, describeWorkflowFailure, StepInput } from '../incidents/workflow-state.ts';
+import { type AppliedInvestigation, applyInvestigation } from '../llm/investigation/findings.ts';
+import { loadInvestigation } from '../llm/investigation/store.ts';
+import { buildTriageSchema } from '../llm/triage.ts';
+import type { Write } from '../ports.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { deriveId } from '../store/hash.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem, requireItem } from '../store/read.ts';
+import { createItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
+
+/** `state` is the workflow state. It has the result or the caught error of each optional state. */
+const Input = z.strictObject({
+  ...StepInput.shape,
+  clusterState: z.string(),
+  state: z.record(z.string(), z.unknown()),
+});
+type Input = z.infer<typeof Input>;
+type ApplyPorts = StepPorts<'apply-reasoning'>;
+
+const stateFields = { knowledge: 'knowledge', triage: 'llmTriage', investigation: 'llmInvestigation' } as const;
+
+/**
+ * Copies the results of the LLM steps to the incident, and turns failed states into notes. The results are validated
+ * again, because the steps that wrote them handle model output. `unhealthy` means that the agent added a finding.
+ */
+export const applyReasoning = defineStep({
+  id: 'apply-reasoning',
+  name: 'Apply reasoning',
+  input: Input,
+  async run(ports, input) {
+    const { tenant, incident, now } = input;
+    const { store } = ports;
+    const receipt = getStepIdempotencyKey('apply-reasoning', input);
+    return commit<{ verdict: 'unhealthy' | 'unchanged' }>(store, { tenant, incident, receipt }, async () => {
+      const storedIncident = await requireItem(
+        store,
+        schemas.incident,
+        keys.incident(tenant, incident),
+        `incident ${incident}`,
+      );
+      const { triage, notes: triageNotes } = await readTriage(ports, input);
+      const agent = await readInvestigation(ports, input, storedIncident.value);
+      const searchNotes = describeFailedState(input, 'knowledge');
+      const notes = [...searchNotes, ...triageNotes, ...agent.notes];
+      if (!triage && !agent.investigation && notes.length === 0) return { output: { verdict: 'unchanged' } };
+
+      const key = keys.reasoning(tenant, incident);
+      const stored = await loadItem(store, schemas.reasoning, key);
+      // After a failed search, a stored record belongs to an earlier diagnosis.
+      const retrieved = stored && searchNotes.length === 0 ? stored.value : emptyReasoning;
+      const causes = (agent.applied?.findings ?? []).map(({ analysis }) => analysis.cause.id);
+      const related = selectPlanCitations(retrieved.similarFixes, retrieved.citations);
+      const reasoning: Reasoning = {
+        ...retrieved,
+        planCitations: { ...Object.fromEntries(causes.map((cause) => [cause, related])), ...retrieved.planCitations },
+        triage,
+        investigation: agent.investigation,
+        notes: [...retrieved.notes, ...notes],
+      };
+      const message = [
+        ...(triage ? [`LLM triage: ${triage.severity}, ${triage.category}.`] : []),
+        ...causes.map((cause) => `LLM finding: ${cause}.`),
+        ...notes.map((note) => note.message),
+      ].join(' ');
+      return {
+        output: { verdict: causes.length > 0 ? 'unhealthy' : 'unchanged' },
+        writes: [
+          upsertItem(schemas.reasoning, key, stored, reasoning),
+          ...(agent.applied ? buildFindingWrites(input, storedIncident, agent.applied) : []),
+        ],
+        log: [buildSystemEntry('apply-reasoning', now, 'reasoning_applied', incident, { message })],
+      };
+    });
+  },
+});
+
+function describeFailedState({ state }: Input, stage: ReasoningNote['stage']): ReasoningNote[] {
+  const reason = describeWorkflowFailure({ failure: state[stateFields[stage]] });
+  return reason === undefined ? [] : [buildFailureNote(stage, reason)];
+}
+
+async function readTriage({ store, settings }: ApplyPorts, input: Input): Promise<Pick<Reasoning, 'triage' | 'notes'>> {
+  const result = (await loadItem(store, schemas.llmTriage, keys.llmTriage(input.tenant, input.incident)))?.value;
+  if (result?.clusterState !== input.clusterState) return { notes: describeFailedState(input, 'triage') };
+  if (result.triage === undefined) return { notes: result.failure ? [buildFailureNote('triage', result.failure)] : [] };
+  const parsed = buildTriageSchema((await settings.read(input.tenant, 'triage')).value).safeParse(result.triage);
+  return parsed.success
+    ? { triage: parsed.data, notes: [] }
+    : { notes: [buildFailureNote('triage', formatIssues(parsed.error))] };
+}
+
+async function readInvestigation(
+  { store, objects, settings }: ApplyPorts,
+  input: Input,
+  { tenant, id, namespace, workload, diagnosis }: Incident,
+): Promise<Pick<Reasoning, 'investigation' | 'notes'> & { applied?: AppliedInvestigation }> {
+  const result = await loadInvestigation(store, tenant, id, input.clusterState);
+  if (result === undefined || diagnosis === undefined) return { notes: describeFailedState(input, 'investigation') };
+  const applied = applyInvestigation(result, {
+    scope: { namespace, workload },
+    clusterState: await loadClusterState(objects, input.clusterState),
+    diagnosis,
+    guardrails: (await settings.read(tenant, 'guardrails')).value,
+  });
+  return {
+    applied,
+    investigation: { status: result.status, steps: result.steps },
+    notes: applied.notes.map((message) => ({ stage: 'investigation', level: 'warning', message })),
+  };
+}
+
+function buildFindingWrites(
+  { tenant, incident, execution, now }: Input,
+  stored: Stored<Incident>,
+  { diagnosis, findings }: AppliedInvestigation,
+): Write[] {
+  const [first] = findings;
+  if (first === undefined) return [];
+  const reason = `LLM finding: ${first.analysis.cause.title}`;
+  return [
+    updateItem(schemas.incident, stored, { ...stored.value, health: 'unhealthy', diagnosis, reason, updatedAt: now }),
+    ...findings.map((finding, index) => {
+      const id = deriveId(incident, execution, now, 'llm-finding', index);
+      return createItem(schemas.finding, keys.finding(tenant, incident, id), { ...finding, id });
+    }),
+  ];
+}

@@ -1,0 +1,62 @@
+import * as z from 'zod';
+import { loadClusterState } from '../diagnosis/engine/collect/load.ts';
+import { emptyReasoning } from '../incidents/citations.ts';
+import { StepInput } from '../incidents/workflow-state.ts';
+import { listSolutions } from '../knowledge/graph.ts';
+import { searchKnowledge } from '../knowledge/retrieval/search.ts';
+import { investigate } from '../llm/investigation/agent.ts';
+import { needsInvestigation } from '../llm/investigation/findings.ts';
+import { loadInvestigation } from '../llm/investigation/store.ts';
+import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../store/read.ts';
+import { createItem, schemas } from '../store/schemas.ts';
+import { defineStep } from './step.ts';
+
+/** Runs the agent if rules do not explain the incident. It writes only to the LLM partitions. */
+export const investigateWithLlm = defineStep({
+  id: 'investigate-with-llm',
+  name: 'Investigate with LLM',
+  input: z.strictObject({ ...StepInput.shape, clusterState: z.string() }),
+  async run(ports, input) {
+    const { tenant, incident } = input;
+    const { store } = ports;
+    // A retried step must not pay for the investigation again.
+    const earlier = await loadInvestigation(store, tenant, incident, input.clusterState);
+    if (earlier !== undefined) return { status: earlier.status };
+
+    const stored = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
+    const { diagnosis, cluster, namespace, workload } = stored.value;
+    const { agent, tasks } = (await ports.settings.read(tenant, 'llm')).value;
+    const isEnabled = ports.llm.models !== undefined && tasks.investigation.enabled && tasks.planning.enabled;
+    if (!isEnabled || diagnosis === undefined || !needsInvestigation(diagnosis, workload, agent.belowConfidence))
+      return { status: 'skipped' };
+
+    const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
+    const retrieved = await loadItem(store, schemas.reasoning, keys.reasoning(tenant, incident));
+    // The cause is not known yet, so earlier fixes of the same workload are relevant too.
+    const solutions = (await listSolutions(store, tenant)).filter(
+      ({ cause, recent }) =>
+        diagnosis.findings.some((finding) => finding.cause.id === cause) ||
+        recent.some(({ resource }) => resource.namespace === namespace && resource.name === workload),
+    );
+    const result = await investigate(ports, {
+      tenant,
+      incident,
+      subject: {
+        scope: { namespace, workload },
+        diagnosis,
+        clusterState: await loadClusterState(ports.objects, input.clusterState),
+        guardrails: (await ports.settings.read(tenant, 'guardrails')).value,
+      },
+      alerts: alerts.map(({ value }) => value.alert),
+      knowledge: { ...(retrieved?.value ?? emptyReasoning), solutions },
+      cluster: await ports.clusters.open(cluster, 'reader', { session: incident }),
+      search: (text) => searchKnowledge(ports, tenant, { text, profile: 'planning' }),
+    });
+    // If a concurrent attempt finished first, its result stays.
+    await store.write([
+      createItem(schemas.llmInvestigation, keys.llmInvestigation(tenant, incident, input.clusterState), result),
+    ]);
+    return { status: result.status };
+  },
+});

@@ -1,0 +1,66 @@
+import { toMendgateError } from '../../contracts/common/errors.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Reasoning } from '../../contracts/llm/reasoning.ts';
+import {
+  emptyReasoning,
+  listCauses,
+  listCitations,
+  retrieveCitations,
+  selectRelevantFindings,
+} from '../incidents/citations.ts';
+import { buildFailureNote, StepInput } from '../incidents/workflow-state.ts';
+import { listSolutions } from '../knowledge/graph.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../store/read.ts';
+import { schemas, upsertItem } from '../store/schemas.ts';
+import { defineStep, getStepIdempotencyKey } from './step.ts';
+
+/**
+ * Stores the passages and past fixes that relate to the alert and its cause. If the search fails and the rules have a
+ * fix, it stores a note instead. Without such a fix it throws, so that the workflow retries while the index starts.
+ */
+export const retrieveKnowledge = defineStep({
+  id: 'retrieve-knowledge',
+  name: 'Retrieve knowledge',
+  input: StepInput,
+  async run(ports, input) {
+    const { tenant, incident, now } = input;
+    const { store } = ports;
+    const { value } = await requireItem(
+      store,
+      schemas.incident,
+      keys.incident(tenant, incident),
+      `incident ${incident}`,
+    );
+    const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
+    const retrieved = await retrieveCitations(
+      ports,
+      value,
+      alerts.map((record) => record.value.alert),
+    ).catch((thrown) => {
+      if (!hasExecutableFix(value)) throw thrown;
+      return { ...emptyReasoning, notes: [buildFailureNote('knowledge', toMendgateError(thrown).message)] };
+    });
+    const solutions = await Promise.all(listCauses(value).map(({ id }) => listSolutions(store, tenant, id)));
+    const reasoning: Reasoning = { ...retrieved, solutions: solutions.flat() };
+    const chunks = listCitations(reasoning).map(({ chunk }) => chunk);
+    const detail = { chunks, message: `found ${chunks.length} related passage${chunks.length === 1 ? '' : 's'}` };
+    const key = keys.reasoning(tenant, incident);
+    return commit(
+      store,
+      { tenant, incident, receipt: getStepIdempotencyKey('retrieve-knowledge', input) },
+      async () => ({
+        output: { passages: chunks.length },
+        writes: [upsertItem(schemas.reasoning, key, await loadItem(store, schemas.reasoning, key), reasoning)],
+        log:
+          chunks.length > 0
+            ? [buildSystemEntry('retrieve-knowledge', now, 'knowledge_retrieved', incident, detail)]
+            : [],
+      }),
+    );
+  },
+});
+
+const hasExecutableFix = (incident: Incident): boolean =>
+  selectRelevantFindings(incident).some(({ actions }) => actions.some(({ executable }) => executable));

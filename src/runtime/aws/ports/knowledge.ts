@@ -1,0 +1,41 @@
+import { BedrockRuntimeClient } from '@aws-sdk/client-bedrock-runtime';
+import { NodeHttpHandler } from '@smithy/node-http-handler';
+import { modelSecretNames } from '../../../adapters/aws/permissions.ts';
+import { createTitanEmbedder } from '../../../adapters/bedrock/embedder.ts';
+import { createOpenAiEmbedder } from '../../../adapters/openai/embedder.ts';
+import { createOpenSearchKnowledgeIndex } from '../../../adapters/opensearch/knowledge-index.ts';
+import { disabledEmbedder, disabledReranker } from '../../../adapters/shared/embeddings.ts';
+import type { Embedder, KnowledgeIndex, Reranker } from '../../../core/ports.ts';
+import { clientOptions, memoizePort } from './factory.ts';
+import { secrets } from './secrets.ts';
+
+/** The search index in OpenSearch. */
+export const knowledge = memoizePort(
+  (environment): KnowledgeIndex =>
+    createOpenSearchKnowledgeIndex({
+      endpoint: environment('OPENSEARCH_ENDPOINT'),
+      indexPrefix: environment('OPENSEARCH_INDEX_PREFIX'),
+      signing: { service: environment('OPENSEARCH_SERVICE'), region: environment('OPENSEARCH_REGION') },
+    }),
+);
+
+/** Uses HTTP/1.1, because the default HTTP/2 handler opens a connection per request. Ingestion is often throttled. */
+const createBedrockClient = () =>
+  new BedrockRuntimeClient({
+    retryMode: 'adaptive',
+    maxAttempts: 5,
+    requestHandler: new NodeHttpHandler(clientOptions.requestHandler),
+  });
+
+/** Embeddings from Titan on Bedrock or from an OpenAI-compatible API. Disabled if no model is configured. */
+export const embedder = memoizePort((environment): Embedder => {
+  const model = environment('EMBEDDING_MODEL');
+  const baseUrl = environment('EMBEDDING_BASE_URL');
+  if (model === undefined) return disabledEmbedder;
+  if (baseUrl === undefined) return createTitanEmbedder({ client: createBedrockClient(), model, dimensions: 512 });
+  const apiKey = async () => (await secrets(environment).read(modelSecretNames.embedding))[0];
+  return createOpenAiEmbedder({ baseUrl, model, apiKey });
+});
+
+/** Reranking needs a local model, which the functions do not include. */
+export const reranker = (): Reranker => disabledReranker;

@@ -1,0 +1,56 @@
+import type { Database } from '../../adapters/sqlite/database.ts';
+import { createSqliteQueue, type LocalQueue } from '../../adapters/sqlite/queue.ts';
+import { KnowledgeMessage } from '../../contracts/knowledge/ingestion.ts';
+import type { Clock, Ports } from '../../core/ports.ts';
+import { processKnowledgeJob } from '../../core/steps/process-knowledge-job.ts';
+import { processLlmJob } from '../../core/steps/process-llm-job.ts';
+
+/** A queue of background work. It must be given one `processNext` call at a time. */
+export interface JobQueue<P = Ports> extends Pick<LocalQueue, 'send' | 'hasVisibleMessages' | 'nextVisible'> {
+  readonly name: string;
+  /** Processes the oldest visible message, if any. On failure, schedules a retry and rethrows. */
+  processNext(ports: P): Promise<void>;
+}
+
+const maxReceives = 8;
+const maxRetrySeconds = 900;
+
+function createJobQueue<P>(
+  database: Database,
+  clock: Clock,
+  name: string,
+  step: { invoke(ports: P, payload: unknown): Promise<unknown> },
+): JobQueue<P> {
+  const queue = createSqliteQueue(database, clock, { name, maxReceives });
+  return {
+    ...queue,
+    name,
+    async processNext(ports) {
+      // There is one consumer, so the message needs no visibility timeout and resumes at once after a restart.
+      const [message] = queue.receive({ limit: 1, visibilityTimeoutSeconds: 0 });
+      if (message === undefined) return;
+      try {
+        await step.invoke(ports, JSON.parse(message.body));
+        queue.acknowledge(message.id);
+      } catch (error) {
+        queue.retryLater(message.id, Math.min(maxRetrySeconds, 3 ** message.receives));
+        throw error;
+      }
+    },
+  };
+}
+
+/** Creates the job queues and their ports. Embedding has its own queue, so a slow model never delays keyword indexing. */
+export function createJobQueues(database: Database, clock: Clock) {
+  const ingestion = createJobQueue(database, clock, 'ingestion', processKnowledgeJob);
+  const embedding = createJobQueue(database, clock, 'embedding', processKnowledgeJob);
+  const llm = createJobQueue(database, clock, 'llm', processLlmJob);
+  const ports: Pick<Ports, 'knowledgeJobs' | 'llmJobs'> = {
+    knowledgeJobs: {
+      send: (body, options) =>
+        (KnowledgeMessage.parse(JSON.parse(body)).kind === 'embed' ? embedding : ingestion).send(body, options),
+    },
+    llmJobs: { send: llm.send },
+  };
+  return { queues: { ingestion, embedding, llm }, ports };
+}

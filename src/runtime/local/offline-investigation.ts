@@ -1,0 +1,30 @@
+import type { DefaultConfig } from '../../contracts/config/settings.ts';
+import { type InvestigationRequest, investigate } from '../../core/llm/investigation/agent.ts';
+import { applyInvestigation } from '../../core/llm/investigation/findings.ts';
+import { readIncidentUsage } from '../../core/llm/usage.ts';
+import { openOfflineLlm } from './llm.ts';
+
+/**
+ * Runs the agent without a server, with the model from the environment and one incident's budget.
+ *
+ * @throws MendgateError if no model is configured.
+ */
+export async function investigateOffline(
+  config: DefaultConfig,
+  env: NodeJS.ProcessEnv,
+  request: Pick<InvestigationRequest, 'subject' | 'cluster' | 'search'>,
+) {
+  const [tenant, incident] = ['offline', 'offline'];
+  const { ports, close } = openOfflineLlm(config, env);
+  try {
+    const result = await investigate(ports, { ...request, tenant, incident });
+    const { diagnosis, findings, notes } = applyInvestigation(result, request.subject);
+    const usage = await readIncidentUsage(ports.store, tenant, incident);
+    return { diagnosis, findings, investigation: { status: result.status, steps: result.steps, notes, usage } };
+  } finally {
+    close();
+  }
+}
+
+/** The steps, notes and cost of an investigation, as the CLI reports them. */
+export type OfflineInvestigation = Awaited<ReturnType<typeof investigateOffline>>['investigation'];

@@ -1,0 +1,79 @@
+import type { Page } from 'playwright-core';
+import { expect, test } from 'vitest';
+import { ApprovalList } from '../../src/contracts/api/approvals.ts';
+import { expectNoPageErrors, setUpBrowser } from './browser.ts';
+import { signInToConsole, startDemoServer } from './demo-server.ts';
+import { markup, startDemoServerWithLlm } from './scripted-model.ts';
+
+const browser = setUpBrowser();
+
+async function expectLabeledPlainText(page: Page, text: string): Promise<void> {
+  await page.getByText(`${text} ${markup}`).waitFor();
+  await page.getByRole('tabpanel').getByText('LLM-generated').first().waitFor();
+  expect(await page.locator('[src*="evil"], [href*="evil"]').count()).toBe(0);
+}
+
+test('model output is labeled and shown as plain text, with its prompts and cost', async () => {
+  const server = await startDemoServerWithLlm();
+  const { incident } = await server.waitForApprovalRequest();
+  const view = await browser.open();
+  const { page } = view;
+  await signInToConsole(page, server);
+  await page.goto(`${server.address}/incidents/${incident}/triage`);
+  await expectLabeledPlainText(page, 'The cart pods keep restarting.');
+  await page.getByRole('tab', { name: 'Resolution' }).click();
+  await expectLabeledPlainText(page, 'Reduce the cache size.');
+
+  await page.getByRole('tab', { name: 'LLM' }).click();
+  await page.getByText(/1\. Read .*cart/).waitFor();
+  await page.getByLabel('Your question').fill('Why does it restart? password=hunter2hunter2');
+  await page.getByRole('button', { name: 'Ask the LLM' }).click();
+  await expectLabeledPlainText(page, 'The container ran out of memory.');
+  const call = page.getByRole('listitem').filter({ hasText: /^\d+\. question/ });
+  await call.getByText('large (strong) · 100 input and 20 output tokens · $0.002').waitFor();
+  await call.getByText('Prompt and reply').click();
+  await call.getByRole('button', { name: 'Show more' }).last().click();
+  await call.getByText('Why does it restart?').waitFor();
+  expect(await page.content()).not.toContain('hunter2');
+
+  await page.getByRole('link', { name: 'LLM usage' }).click();
+  await page.getByRole('row', { name: 'cheap 1 100 20 $0.0002 $0.002 $0.0018 (90%)' }).waitFor();
+  await page.getByRole('link', { name: incident }).click();
+
+  await page.getByRole('tab', { name: 'Overview' }).click();
+  await page.getByRole('button', { name: 'Approve' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
+  await expectLabeledPlainText(page, 'The container ran out of memory.');
+  await page.goto(`${server.address}/knowledge/fixes`);
+  await page.getByText('recovered 1 of 1 time (100%)').waitFor();
+  expectNoPageErrors(view);
+}, 300_000);
+
+test('a model that replies with prose leaves the rule-based plan and a note', async () => {
+  const server = await startDemoServerWithLlm([{ text: 'Have you tried restarting it?' }]);
+  const { incident } = await server.waitForApprovalRequest();
+  await server.addUser('vera', 'viewer');
+  const { page } = await browser.open();
+  await signInToConsole(page, server, 'vera');
+  await page.goto(`${server.address}/incidents/${incident}/llm`);
+  await page.getByText('The LLM investigation failed, so the result is rule-based').waitFor();
+  expect(await page.getByRole('region', { name: 'Pending approval' }).textContent()).not.toContain('LLM-generated');
+  await page.getByText('Prompt and reply').first().click();
+  await page.getByText('Have you tried restarting it?').waitFor();
+  await page.getByText('Only approvers and owners can ask questions.').waitFor();
+});
+
+test("a model's plan is labeled in the list of approvals and in the confirmation dialog", async () => {
+  const server = await startDemoServer();
+  const request = await server.waitForApprovalRequest();
+  const { page } = await browser.open();
+  // Rules can fix the demo outage, so the server never uses a model's plan for it.
+  const json = ApprovalList.parse({ items: [{ ...request, plan: { ...request.plan, origin: 'llm' } }], cursor: null });
+  await page.route('**/api/v1/approvals', (route) => route.fulfill({ json }));
+  await signInToConsole(page, server);
+  await page.goto(`${server.address}/approvals`);
+  await page.getByRole('region', { name: 'Pending approval' }).getByText('LLM-generated').waitFor();
+  await page.getByText('LLM-generated plan').waitFor({ state: 'attached' });
+  await page.getByRole('button', { name: 'Approve' }).click();
+  await page.getByRole('dialog').getByText('LLM-generated').waitFor();
+});

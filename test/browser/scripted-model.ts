@@ -1,0 +1,69 @@
+import { onTestFinished, vi } from 'vitest';
+import { type Script, type ScriptedReply, type ScriptedRequest, startScriptedServer } from '../llm/scripted-server.ts';
+import { type DemoServer, startDemoServer } from './demo-server.ts';
+
+/** HTML and Markdown that the console must show as plain text. */
+export const markup = '<img src="https://evil.example/a"> [fix](https://evil.example/b)';
+
+const triage = {
+  severity: 'high',
+  category: 'application',
+  confidence: 0.8,
+  summary: `The cart pods keep restarting. ${markup}`,
+  likelyCause: 'The cache does not fit in memory.',
+  affectedServices: ['cart'],
+  recommendedActions: ['Compare the cache size with the memory limit.'],
+  likelyFalsePositive: false,
+  sources: ['S1'],
+};
+const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
+const readReason = 'Check the memory limit.';
+
+const buildFinding = (observation: string | undefined) => ({
+  statements: [{ observation, quote: 'memory: 64Mi', text: 'The limit is low.' }],
+  object: cart,
+  cause: 'other',
+  title: 'The cache outgrew the memory limit',
+  confidence: 0.6,
+  actions: [{ id: 'workload.set-resources', container: 'app', memoryLimit: '128Mi' }],
+  resolution: {
+    steps: [`Reduce the cache size. ${markup}`],
+    commands: ['kubectl -n shop top pods'],
+    rollbackSteps: [],
+    estimatedMinutes: 10,
+    risk: 'low',
+    requiresApproval: true,
+  },
+});
+
+/** Recognizes the task by the reply schema, which is part of the system prompt. */
+function explainDemoOutage({ system, messages }: ScriptedRequest): ScriptedReply {
+  const input = messages[0]?.text ?? '';
+  if (system.includes('"likelyFalsePositive"')) return { json: triage };
+  if (system.includes('"rollbackSteps"'))
+    return {
+      json: { reason: 'The limit explains the restarts.', findings: [buildFinding(input.match(/\bo\d+\b/g)?.at(-1))] },
+    };
+  if (system.includes('"next"'))
+    return {
+      json: {
+        reason: readReason,
+        next: input.includes(readReason) ? { tool: 'answer' } : { tool: 'objects', ...cart, filter: null },
+      },
+    };
+  return { json: { statements: [{ text: `The container ran out of memory. ${markup}`, sources: ['S1'] }] } };
+}
+
+/** Starts the demo with a scripted model. The agent runs although the rules explain the outage. */
+export async function startDemoServerWithLlm(script: Script = explainDemoOutage): Promise<DemoServer> {
+  const model = await startScriptedServer(script);
+  onTestFinished(model.close);
+  for (const [name, value] of Object.entries({ ...model.env, LLM_MODEL: 'large', LLM_CHEAP_MODEL: 'small' }))
+    vi.stubEnv(name, value);
+  return startDemoServer({
+    llm: {
+      agent: { belowConfidence: 1, maxSteps: 5, timeLimitSeconds: 240 },
+      prices: { small: { input: 1, output: 5 }, large: { input: 10, output: 50 } },
+    },
+  }).finally(() => vi.unstubAllEnvs());
+}

@@ -1,0 +1,185 @@
+// Runs each provider's official SDK against a scripted HTTP server.
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import * as z from 'zod';
+import { createFileSecrets } from '../../src/adapters/filesystem/secrets.ts';
+import { type LlmConfig, readLlmConfig } from '../../src/adapters/llm/config.ts';
+import { createLlm } from '../../src/adapters/llm/llm.ts';
+import { toJsonSchema } from '../../src/core/llm/structured-output.ts';
+import type { CompletionRequest } from '../../src/core/ports.ts';
+import { createTempDir } from '../cli/run-cli.ts';
+import { type Script, type ScriptedReply, startScriptedServer } from '../llm/scripted-server.ts';
+
+const Reply = z.object({
+  // A property may have the name of a keyword.
+  maximum: z.string().max(20).regex(/^\d+$/),
+  next: z.discriminatedUnion('tool', [z.object({ tool: z.literal('a') }), z.object({ tool: z.literal('b') })]),
+});
+const request: CompletionRequest = {
+  model: 'vendor.model-v1:0',
+  system: 'Be brief.',
+  messages: [
+    { role: 'user', text: 'Why?' },
+    { role: 'assistant', text: 'No idea.' },
+    { role: 'user', text: 'Try again.' },
+  ],
+  schema: toJsonSchema(Reply),
+  temperature: 0.3,
+  maxTokens: 32_000,
+  timeoutSeconds: 100,
+  deadlineSeconds: 900,
+  retry: { attempts: 3, initialDelaySeconds: 1, maxDelaySeconds: 60 },
+  beforeRetry: async () => true,
+};
+const answer = { json: { a: 1 } };
+const answered = { ok: true, text: '{"a":1}', truncated: false, usage: { inputTokens: 100, outputTokens: 20 } };
+
+async function setUp(provider: LlmConfig['provider'], script: Script) {
+  const env = {
+    AWS_REGION: 'us-east-1',
+    AWS_ACCESS_KEY_ID: 'test',
+    AWS_SECRET_ACCESS_KEY: 'test',
+    AWS_PROFILE: undefined,
+  };
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const server = await startScriptedServer(script);
+  onTestFinished(server.close);
+  const delays: number[] = [];
+  const secrets = createFileSecrets(createTempDir());
+  const llm = createLlm(readLlmConfig({ ...server.env, LLM_PROVIDER: provider }), {
+    secrets,
+    wait: async (delay) => void delays.push(delay),
+  });
+  const complete = (overrides: Partial<CompletionRequest> = {}) => llm.complete({ ...request, ...overrides });
+  // Bedrock nests the schema as a string.
+  const readBody = (index: number) => JSON.stringify(server.requests[index]?.body).replaceAll('\\"', '"');
+  return { ...server, complete, delays, secrets, readBody };
+}
+
+describe.each(['openai', 'anthropic', 'bedrock'] as const)('%s', (provider) => {
+  test('sends the conversation and a schema that the provider accepts', async () => {
+    const { complete, requests, readBody } = await setUp(provider, [answer]);
+    expect(await complete()).toEqual(answered);
+    expect(requests).toMatchObject([{ model: request.model, system: request.system, messages: request.messages }]);
+    for (const part of ['"temperature":0.3', ':32000', '"maximum":{', '"anyOf"']) expect(readBody(0)).toContain(part);
+    expect(readBody(0).match(/"additionalProperties":false/g)).toHaveLength(3);
+    expect(readBody(0)).not.toMatch(/oneOf|pattern/);
+    expect(readBody(0).includes('maxLength')).toBe(provider === 'openai');
+  });
+
+  test('reports truncation and missing usage', async () => {
+    const { complete } = await setUp(provider, [{ text: '{"a', truncated: true, usage: null }]);
+    expect(await complete()).toEqual({ ok: true, text: '{"a', truncated: true });
+  });
+
+  test('doubles the delay between retries, with 10% jitter and a maximum', async () => {
+    const { complete, delays } = await setUp(provider, [{ status: 429 }, { status: 429 }, { status: 500 }, answer]);
+    expect(await complete({ retry: { attempts: 4, initialDelaySeconds: 1, maxDelaySeconds: 3 } })).toEqual(answered);
+    for (const [index, expected] of [1000, 2000, 3000].entries())
+      expect(Math.abs(Number(delays[index]) - expected)).toBeLessThanOrEqual(expected / 10);
+  });
+
+  test('waits for Retry-After unless it passes the deadline', async () => {
+    const { complete, delays } = await setUp(
+      provider,
+      ['7', '3600'].map((seconds) => ({ status: 429, headers: { 'retry-after': seconds } })),
+    );
+    expect(await complete()).toMatchObject({
+      failure: { reason: 'throttled', hint: expect.stringContaining('Wait and retry') },
+    });
+    expect(delays).toEqual([7000]);
+  });
+
+  test.each<[string, ScriptedReply, string, number, boolean]>([
+    ['401', { status: 401 }, 'unauthorized', 1, false],
+    ['404', { status: 404 }, 'rejected', 1, false],
+    ['a redirect', { status: 307, headers: { location: '/elsewhere' } }, 'rejected', 1, false],
+    ['503', { status: 503 }, 'unavailable', 3, false],
+    ['504', { status: 504 }, 'unavailable', 3, true],
+    ['a reset connection', { fault: 'reset' }, 'unavailable', 3, true],
+    ['HTML', { raw: '<html>' }, 'rejected', 1, true],
+    ['unrelated JSON', { raw: '{}' }, 'rejected', 1, true],
+    ['an oversized response', { text: 'x'.repeat(3_000_000) }, 'rejected', 1, true],
+  ])('classifies %s', async (_name, reply, reason, attempts, mayBeBilled) => {
+    const { complete, requests } = await setUp(provider, [reply]);
+    expect(await complete()).toMatchObject({ failure: { reason }, mayBeBilled });
+    expect(requests).toHaveLength(attempts);
+  });
+
+  test.each(['hang', 'stall'] as const)('times out and retries after a %s', async (fault) => {
+    const { complete, delays } = await setUp(provider, [{ fault }]);
+    expect(await complete({ timeoutSeconds: 0.1 })).toMatchObject({
+      failure: { reason: 'timeout' },
+      mayBeBilled: true,
+    });
+    expect(delays).toHaveLength(2);
+  });
+
+  test('a refused connection is not billed', async () => {
+    const { complete, close } = await setUp(provider, []);
+    await close();
+    expect(await complete()).toMatchObject({ failure: { reason: 'unavailable' }, mayBeBilled: false });
+  });
+
+  test('drops features that the model rejects', async () => {
+    const rejections = ['`temperature` is deprecated for this model', 'Schema is too complex'];
+    const { complete, readBody } = await setUp(provider, [
+      ...rejections.map((message) => ({ status: 400, message })),
+      answer,
+    ]);
+    expect(await complete()).toEqual(answered);
+    expect(readBody(2)).not.toMatch(/temperature|json_schema/);
+  });
+});
+
+test.each(['openai', 'anthropic'] as const)(
+  '%s uses only the current key and keeps it out of errors',
+  async (provider) => {
+    for (const name of ['OPENAI_API_KEY', 'ANTHROPIC_API_KEY', 'ANTHROPIC_AUTH_TOKEN']) vi.stubEnv(name, 'unrelated');
+    const { complete, secrets, requests } = await setUp(provider, ({ headers }) => ({
+      status: 401,
+      message: JSON.stringify(headers),
+    }));
+    await complete();
+    for (const key of ['first-value', 'second-value']) {
+      await secrets.put('llm-api-key', `${key}\n`);
+      expect(JSON.stringify(await complete())).not.toContain(key);
+      expect(JSON.stringify(requests.at(-1)?.headers)).toContain(`${key}"`);
+    }
+    expect(JSON.stringify(requests)).not.toContain('unrelated');
+  },
+);
+
+test('OpenAI reasoning models receive max_completion_tokens', async () => {
+  const message = "Unsupported parameter: 'max_tokens'. Use 'max_completion_tokens' instead.";
+  const { complete, requests } = await setUp('openai', ({ body }) =>
+    'max_tokens' in body ? { status: 400, message } : answer,
+  );
+  expect(await complete()).toEqual(answered);
+  expect(requests[1]?.body.max_completion_tokens).toBe(request.maxTokens);
+});
+
+test('OpenAI gets a strict schema, and the same schema as a hint if it rejects that', async () => {
+  const message = "Invalid schema for response_format 'reply': 'maxLength' is not permitted.";
+  const { complete, readBody } = await setUp('openai', [{ status: 400, message }, answer]);
+  expect(await complete()).toEqual(answered);
+  expect(readBody(0)).toContain('"strict":true');
+  expect(readBody(1)).toBe(readBody(0).replace('"strict":true,', ''));
+});
+
+test('Amazon Nova answers through a forced tool call', async () => {
+  const { complete, requests } = await setUp('bedrock', [answer]);
+  expect(await complete({ model: 'us.amazon.nova-lite-v1:0' })).toEqual(answered);
+  expect(requests).toMatchObject([{ body: { toolConfig: { toolChoice: { tool: { name: 'reply' } } } } }]);
+  expect(requests[0]?.body).not.toHaveProperty('outputConfig');
+});
+
+test.each([
+  [{ LLM_MODEL: 'm' }, /needs LLM_BASE_URL or LLM_PROVIDER/],
+  [{ LLM_BASE_URL: 'http://llm/v1' }, /LLM_MODEL: is required/],
+  [{ LLM_MODEL: 'm', LLM_BASE_URL: 'localhost:11434' }, /http or https URL/],
+  [{ LLM_MODEL: 'm', LLM_BASE_URL: 'https://a:b@llm/v1' }, /must not contain credentials/],
+  [{ LLM_MODEL: 'm', LLM_PROVIDER: 'claude' }, /LLM_PROVIDER.*anthropic/],
+])('rejects the configuration %j', (env, message) => {
+  expect(() => readLlmConfig(env)).toThrow(message);
+});

@@ -1,0 +1,46 @@
+// The script behind the emulator's Bedrock. It exercises the protocol and the wiring, not the quality of answers.
+import { crc32 } from 'node:zlib';
+import { splitWords } from '../../../src/contracts/knowledge/text.ts';
+import type { ToolCall } from '../../../src/contracts/llm/investigation.ts';
+import type { ScriptedReply, ScriptedRequest } from '../../llm/scripted-server.ts';
+
+/** A chat request that contains this text is denied, as in an account without model access. */
+export const denialMarker = 'bedrock-denied';
+
+/** Answers embedding requests, and each LLM task according to the schema in its system prompt. */
+export function answerModelRequest({ path, body, system, messages }: ScriptedRequest): ScriptedReply {
+  if (path.endsWith('/embeddings'))
+    return { raw: JSON.stringify({ data: [{ embedding: embed(String(body.input)) }] }) };
+  const input = messages[0]?.text ?? '';
+  if (input.includes(denialMarker)) return { status: 403 };
+  if (system.includes('"likelyFalsePositive":')) return { json: triage };
+  if (system.includes('"findings":')) return { json: { reason: 'No cause found.', findings: [] } };
+  if (system.includes('"next":')) {
+    const { history } = JSON.parse(input) as { history: unknown[] };
+    return { json: { reason: 'Scripted step.', next: toolCalls[history.length] ?? { tool: 'answer' } } };
+  }
+  return { json: { statements: [{ text: 'Scripted statement.', sources: ['S1'] }] } };
+}
+
+const triage = {
+  severity: 'high',
+  category: 'application',
+  confidence: 0.5,
+  summary: 'Scripted summary.',
+  likelyCause: 'Scripted cause.',
+  affectedServices: [],
+  recommendedActions: [],
+  likelyFalsePositive: false,
+  sources: ['S1'],
+};
+
+const toolCalls: ToolCall[] = [
+  { tool: 'objects', kind: 'Service', namespace: null, name: null, filter: null },
+  { tool: 'knowledge', query: 'ledger memory limit' },
+];
+
+/** Hashes words into a vector, so that texts with the same words are similar. */
+function embed(text: string): number[] {
+  const buckets = new Set(splitWords(text).map((word) => crc32(word) % 512));
+  return Array.from({ length: 512 }, (_, index) => Number(buckets.has(index)));
+}
