@@ -7,7 +7,7 @@ test.each([
   ['a fixed temporary path', /(?<![\w.$}~-])\/t[m]p\/[\w-]+/],
   [
     'a package registry host',
-    /registry\.(?:npmj[s]|yarnpk[g])|proxy\.golan[g]\.org|artifactor[y]|\bpypi\.or[g]|"resolve[d]": "http/i,
+    /registry\.(?:npmj[s]|yarnpk[g])|proxy\.golan[g]\.org|maven\.apach[e]\.org|artifactor[y]|\bpypi\.or[g]|"resolve[d]": "http/i,
   ],
   ['a marker for unfinished work', /\b(?:T[O]DO|F[I]XME|X[X]X|HAC[K])\b/],
 ])('no file contains %s', (_description, pattern) => {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { withFileLock } from '../file-lock.js';
 
 const version = '3.5.0';
-const pluginUrl = `https://repo.maven.apache.org/maven2/org/opensearch/plugin/opensearch-knn/${version}.0/opensearch-knn-${version}.0.zip`;
+const pluginArtifact = `org.opensearch.plugin:opensearch-knn:${version}.0:zip`;
 
 /** The location of OpenSearch, relative to the installation. */
 export const openSearchHome = join('libexec', 'opensearch');
@@ -31,9 +31,9 @@ export function ensureOpenSearch(): string {
     run('micromamba', ['create', '-qy', '-p', prefix, '--override-channels', '-c', 'conda-forge', ...packages], cache);
     // The conda package has no plugins.
     const plugin = join(prefix, openSearchHome, 'plugins', 'opensearch-knn');
-    const archive = join(prefix, 'opensearch-knn.zip');
+    const archive = join(prefix, `opensearch-knn-${version}.0.zip`);
     mkdirSync(plugin, { recursive: true });
-    run('curl', ['-fsSL', '--retry', '3', '-o', archive, pluginUrl], cache);
+    run('mvn', ['-q', '-B', 'dependency:copy', `-Dartifact=${pluginArtifact}`, `-DoutputDirectory=${prefix}`], cache);
     run(join(prefix, javaHome, 'bin', 'jar'), ['xf', archive], plugin);
     writeFileSync(marker, '');
     return prefix;
@@ -45,7 +45,7 @@ function run(command: string, args: readonly string[], cwd: string): void {
   if (status === 0) return;
   const output = `${error?.message ?? ''}${stdout ?? ''}${stderr ?? ''}`.trim();
   throw new Error(
-    `${command} ${args.join(' ')} failed. Installing OpenSearch requires micromamba and curl:\n${output}`,
+    `${command} ${args.join(' ')} failed. Installing OpenSearch requires micromamba and Maven:\n${output}`,
   );
 }
 
