@@ -56,7 +56,7 @@ export function formatEvent(entry: AuditEntry, proposal: Proposal | undefined, c
       return formatLine('approval request expired: the plan will not run');
     case 'execution_finished':
     case 'execution_stopped':
-      return formatLine(`run: ${detail.verdict}: ${detail.message}`);
+      return formatLine(`execution ${detail.verdict}: ${detail.message}`);
     case 'verification_completed':
       return formatLine(`${detail.message}`);
     case 'rolled_back':
