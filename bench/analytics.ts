@@ -1,12 +1,12 @@
 import { openDatabase } from '../src/adapters/sqlite/database.ts';
 import { createSqliteStore } from '../src/adapters/sqlite/store.ts';
-import { readPatterns } from '../src/core/analytics/patterns.ts';
+import { readPatterns } from '../src/core/learning/analytics/patterns.ts';
 import { readMetrics } from '../src/core/learning/metrics.ts';
 import { buildTotalsWrites } from '../src/core/learning/totals.ts';
 import type { Store } from '../src/core/ports.ts';
 import { keys } from '../src/core/store/keys.ts';
 import { createItem, schemas } from '../src/core/store/schemas.ts';
-import { buildRandomHistory, now } from '../test/core/analytics/episodes.ts';
+import { buildRandomHistory, now } from '../test/core/learning/analytics/episodes.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 
 const runs = 41;

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Diagnosis } from '../src/contracts/diagnosis/diagnosis.ts';
-import { diagnose } from '../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../src/core/diagnosis/diagnose.ts';
 import { collectOfflineState, diagnoseOffline, takeSnapshot } from '../src/runtime/local/offline-diagnosis.ts';
 import { type ControlPlane, createKubeClient, type KubeClient, pollUntil } from '../tools/k8s/kube.ts';
 import { brokenDeployments, podCount, withLargeCluster } from './support/large-cluster.ts';

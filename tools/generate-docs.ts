@@ -14,11 +14,11 @@ import { metricCatalog, metricPrefix } from '../src/contracts/deployment/metrics
 import { routeWiring, stepWiring } from '../src/contracts/deployment/wiring.ts';
 import { buildOpenApiDocument } from '../src/contracts/openapi/document.ts';
 import { buildRunbookJsonSchema } from '../src/contracts/runbooks/definition.ts';
-import { workloadKinds } from '../src/core/diagnosis/model/workloads/kinds.ts';
+import { actions } from '../src/core/actions/registry.ts';
+import { listCausesFixedBy } from '../src/core/causes/derivations/registry.ts';
 import { buildTicketJsonSchema } from '../src/core/knowledge/formats/tickets.ts';
-import { actions } from '../src/core/planning/actions/registry.ts';
+import { workloadKinds } from '../src/core/model/workloads/kinds.ts';
 import { listKnownCauses } from '../src/core/planning/cause-catalog.ts';
-import { listCausesFixedBy } from '../src/core/planning/derivations/registry.ts';
 import { renderChartRules } from './chart-rules.ts';
 
 const root = dirname(import.meta.dirname);

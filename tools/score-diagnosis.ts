@@ -8,8 +8,8 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import * as z from 'zod';
 import { MendgateError } from '../src/contracts/common/errors.ts';
 import { ClusterStateRecord } from '../src/contracts/diagnosis/cluster-state.ts';
-import { analyzers } from '../src/core/diagnosis/analyzers/registry.ts';
-import { diagnose } from '../src/core/diagnosis/engine/diagnose.ts';
+import { analyzers } from '../src/core/causes/registry.ts';
+import { diagnose } from '../src/core/diagnosis/diagnose.ts';
 import {
   diagnoseIncident,
   formatTarget,
@@ -25,7 +25,7 @@ import { type DegradedScore, scoreDegraded, summarizeDegraded } from './incident
 const options = new Command('score-diagnosis.ts')
   .option('--verbose', 'list every incident in the development set', false)
   .addOption(
-    new Option('--write', 'write the precision of each cause to src/core/diagnosis/engine/precision.json').implies({
+    new Option('--write', 'write the precision of each cause to src/core/diagnosis/precision.json').implies({
       degraded: true,
     }),
   )
@@ -185,10 +185,7 @@ function writePrecision(): void {
     .filter(([cause]) => known.has(cause))
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([cause, { right: correct, of: total }]) => `  "${cause}": { "correct": ${correct}, "total": ${total} }`);
-  writeFileSync(
-    join(import.meta.dirname, '..', 'src/core/diagnosis/engine/precision.json'),
-    `{\n${lines.join(',\n')}\n}\n`,
-  );
+  writeFileSync(join(import.meta.dirname, '..', 'src/core/diagnosis/precision.json'), `{\n${lines.join(',\n')}\n}\n`);
 }
 
 function scoreFullStateIncidents(): { cause: string; right: boolean }[] {

@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { getApiPath } from '../../src/adapters/kubernetes/api-paths.ts';
 import { defaultLimits } from '../../src/adapters/kubernetes/connection.ts';
 import { type Kind, kinds } from '../../src/contracts/kubernetes/core.ts';
-import { analyzers } from '../../src/core/diagnosis/analyzers/registry.ts';
-import { verificationKinds, workloadKinds } from '../../src/core/diagnosis/model/workloads/kinds.ts';
+import { analyzers } from '../../src/core/causes/registry.ts';
+import { verificationKinds, workloadKinds } from '../../src/core/model/workloads/kinds.ts';
 
 /** The kinds that evidence collection lists. */
 export const listedKinds: readonly Kind[] = [

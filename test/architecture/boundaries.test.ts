@@ -5,39 +5,33 @@ import { listFiles, listImports, readText } from './source-files.ts';
 
 /** The features of the core. Each may import only those before it, so they cannot form a cycle. */
 const coreFeatures = [
-  'expressions',
+  'common',
   'store',
-  'audit',
-  'tenancy',
-  'auth',
-  'connections',
+  'access',
+  'command-guard',
   'policy',
   'knowledge',
   'alerts',
-  'triage',
-  'diagnosis/model',
-  'diagnosis/analyzers',
-  'diagnosis/aws',
-  'diagnosis/engine',
+  'model',
+  'actions',
+  'causes',
+  'diagnosis',
   'planning',
   'gitops',
   'runbooks',
   'llm',
   'probes',
-  'services',
   'approvals',
-  'policy-review',
-  'notifications',
   'execution',
   'learning',
-  'analytics',
   'incidents',
+  'notifications',
+  'proposals',
   'drafting',
-  'submissions',
-  'event-stream',
 ].map((name) => `src/core/${name}/`);
 
 const contracts = 'src/contracts/';
+const common = 'src/core/common/';
 const ports = [contracts, 'src/core/ports.ts'];
 
 /** For each module, the path prefixes that it may import besides its own files. `*` is one folder name. */
@@ -45,9 +39,10 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   [contracts]: [],
   'src/core/ports.ts': [contracts],
   ...Object.fromEntries(coreFeatures.map((feature, index) => [feature, [...ports, ...coreFeatures.slice(0, index)]])),
-  // Analysis is a pure function of the collected cluster state.
-  'src/core/diagnosis/model/': [contracts, 'src/core/policy/'],
-  'src/core/diagnosis/analyzers/': [contracts, 'src/core/policy/', 'src/core/diagnosis/model/'],
+  // Causes and their fixes are pure functions of the collected cluster state.
+  'src/core/model/': [contracts, common, 'src/core/alerts/labels.ts'],
+  'src/core/actions/': [contracts, common, 'src/core/model/'],
+  'src/core/causes/': [contracts, common, 'src/core/model/', 'src/core/actions/'],
   'src/core/steps/': [...ports, ...coreFeatures],
   'src/core/routes/': [...ports, ...coreFeatures],
   'src/asl/': [],
@@ -113,8 +108,8 @@ test.each([
   ['src/contracts/a.ts', "await import('node:crypto');"],
   ['src/core/store/a.ts', "import '../incidents/b.ts';"],
   ['src/core/store/a.ts', "import 'node:fs';"],
-  ['src/core/diagnosis/model/a.ts', "import '../analyzers/b.ts';"],
-  ['src/core/diagnosis/analyzers/a.ts', "import '../../ports.ts';"],
+  ['src/core/model/a.ts', "import '../causes/b.ts';"],
+  ['src/core/causes/a.ts', "import '../ports.ts';"],
   ['src/core/steps/a.ts', "import '../../adapters/sqlite/b.ts';"],
   ['src/adapters/sqlite/a.ts', "import '../dynamodb/b.ts';"],
   ['src/runtime/aws/a.ts', "import '../local/b.ts';"],

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { apiDocsPathPattern, buildConsoleHeaders, isConsolePath } from '../../src/contracts/deployment/console.ts';
-import { addUser } from '../../src/core/auth/users.ts';
+import { addUser } from '../../src/core/access/auth/users.ts';
 import { keys } from '../../src/core/store/keys.ts';
 import { root } from '../architecture/source-files.ts';
 import { startFakeGateway } from '../functions/fake-gateway.ts';

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { UserView } from '../../src/contracts/api/users.ts';
 import { Problem } from '../../src/contracts/common/errors.ts';
 import { type AuditEntry, tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
-import { acceptInvitation } from '../../src/core/auth/invitations.ts';
+import { acceptInvitation } from '../../src/core/access/auth/invitations.ts';
 import type { Store } from '../../src/core/ports.ts';
 import { currentUserHandlers, userHandlers } from '../../src/core/routes/users.ts';
 import { incidentPartition, keys, prefixes } from '../../src/core/store/keys.ts';

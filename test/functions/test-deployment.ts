@@ -11,7 +11,7 @@ import { createSqliteObjectStore } from '../../src/adapters/sqlite/object-store.
 import type { Webhook } from '../../src/contracts/alerts/webhook.ts';
 import type { Role } from '../../src/contracts/auth/user.ts';
 import type { PortName } from '../../src/contracts/deployment/wiring.ts';
-import { buildOwnerWrites } from '../../src/core/auth/owners.ts';
+import { buildOwnerWrites } from '../../src/core/access/auth/owners.ts';
 import type { EmailMessage, Item, Key, SnsVerifier, WebSocketGateway, Workflows } from '../../src/core/ports.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../../src/core/store/keys.ts';
 import { createItem, schemas } from '../../src/core/store/schemas.ts';

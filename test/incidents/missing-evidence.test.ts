@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { formatDiagnosis } from '../../src/cli/output/diagnosis.ts';
 import { MendgateError } from '../../src/contracts/common/errors.ts';
 import type { ClusterStateRecord } from '../../src/contracts/diagnosis/cluster-state.ts';
-import { collectClusterState } from '../../src/core/diagnosis/engine/collect/collect.ts';
-import { diagnose } from '../../src/core/diagnosis/engine/diagnose.ts';
+import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
+import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import {
   collectOfflineState,
   diagnoseOffline,

@@ -5,8 +5,8 @@ import * as z from 'zod';
 import { ClusterStateRecord } from '../../src/contracts/diagnosis/cluster-state.ts';
 import { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { causeFactSchemas } from '../../src/contracts/diagnosis/facts.ts';
-import { diagnose } from '../../src/core/diagnosis/engine/diagnose.ts';
-import type { Scope } from '../../src/core/diagnosis/engine/scope.ts';
+import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
+import type { Scope } from '../../src/core/diagnosis/scope.ts';
 
 /**
  * Replays the incidents that store a full `cluster-state.json`. `answer.json` is the expected diagnosis, and

@@ -5,7 +5,7 @@ import type { Episode } from '../../src/contracts/learning/episode.ts';
 import { formatApprovalName } from '../../src/core/approvals/requests.ts';
 import { buildEpisodeWrites } from '../../src/core/learning/memory.ts';
 import { mendgate } from '../cli/run-cli.ts';
-import { buildEpisode, now } from '../core/analytics/episodes.ts';
+import { buildEpisode, now } from '../core/learning/analytics/episodes.ts';
 import { expectProblem, startTestServer } from './support/http.ts';
 import { findEndedIncident, tenant, tokenFor } from './support/test-server.ts';
 

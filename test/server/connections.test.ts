@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
-import { deleteCredential, putConnection } from '../../src/core/connections/connections.ts';
+import { deleteCredential, putConnection } from '../../src/core/access/connections/connections.ts';
 import { targetPartition } from '../../src/core/store/keys.ts';
 import { serve } from '../connectors/helpers.ts';
 import { expectProblem, startTestServer } from './support/http.ts';

@@ -29,7 +29,7 @@ const mutants: Mutant[] = [
   },
   {
     name: 'a retry does not check whether the patch was applied',
-    file: 'src/core/planning/patch.ts',
+    file: 'src/core/actions/patch.ts',
     from: 'export function isPatchApplied(',
     to: 'export function isPatchApplied() { return false; }\nfunction _isPatchApplied(',
     simulation: { ...successfulFix, lastStep: 'applied' },

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import type { ClusterStateRecord } from '../../src/contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
-import { getAnalyzer } from '../../src/core/diagnosis/analyzers/registry.ts';
-import { collectClusterState } from '../../src/core/diagnosis/engine/collect/collect.ts';
-import { diagnose } from '../../src/core/diagnosis/engine/diagnose.ts';
+import { getAnalyzer } from '../../src/core/causes/registry.ts';
+import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
+import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import { type IncidentReplay, loadIncident } from './replay.ts';
 import type { ExpectedFinding } from './schemas.ts';
 

@@ -2,8 +2,8 @@ import { createKubernetesClusters } from '../../src/adapters/kubernetes/clusters
 import { toInstant } from '../../src/contracts/common/time.ts';
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../src/contracts/kubernetes/core.ts';
-import { collectClusterState } from '../../src/core/diagnosis/engine/collect/collect.ts';
-import { diagnose } from '../../src/core/diagnosis/engine/diagnose.ts';
+import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
+import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import type { Cluster } from '../../src/core/ports.ts';
 import { belongsToInstance } from './recorder/dump.ts';
 import type { RecordingEnvironment } from './recorder/environment.ts';

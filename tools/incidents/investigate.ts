@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { readDefaultConfig } from '../../src/adapters/filesystem/default-config.ts';
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
-import { diagnose } from '../../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import { needsInvestigation } from '../../src/core/llm/investigation/findings.ts';
 import { investigateOffline, type OfflineInvestigation } from '../../src/runtime/local/offline-investigation.ts';
 import { collectIncident, incidentsFolder } from './dataset.ts';

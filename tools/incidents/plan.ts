@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { readDefaultConfig } from '../../src/adapters/filesystem/default-config.ts';
-import { diagnose } from '../../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import { suggestRemediations, toPlanningFields } from '../../src/core/planning/suggestions.ts';
 import { buildOfflinePlans, type OfflinePlans } from '../../src/runtime/local/offline-plans.ts';
 import { collectIncident } from './dataset.ts';

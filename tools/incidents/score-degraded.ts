@@ -1,6 +1,6 @@
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { type KubeObject, Pod } from '../../src/contracts/kubernetes/core.ts';
-import { diagnose } from '../../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import { collectIncident, incidentsFolder } from './dataset.ts';
 import { type Degradation, degradations } from './degradations.ts';
 import { createReplay, type Recording, readRecording } from './replay.ts';

@@ -1,7 +1,7 @@
 import type { Risk } from '../remediation/plan.ts';
 
 /**
- * Every action that an analyzer can recommend, with its default risk. Those implemented in `core/planning/actions` are
+ * Every action that an analyzer can recommend, with its default risk. Those implemented in `core/actions` are
  * executable; the rest are manual.
  *
  * Risk increases with blast radius: one pod, one workload, a shared object, then data and security.

@@ -4,9 +4,9 @@ import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { SnsMessage } from '../../contracts/alerts/sns.ts';
 import type { Webhook } from '../../contracts/alerts/webhook.ts';
 import { toMillis } from '../../contracts/common/time.ts';
+import { parseUntrustedJson } from '../common/parse-json.ts';
 import type { Ports } from '../ports.ts';
 import { alertLimits } from './normalize.ts';
-import { parseUntrustedJson } from './parse-json.ts';
 import { hasValidSignature } from './signatures.ts';
 
 /**

@@ -2,12 +2,12 @@ import { type Alert, type DeliverySource, ParsedDelivery } from '../../contracts
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
-import { compileMapping } from '../auth/webhooks.ts';
-import { redactJson, redactText } from '../policy/redaction.ts';
+import { compileMapping } from '../access/auth/webhooks.ts';
+import { parseUntrustedJson } from '../common/parse-json.ts';
+import { redactJson, redactText } from '../common/redaction.ts';
 import { deriveDeliveryId } from './fingerprint.ts';
 import { alertLimits } from './normalize.ts';
 import { convertFormToJson } from './parse-form.ts';
-import { parseUntrustedJson } from './parse-json.ts';
 import { sourceParsers } from './sources/registry.ts';
 
 /**

@@ -5,7 +5,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../contracts/common/time.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 import type { Ports, Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { keys, prefixes, silencePartition } from '../store/keys.ts';

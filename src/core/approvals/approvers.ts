@@ -2,11 +2,11 @@ import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import { listSubmitters } from '../../contracts/remediation/submission.ts';
+import { coversPlan } from '../access/tenancy/plans.ts';
 import type { Attribution, Store } from '../ports.ts';
 import { indexes, keys } from '../store/keys.ts';
 import { iterateIndex, loadItem } from '../store/read.ts';
 import { parseItem, type Stored, schemas } from '../store/schemas.ts';
-import { coversPlan } from '../tenancy/plans.ts';
 import { deriveApprovalId } from './requests.ts';
 
 /** Whether the user has a role that can approve or reject plans. */

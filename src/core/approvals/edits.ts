@@ -3,10 +3,10 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
-import { isJsonEqual } from '../planning/actions/json.ts';
-import { findAction } from '../planning/actions/registry.ts';
-import { repeatChange } from '../planning/actions/workloads/repeat-change.ts';
-import { redactJson } from '../policy/redaction.ts';
+import { findAction } from '../actions/registry.ts';
+import { repeatChange } from '../actions/workloads/repeat-change.ts';
+import { isJsonEqual } from '../common/json.ts';
+import { redactJson } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';
 import { resolveParameters } from '../runbooks/parameters.ts';
 import { loadActiveVersion } from '../runbooks/store.ts';

@@ -1,7 +1,7 @@
 import type { ApprovalDetails, ApprovalSummary } from '../../contracts/api/approvals.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { type ApprovalRequest, ApprovalStatus, type Proposal } from '../../contracts/remediation/remediation.ts';
-import { redactStep } from '../policy/redaction.ts';
+import { redactStep } from '../common/redaction.ts';
 import { formatApprovalName } from './requests.ts';
 
 /** Requests with these statuses do not count toward `all_approved` or `any_rejected`. */

@@ -3,8 +3,8 @@ import { normalizeLine, sanitizeText, truncateText } from '../../contracts/commo
 import type { Chunk } from '../../contracts/knowledge/document.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
-import type { CommandGuard } from '../policy/guard/guard.ts';
-import { redactJson, redactText } from '../policy/redaction.ts';
+import type { CommandGuard } from '../command-guard/guard.ts';
+import { redactJson, redactText } from '../common/redaction.ts';
 import { type Instruction, isSql } from './instructions.ts';
 
 /** A runbook without its name, title and match conditions. */

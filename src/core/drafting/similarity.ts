@@ -5,7 +5,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getQueryTerms, splitCamelCase, splitWords } from '../../contracts/knowledge/text.ts';
 import type { Runbook } from '../../contracts/runbooks/runbook.ts';
 import { matchesWildcard } from '../alerts/suppression.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 import type { Embedder } from '../ports.ts';
 
 type Subject = Pick<Incident, 'title'>;

@@ -1,9 +1,9 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
+import { findForeignTarget } from '../access/tenancy/plans.ts';
+import { redactJson } from '../common/redaction.ts';
 import { explainDenial } from '../planning/permissions.ts';
-import { redactJson } from '../policy/redaction.ts';
-import { findForeignTarget } from '../tenancy/plans.ts';
 import { type DryRunContext, isResultUnknown, type StepDryRun } from './executors/executor.ts';
 import { getExecutor } from './executors/registry.ts';
 

@@ -5,7 +5,7 @@ import type { OperationRecord, Proposal } from '../../contracts/remediation/reme
 import type { PlanStep, StepOutput } from '../../contracts/remediation/step.ts';
 import { getPullRequestUrl } from '../../contracts/remediation/step.ts';
 import { getExecutionAttribution } from '../approvals/approvers.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';

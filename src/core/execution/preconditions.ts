@@ -1,7 +1,7 @@
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import type { RevalidationResult } from '../diagnosis/engine/revalidate.ts';
+import type { RevalidationResult } from '../diagnosis/revalidate.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 
 /** The result of the final checks before execution. */

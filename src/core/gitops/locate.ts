@@ -3,7 +3,7 @@ import { Json } from '../../contracts/common/json.ts';
 import type { Repository } from '../../contracts/gitops/repository.ts';
 import type { GitOpsKind, SourceChange, SourceEdit } from '../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import { findResourceManager } from '../planning/actions/resource-manager.ts';
+import { findResourceManager } from '../actions/resource-manager.ts';
 import { formatFieldPath, isRecord, readField } from '../planning/source-changes.ts';
 import type { Cluster } from '../ports.ts';
 import { cannotEdit, resolvePath } from './sources/checkout.ts';

@@ -2,7 +2,7 @@ import { errorCodes, MendgateError, toMendgateError } from '../../contracts/comm
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { PlannedPullRequest } from '../../contracts/gitops/source.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 import type { GitRepository, PullRequest } from '../ports.ts';
 import { requireHead } from './plan-pull-requests.ts';
 import { createCheckout, type FileEdit } from './sources/checkout.ts';

@@ -4,7 +4,7 @@ import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { requireApprover } from '../approvals/approvers.ts';
 import { getApprovalRequest } from '../approvals/requests.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 import type { Ports } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { checkUnchanged, schemas, updateItem } from '../store/schemas.ts';

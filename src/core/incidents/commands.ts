@@ -6,7 +6,7 @@ import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { BandOverride, Incident, TriageCorrection } from '../../contracts/incidents/incident.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
 import { canApprove } from '../approvals/approvers.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';
 import { hashJson } from '../store/hash.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';

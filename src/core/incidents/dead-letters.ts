@@ -2,7 +2,7 @@ import { utf8ToBytes } from '@noble/hashes/utils.js';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { CorrelationKey, DeadLetter } from '../../contracts/store/items.ts';
 import { deriveIncidentId, type IngestResult, type QueuedDelivery } from '../alerts/incoming.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 import type { Ports } from '../ports.ts';
 import { buildSystemEntry, commitWithDynamicScope } from '../store/commit.ts';
 import { sha256Hex } from '../store/hash.ts';

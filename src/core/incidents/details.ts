@@ -1,7 +1,7 @@
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { redactStep } from '../common/redaction.ts';
 import { loadEpisodes } from '../learning/memory.ts';
-import { redactStep } from '../policy/redaction.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';

@@ -11,11 +11,11 @@ import type {
 } from '../../contracts/diagnosis/diagnosis.ts';
 import { isHealthyResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { findCandidates } from '../diagnosis/engine/candidates.ts';
-import { loadClusterState } from '../diagnosis/engine/collect/load.ts';
-import { diagnose } from '../diagnosis/engine/diagnose.ts';
-import { createClusterState } from '../diagnosis/model/cluster-state/cluster-state.ts';
-import { toTargetKey } from '../diagnosis/model/format.ts';
+import { findCandidates } from '../diagnosis/candidates.ts';
+import { loadClusterState } from '../diagnosis/collect/load.ts';
+import { diagnose } from '../diagnosis/diagnose.ts';
+import { createClusterState } from '../model/cluster-state/cluster-state.ts';
+import { toTargetKey } from '../model/format.ts';
 import type { ObjectStore } from '../ports.ts';
 import { type Inventory, locateSubject, type Subject } from './subjects.ts';
 

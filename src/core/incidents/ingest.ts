@@ -2,6 +2,7 @@ import type { Alert } from '../../contracts/alerts/alert.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { findOwningProject } from '../../contracts/tenancy/project.ts';
+import { listProjects } from '../access/tenancy/projects.ts';
 import { getCorrelationScope } from '../alerts/clusters.ts';
 import {
   type AlertChange,
@@ -28,7 +29,6 @@ import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { queueReconciliation } from '../store/outbox.ts';
 import { createItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
-import { listProjects } from '../tenancy/projects.ts';
 import { raiseSeverity } from './merge.ts';
 import { queueInvestigation } from './transitions.ts';
 

@@ -1,10 +1,10 @@
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { loadTenants } from '../access/tenancy/tenants.ts';
 import type { Ports, Store, Write } from '../ports.ts';
 import { incidentPartition, indexes, keys, llmPartition, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { deleteItem, parseItem, schemas, upsertItem } from '../store/schemas.ts';
-import { loadTenants } from '../tenancy/tenants.ts';
 
 type RetentionPorts = Pick<Ports, 'clock' | 'store' | 'settings' | 'objects'>;
 

@@ -5,7 +5,7 @@ import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFiringAlerts, isUnresolved } from '../alerts/incoming.ts';
-import { toTargetKey } from '../diagnosis/model/format.ts';
+import { toTargetKey } from '../model/format.ts';
 import type { Store, Write } from '../ports.ts';
 import { hashJson } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';

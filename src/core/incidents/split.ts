@@ -1,7 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { toTargetKey } from '../diagnosis/model/format.ts';
+import { toTargetKey } from '../model/format.ts';
 import type { Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';

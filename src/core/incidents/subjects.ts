@@ -3,15 +3,15 @@ import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import { generatedNameOwners, isGeneratedFor } from '../alerts/load-balancers.ts';
 import { inferWorkloadName } from '../alerts/workload-names.ts';
-import { asRecord, parseNodes, parsePods, parseServices } from '../diagnosis/model/cluster-state/parse.ts';
-import { toObjectKey, toTargetKey } from '../diagnosis/model/format.ts';
-import { getRouteBackends } from '../diagnosis/model/network/routes.ts';
-import { listBackendWorkloads } from '../diagnosis/model/network/services.ts';
-import { getPodOwner } from '../diagnosis/model/nodes/node-pods.ts';
-import { findCondition } from '../diagnosis/model/pods/pod-state.ts';
-import type { ClusterState } from '../diagnosis/model/types.ts';
-import { matchesLabelSelector } from '../diagnosis/model/workloads/label-selector.ts';
-import { getWorkloadView, type WorkloadView } from '../diagnosis/model/workloads/workload-view.ts';
+import { asRecord, parseNodes, parsePods, parseServices } from '../model/cluster-state/parse.ts';
+import { toObjectKey, toTargetKey } from '../model/format.ts';
+import { getRouteBackends } from '../model/network/routes.ts';
+import { listBackendWorkloads } from '../model/network/services.ts';
+import { getPodOwner } from '../model/nodes/node-pods.ts';
+import { findCondition } from '../model/pods/pod-state.ts';
+import type { ClusterState } from '../model/types.ts';
+import { matchesLabelSelector } from '../model/workloads/label-selector.ts';
+import { getWorkloadView, type WorkloadView } from '../model/workloads/workload-view.ts';
 
 type Explanation = Pick<Finding, 'object' | 'affected' | 'evidence'>;
 

@@ -5,10 +5,10 @@ import type { Dataset, Episode, Fix, Problem } from '../../contracts/learning/ep
 import { getOrigin, type Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { type FieldChange, isIrreversible, type PatchStep } from '../../contracts/remediation/step.ts';
-import type { ClusterState } from '../diagnosis/model/types.ts';
-import { findTarget } from '../planning/actions/edit.ts';
-import { hasFieldValue, repeatChange } from '../planning/actions/workloads/repeat-change.ts';
-import { redactJson, redactText } from '../policy/redaction.ts';
+import { findTarget } from '../actions/edit.ts';
+import { hasFieldValue, repeatChange } from '../actions/workloads/repeat-change.ts';
+import { redactJson, redactText } from '../common/redaction.ts';
+import type { ClusterState } from '../model/types.ts';
 import { hashJson } from '../store/hash.ts';
 
 /** Returns the history that an incident may draw on. AWS resources are real, whichever webhook reported them. */

@@ -6,10 +6,10 @@ import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
-import { revalidatePrecondition } from '../diagnosis/engine/revalidate.ts';
-import { createClusterState } from '../diagnosis/model/cluster-state/cluster-state.ts';
-import { diffFields, findTarget } from '../planning/actions/edit.ts';
-import { repeatChange } from '../planning/actions/workloads/repeat-change.ts';
+import { diffFields, findTarget } from '../actions/edit.ts';
+import { repeatChange } from '../actions/workloads/repeat-change.ts';
+import { revalidatePrecondition } from '../diagnosis/revalidate.ts';
+import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { deriveId } from '../store/hash.ts';
 import { hashChanges, toProblem, toStoredFix } from './fixes.ts';
 

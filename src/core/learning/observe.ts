@@ -11,8 +11,8 @@ import type {
   Remediation,
   Verification,
 } from '../../contracts/remediation/remediation.ts';
-import { formatBytes, formatMillicores } from '../diagnosis/model/format.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
+import { formatBytes, formatMillicores } from '../model/format.ts';
 import { canEarnAutonomy, getProblem, getStrategyName, hashFix, listConnections, toStoredFix } from './fixes.ts';
 import { getDuration } from './strategies.ts';
 

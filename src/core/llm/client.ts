@@ -8,7 +8,7 @@ import {
   type LlmTask,
   notConfigured,
 } from '../../contracts/llm/call.ts';
-import { redactJson, redactText } from '../policy/redaction.ts';
+import { redactJson, redactText } from '../common/redaction.ts';
 import type { Completion, FailedCompletion, Ports } from '../ports.ts';
 import { addCharges, assumedPrice, describeMissingPrice, findPrice, noCharge, priceTokens } from './cost.ts';
 import { saveCall, saveHealth } from './ledger.ts';

@@ -4,7 +4,7 @@ import { truncateText } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
-import { redactJson, redactText } from '../policy/redaction.ts';
+import { redactJson, redactText } from '../common/redaction.ts';
 
 /** Limits each kind of record, so that a prompt does not grow with the incident. */
 const maxRecords = 5;

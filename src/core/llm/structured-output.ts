@@ -1,8 +1,8 @@
 import Mustache from 'mustache';
 import * as z from 'zod';
 import { formatIssues } from '../../contracts/common/errors.ts';
-import { parseUntrustedJson } from '../alerts/parse-json.ts';
-import { redactJson } from '../policy/redaction.ts';
+import { parseUntrustedJson } from '../common/parse-json.ts';
+import { redactJson } from '../common/redaction.ts';
 import type { Completion } from '../ports.ts';
 
 /** What a valid reply looks like. */

@@ -7,7 +7,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describeSteps } from '../../contracts/remediation/plan.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 
 /** An email with plain-text and HTML bodies. */
 export interface RenderedEmail {

@@ -1,21 +1,21 @@
 import { applyPatch } from 'rfc6902';
 import { type KubeObject, LabelSelector, type Pod } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius } from '../../contracts/remediation/plan.ts';
-import { asRecord, parsePods, parseServices } from '../diagnosis/model/cluster-state/parse.ts';
-import { toObjectKey, toTargetKey } from '../diagnosis/model/format.ts';
-import { getServicesByName } from '../diagnosis/model/network/resolve.ts';
-import { getRouteBackends } from '../diagnosis/model/network/routes.ts';
-import { matchesServiceSelector } from '../diagnosis/model/network/services.ts';
-import { getPodOwner, isDaemonOrStaticPod } from '../diagnosis/model/nodes/node-pods.ts';
-import { isActivePod } from '../diagnosis/model/pods/pod-state.ts';
-import { listPvcReferences } from '../diagnosis/model/storage/pvcs.ts';
-import type { ClusterState } from '../diagnosis/model/types.ts';
-import { isWorkloadKind } from '../diagnosis/model/workloads/kinds.ts';
-import { matchesLabelSelector } from '../diagnosis/model/workloads/label-selector.ts';
-import { normalizeWorkload } from '../diagnosis/model/workloads/normalize.ts';
-import type { Write } from './actions/action.ts';
-import { listKnown } from './actions/edit.ts';
-import { splitEviction, toPatchOp } from './actions/objects/define.ts';
+import type { Write } from '../actions/action.ts';
+import { listKnown } from '../actions/edit.ts';
+import { splitEviction, toPatchOp } from '../actions/objects/define.ts';
+import { asRecord, parsePods, parseServices } from '../model/cluster-state/parse.ts';
+import { toObjectKey, toTargetKey } from '../model/format.ts';
+import { getServicesByName } from '../model/network/resolve.ts';
+import { getRouteBackends } from '../model/network/routes.ts';
+import { matchesServiceSelector } from '../model/network/services.ts';
+import { getPodOwner, isDaemonOrStaticPod } from '../model/nodes/node-pods.ts';
+import { isActivePod } from '../model/pods/pod-state.ts';
+import { listPvcReferences } from '../model/storage/pvcs.ts';
+import type { ClusterState } from '../model/types.ts';
+import { isWorkloadKind } from '../model/workloads/kinds.ts';
+import { matchesLabelSelector } from '../model/workloads/label-selector.ts';
+import { normalizeWorkload } from '../model/workloads/normalize.ts';
 
 /** Counts the workloads and pods that writes affect, directly or through the changed objects, and lists their Services. */
 export function computeBlastRadius(writes: readonly Write[], cluster: ClusterState): BlastRadius {

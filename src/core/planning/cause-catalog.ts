@@ -1,12 +1,12 @@
 import type { MeasuredPrecision } from '../../contracts/diagnosis/diagnosis.ts';
 import { recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { Risk } from '../../contracts/remediation/plan.ts';
-import { analyzers } from '../diagnosis/analyzers/registry.ts';
-import { awsRules, awsRulesVersion } from '../diagnosis/aws/rules/registry.ts';
-import { getMeasuredPrecision } from '../diagnosis/engine/precision.ts';
-import type { Analyzer } from '../diagnosis/model/types.ts';
-import { findAction } from './actions/registry.ts';
-import { listDerivableActions } from './derivations/registry.ts';
+import { findAction } from '../actions/registry.ts';
+import { awsRules, awsRulesVersion } from '../causes/aws/registry.ts';
+import { listDerivableActions } from '../causes/derivations/registry.ts';
+import { analyzers } from '../causes/registry.ts';
+import { getMeasuredPrecision } from '../diagnosis/precision.ts';
+import type { Analyzer } from '../model/types.ts';
 
 /** An entry in the catalog of causes. */
 export interface KnownCause {

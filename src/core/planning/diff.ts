@@ -1,11 +1,11 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import { stringify } from 'yaml';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import { formatObjectRef } from '../diagnosis/model/finding.ts';
-import { isVariable, redactText, redactVariable } from '../policy/redaction.ts';
-import type { Write } from './actions/action.ts';
-import { applyChanges } from './actions/edit.ts';
-import { parsePointer } from './actions/json.ts';
+import type { Write } from '../actions/action.ts';
+import { applyChanges } from '../actions/edit.ts';
+import { parsePointer } from '../common/json.ts';
+import { isVariable, redactText, redactVariable } from '../common/redaction.ts';
+import { formatObjectRef } from '../model/finding.ts';
 
 /**
  * Renders a unified YAML diff of the changed fields for approvers. Secret values are hidden, but the diff shows whether

@@ -2,12 +2,12 @@ import { applyPatch, createPatch } from 'rfc6902';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../contracts/remediation/step.ts';
-import { parseAdmissionError } from '../diagnosis/model/admission/rejection-messages.ts';
-import { asRecord } from '../diagnosis/model/cluster-state/parse.ts';
+import { isPatchApplied, passesPatchTests } from '../actions/patch.ts';
+import { getValueAt, isJsonEqual, parsePointer } from '../common/json.ts';
+import { parseAdmissionError } from '../model/admission/rejection-messages.ts';
+import { asRecord } from '../model/cluster-state/parse.ts';
 import type { Cluster } from '../ports.ts';
-import { getValueAt, isJsonEqual, parsePointer } from './actions/json.ts';
 import { canRollOutWithinQuota } from './impact.ts';
-import { isPatchApplied, passesPatchTests } from './patch.ts';
 
 /**
  * Builds a Pod from a workload's template, to check it against Pod Security, quotas and LimitRanges. Use it only in a

@@ -4,11 +4,11 @@ import { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { FieldChange, KubernetesStep, PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
-import { toObjectKey, toTargetKey } from '../diagnosis/model/format.ts';
-import type { Action } from './actions/action.ts';
-import { describeTarget } from './actions/edit.ts';
-import { formatPointer, isJsonEqual } from './actions/json.ts';
-import { findAction } from './actions/registry.ts';
+import type { Action } from '../actions/action.ts';
+import { describeTarget } from '../actions/edit.ts';
+import { findAction } from '../actions/registry.ts';
+import { formatPointer, isJsonEqual } from '../common/json.ts';
+import { toObjectKey, toTargetKey } from '../model/format.ts';
 
 /**
  * Checks that the patch and its inverse test the uid first and write exactly the `changes` that approvers see.

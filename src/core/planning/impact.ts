@@ -1,11 +1,11 @@
 import { Deployment, type KubeObject, type PodTemplate } from '../../contracts/kubernetes/core.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
-import { asRecord } from '../diagnosis/model/cluster-state/parse.ts';
-import { normalizeWorkload } from '../diagnosis/model/workloads/normalize.ts';
-import type { Write } from './actions/action.ts';
-import { applyChanges } from './actions/edit.ts';
-import { isJsonEqual } from './actions/json.ts';
-import { listItems } from './actions/workloads/workload.ts';
+import type { Write } from '../actions/action.ts';
+import { applyChanges } from '../actions/edit.ts';
+import { listItems } from '../actions/workloads/workload.ts';
+import { isJsonEqual } from '../common/json.ts';
+import { asRecord } from '../model/cluster-state/parse.ts';
+import { normalizeWorkload } from '../model/workloads/normalize.ts';
 
 /** Lists the workloads that the writes patch, before and after the change. */
 function listChangedWorkloads(

@@ -3,12 +3,12 @@ import { type EvidenceQuery, formatQuery, type QueryResult } from '../../contrac
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { toGapReason } from '../diagnosis/engine/collect/run-queries.ts';
-import { createClusterState } from '../diagnosis/model/cluster-state/cluster-state.ts';
-import { isUncollected } from '../diagnosis/model/cluster-state/uncollected.ts';
-import type { ClusterState } from '../diagnosis/model/types.ts';
+import { findAction } from '../actions/registry.ts';
+import { toGapReason } from '../diagnosis/collect/run-queries.ts';
+import { createClusterState } from '../model/cluster-state/cluster-state.ts';
+import { isUncollected } from '../model/cluster-state/uncollected.ts';
+import type { ClusterState } from '../model/types.ts';
 import type { Cluster } from '../ports.ts';
-import { findAction } from './actions/registry.ts';
 
 type ListQuery = Extract<EvidenceQuery, { verb: 'list' }>;
 

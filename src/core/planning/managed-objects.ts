@@ -3,10 +3,10 @@ import type { SourceChange } from '../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { GitStep, PlanStep } from '../../contracts/remediation/step.ts';
-import { redactJson } from '../policy/redaction.ts';
-import type { Write } from './actions/action.ts';
-import { applyChanges } from './actions/edit.ts';
-import { findResourceManager, type ResourceManager } from './actions/resource-manager.ts';
+import type { Write } from '../actions/action.ts';
+import { applyChanges } from '../actions/edit.ts';
+import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
+import { redactJson } from '../common/redaction.ts';
 import { describeValueChanges } from './helm-conventions.ts';
 import { buildMergePatch, diffSource } from './source-changes.ts';
 

@@ -1,9 +1,9 @@
 import type { Json } from '../../contracts/common/json.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { longRunningKinds } from '../diagnosis/model/workloads/kinds.ts';
-import { hasPlaceholder } from '../policy/redaction.ts';
-import { formatKubectl } from './actions/action.ts';
-import type { ResourceManager } from './actions/resource-manager.ts';
+import { formatKubectl } from '../actions/action.ts';
+import type { ResourceManager } from '../actions/resource-manager.ts';
+import { hasPlaceholder } from '../common/redaction.ts';
+import { longRunningKinds } from '../model/workloads/kinds.ts';
 
 type Params = Readonly<Record<string, Json>>;
 type ArgsBuilder = (object: Target, params: Params) => string[] | undefined;

@@ -1,8 +1,8 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
-import type { Write } from './actions/action.ts';
-import { actions, findAction } from './actions/registry.ts';
+import type { Write } from '../actions/action.ts';
+import { actions, findAction } from '../actions/registry.ts';
 
 /** The dry run tests the pod template of these kinds by creating a Pod. */
 const templateKinds: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout', 'CronJob', 'Job'];

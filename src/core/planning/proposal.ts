@@ -2,7 +2,7 @@ import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import type { ActionCall, Plan } from '../../contracts/remediation/plan.ts';
 import type { Alternative, Proposal } from '../../contracts/remediation/remediation.ts';
-import type { ClusterState } from '../diagnosis/model/types.ts';
+import type { ClusterState } from '../model/types.ts';
 import { deriveId } from '../store/hash.ts';
 import { buildPlan } from './build-plan.ts';
 import { computePlanHash } from './plan-hash.ts';

@@ -1,7 +1,7 @@
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
-import { toTargetKey } from '../diagnosis/model/format.ts';
-import { isJsonEqual } from './actions/json.ts';
+import { isJsonEqual } from '../common/json.ts';
+import { toTargetKey } from '../model/format.ts';
 import { filterPlannable } from './suggestions.ts';
 
 const hasExecutableAction = ({ actions }: Finding): boolean => actions.some(({ executable }) => executable);

@@ -1,8 +1,8 @@
 import type { Json } from '../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
-import { redactJson } from '../policy/redaction.ts';
-import { isJsonEqual } from './actions/json.ts';
+import { isJsonEqual } from '../common/json.ts';
+import { redactJson } from '../common/redaction.ts';
 
 /** Source: the `patchMergeKey` of each list in the Kubernetes API. */
 const mergeKeys = new Map([

@@ -6,16 +6,16 @@ import { type RecommendedActionId, recommendedActions } from '../../contracts/di
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import type { ActionCall, Risk, Target } from '../../contracts/remediation/plan.ts';
-import { getAnalyzer } from '../diagnosis/analyzers/registry.ts';
-import { createClusterState } from '../diagnosis/model/cluster-state/cluster-state.ts';
-import type { ClusterState } from '../diagnosis/model/types.ts';
-import type { Candidate, DerivationContext } from './actions/action.ts';
-import { findTarget } from './actions/edit.ts';
-import { findAction } from './actions/registry.ts';
-import { findResourceManager, type ResourceManager } from './actions/resource-manager.ts';
+import type { Candidate, DerivationContext } from '../actions/action.ts';
+import { findTarget } from '../actions/edit.ts';
+import { findAction } from '../actions/registry.ts';
+import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
+import { deriveCandidates } from '../causes/derivations/registry.ts';
+import { checkRollbackAdvice } from '../causes/derivations/workloads/rollback.ts';
+import { getAnalyzer } from '../causes/registry.ts';
+import { createClusterState } from '../model/cluster-state/cluster-state.ts';
+import type { ClusterState } from '../model/types.ts';
 import { buildPlan } from './build-plan.ts';
-import { deriveCandidates } from './derivations/registry.ts';
-import { checkRollbackAdvice } from './derivations/workloads/rollback.ts';
 import { appendManualCommand } from './manual-commands.ts';
 
 const states = new WeakMap<ClusterStateRecord, ClusterState>();

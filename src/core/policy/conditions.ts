@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { compilePredicate, type Predicate } from '../expressions/cel.ts';
+import { compilePredicate, type Predicate } from '../common/cel.ts';
 import type { PolicyFacts } from './facts.ts';
 
 /** The fields that conditions can read, with their CEL types. */

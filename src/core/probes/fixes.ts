@@ -5,8 +5,8 @@ import { type ContainerState, isStopped } from '../../contracts/probes/observati
 import { type Fix, formatMebibytes, type ProbeStatus } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
 import type { Origin, Risk } from '../../contracts/remediation/plan.ts';
-import { isDependencySignal } from '../diagnosis/model/logs/resolved.ts';
-import type { LogSignal } from '../diagnosis/model/logs/signal.ts';
+import { isDependencySignal } from '../model/logs/resolved.ts';
+import type { LogSignal } from '../model/logs/signal.ts';
 import type { ProbeCauseId } from './causes.ts';
 
 /** The settings that limit and label fixes. */

@@ -5,8 +5,8 @@ import { type Fix, formatMebibytes, type Issue, type ProbeReport } from '../../c
 import type { ApprovedAction, Review } from '../../contracts/probes/review.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { DockerStep } from '../../contracts/remediation/step.ts';
-import { isJsonEqual } from '../planning/actions/json.ts';
-import { redactJson } from '../policy/redaction.ts';
+import { isJsonEqual } from '../common/json.ts';
+import { redactJson } from '../common/redaction.ts';
 import { fixRisks } from './fixes.ts';
 
 /** The `analyzer` of preconditions that come from service probes. */

@@ -4,8 +4,8 @@ import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Probe, ProbeOf } from '../../contracts/probes/manifest.ts';
 import { type ProbeResult, ProbeStatus } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
-import { loadCommandGuard } from '../policy/guard/guard.ts';
-import { redactText } from '../policy/redaction.ts';
+import { loadCommandGuard } from '../command-guard/guard.ts';
+import { redactText } from '../common/redaction.ts';
 import type { Ports, Prober } from '../ports.ts';
 import { classifyError } from './causes.ts';
 import {

@@ -4,8 +4,8 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Dataset, Episode } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
-import { draftPostmortem, measureDurations } from '../analytics/postmortem.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
+import { draftPostmortem, measureDurations } from '../learning/analytics/postmortem.ts';
 import { getConfidence } from '../learning/estimate.ts';
 import { readMetrics } from '../learning/metrics.ts';
 import type { Ports, Store } from '../ports.ts';
@@ -50,7 +50,7 @@ export const analyticsHandlers = defineHandlers('analytics', {
   'get-patterns': async ({ clock, store, site }, request) => {
     const { days, dataset = getDefaultDataset(site) } = parseQuery(request, AnalyticsQuery);
     // The probability distributions are loaded on first use.
-    const { readPatterns } = await import('../analytics/patterns.ts');
+    const { readPatterns } = await import('../learning/analytics/patterns.ts');
     return ok(await readPatterns(store, { tenant: getCaller(request).tenant, dataset }, clock.now(), days));
   },
   'get-incident-durations': async ({ store }, request) => {

@@ -9,6 +9,7 @@ import {
 } from '../../contracts/api/approvals.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
+import { assertProjects } from '../access/tenancy/projects.ts';
 import { requireApprover } from '../approvals/approvers.ts';
 import { applyAnswer } from '../approvals/decisions.ts';
 import { readApprovalQueue } from '../approvals/queue.ts';
@@ -22,7 +23,6 @@ import { deriveId, hashJson } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { checkUnchanged, schemas, updateItem } from '../store/schemas.ts';
-import { assertProjects } from '../tenancy/projects.ts';
 import { defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
 
 /** Handlers for answering a question about a plan and for selecting an alternative. */

@@ -2,7 +2,8 @@ import { ChannelSpec } from '../../contracts/channels/channel.ts';
 import { LinkSlackRequest } from '../../contracts/channels/slack.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { toMillis } from '../../contracts/common/time.ts';
-import { parseUntrustedJson } from '../alerts/parse-json.ts';
+import { assertProjects } from '../access/tenancy/projects.ts';
+import { parseUntrustedJson } from '../common/parse-json.ts';
 import {
   deleteChannel,
   listChannels,
@@ -13,7 +14,6 @@ import {
 } from '../notifications/channels/channels.ts';
 import { getSlackLink, linkSlackAccount, unlinkSlackAccount } from '../notifications/channels/slack-accounts.ts';
 import { handleSlackInteraction } from '../notifications/channels/slack-clicks.ts';
-import { assertProjects } from '../tenancy/projects.ts';
 import { parseChange, withEtag } from './connections.ts';
 import { defineHandlers, getCaller, getPathParam, ok, parseBody } from './handler.ts';
 

@@ -2,10 +2,10 @@ import { type ClusterTest, TestClusterRequest } from '../../contracts/api/tenanc
 import type { User } from '../../contracts/auth/user.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { canAccessProject, getProjectLimit } from '../../contracts/tenancy/project.ts';
-import { redactText } from '../policy/redaction.ts';
+import { clusterNotFound, listConnectedClusters } from '../access/tenancy/clusters.ts';
+import { authorizeTarget, listProjects } from '../access/tenancy/projects.ts';
+import { redactText } from '../common/redaction.ts';
 import type { ClusterIdentity } from '../ports.ts';
-import { clusterNotFound, listConnectedClusters } from '../tenancy/clusters.ts';
-import { authorizeTarget, listProjects } from '../tenancy/projects.ts';
 import { defineHandlers, getCaller, getPathParam, ok, parseBody, type RoutePorts } from './handler.ts';
 
 /** Handlers for listing clusters and testing their credentials. */

@@ -11,8 +11,8 @@ import {
   putCredential,
   requireConnection,
   requireCredential,
-} from '../connections/connections.ts';
-import { redactText } from '../policy/redaction.ts';
+} from '../access/connections/connections.ts';
+import { redactText } from '../common/redaction.ts';
 import { hashJson } from '../store/hash.ts';
 import { assertIfMatch, defineHandlers, getCaller, getPathParam, ok, parseBody } from './handler.ts';
 

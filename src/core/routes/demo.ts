@@ -1,8 +1,8 @@
 import { StartDemoRequest } from '../../contracts/api/demo.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { loadSampleHistory } from '../analytics/sample-history.ts';
-import { recordChange } from '../audit/record-change.ts';
-import { assertPrimaryTenant } from '../tenancy/tenants.ts';
+import { assertPrimaryTenant } from '../access/tenancy/tenants.ts';
+import { loadSampleHistory } from '../learning/analytics/sample-history.ts';
+import { recordChange } from '../store/audit/record-change.ts';
 import { defineHandlers, getCaller, ok, parseBody } from './handler.ts';
 
 /** Loads sample history, and starts demo outages, whose alerts arrive through the Alertmanager webhook. */

@@ -11,6 +11,8 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { OperationRecord, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
+import { assertTenantCluster } from '../access/tenancy/clusters.ts';
+import { authorizeTarget, selectProject } from '../access/tenancy/projects.ts';
 import { getCheckpointTopic } from '../execution/executors/runbook.ts';
 import {
   buildEntry,
@@ -27,8 +29,6 @@ import { commit } from '../store/commit.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { loadItems, readFilteredPage, requireItem } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';
-import { assertTenantCluster } from '../tenancy/clusters.ts';
-import { authorizeTarget, selectProject } from '../tenancy/projects.ts';
 import { defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
 
 /** Handlers that start runbooks and show their progress. Only the workflow runs commands. */

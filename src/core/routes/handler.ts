@@ -14,15 +14,15 @@ import { addSeconds, type Instant, secondsBetween } from '../../contracts/common
 import { type RouteGroup, routeWiring } from '../../contracts/deployment/wiring.ts';
 import type { IdempotencyRecord } from '../../contracts/store/items.ts';
 import { isOpenToProjectMembers } from '../../contracts/tenancy/routes.ts';
-import { parseUntrustedJson } from '../alerts/parse-json.ts';
-import { attributeToCredential } from '../audit/record-change.ts';
+import { assertTenantWide } from '../access/tenancy/projects.ts';
+import { scopeRequestPorts } from '../access/tenancy/scoped-ports.ts';
+import { parseUntrustedJson } from '../common/parse-json.ts';
 import type { Ports } from '../ports.ts';
+import { attributeToCredential } from '../store/audit/record-change.ts';
 import { deriveId, hashJson, sha256Hex } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { deleteItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
-import { assertTenantWide } from '../tenancy/projects.ts';
-import { scopeRequestPorts } from '../tenancy/scoped-ports.ts';
 
 const idempotencyTtlSeconds = 24 * 3600;
 /** No handler runs longer than this, so an older in-progress request was interrupted. */

@@ -6,10 +6,10 @@ import { formatApprovalName } from '../approvals/requests.ts';
 import { summarizeApprovals } from '../approvals/views.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { loadIncidentState } from '../incidents/state.ts';
+import { loadSubmissionStatus } from '../proposals/submissions/status.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems, readFilteredPage, requireItem } from '../store/read.ts';
 import { parseItem, schemas } from '../store/schemas.ts';
-import { loadSubmissionStatus } from '../submissions/status.ts';
 import { defineHandlers, getCaller, getPathParam, ok, parseQuery } from './handler.ts';
 
 /** Handlers for reading incidents, their audit logs and their alerts. */

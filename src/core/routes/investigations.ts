@@ -4,6 +4,8 @@ import { InvestigateNamespaceRequest } from '../../contracts/api/tenancy.ts';
 import { normalizeLine, normalizeText } from '../../contracts/common/text.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { assertTenantCluster } from '../access/tenancy/clusters.ts';
+import { authorizeTarget, selectProject } from '../access/tenancy/projects.ts';
 import { resolveClusters } from '../alerts/clusters.ts';
 import { extractAlertContext } from '../alerts/labels.ts';
 import { alertLimits } from '../alerts/normalize.ts';
@@ -16,8 +18,6 @@ import { requireIncident } from '../incidents/transitions.ts';
 import type { Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { schemas, updateItem } from '../store/schemas.ts';
-import { assertTenantCluster } from '../tenancy/clusters.ts';
-import { authorizeTarget, selectProject } from '../tenancy/projects.ts';
 import {
   type ApiRequest,
   defineHandlers,

@@ -1,10 +1,10 @@
 import { KillSwitchRequest } from '../../contracts/api/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { assertTenantWide } from '../access/tenancy/projects.ts';
 import { commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas, upsertItem } from '../store/schemas.ts';
-import { assertTenantWide } from '../tenancy/projects.ts';
 import { assertIfMatch, defineHandlers, getCaller, ok, parseBody } from './handler.ts';
 
 /** Handlers for the kill switch, which is checked during revalidation and before every operation. */

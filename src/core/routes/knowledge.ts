@@ -7,19 +7,19 @@ import {
 } from '../../contracts/api/knowledge.ts';
 import { GraphQuery } from '../../contracts/knowledge/graph.ts';
 import { SearchRequest } from '../../contracts/knowledge/search.ts';
-import { recordChange } from '../audit/record-change.ts';
+import { assertTenantWide, selectProject } from '../access/tenancy/projects.ts';
+import { redactText } from '../common/redaction.ts';
 import { listDocuments, requestRemoval } from '../knowledge/documents.ts';
 import { getEmbeddingStatus, requestEmbedding } from '../knowledge/ingestion/embedding.ts';
 import { encodeChunk } from '../knowledge/ingestion/export-format.ts';
 import { createJob, enqueueDocument, getPartKey, toJobView } from '../knowledge/ingestion/jobs.ts';
 import { searchKnowledge } from '../knowledge/retrieval/search.ts';
 import { listSolutions } from '../learning/graph.ts';
-import { redactText } from '../policy/redaction.ts';
 import type { Store } from '../ports.ts';
+import { recordChange } from '../store/audit/record-change.ts';
 import { indexes, keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { parseItem, schemas } from '../store/schemas.ts';
-import { assertTenantWide, selectProject } from '../tenancy/projects.ts';
 import { type ApiRequest, defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
 
 function requireDocument(store: Store, request: ApiRequest) {

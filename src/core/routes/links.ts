@@ -2,6 +2,7 @@ import { OpenLinkRequest, type OpenLinkResponse } from '../../contracts/api/link
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
+import { coversPlan } from '../access/tenancy/plans.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import {
   type ApprovalLink,
@@ -13,12 +14,11 @@ import {
 } from '../approvals/link.ts';
 import { getNotificationKey } from '../approvals/notification-records.ts';
 import { toApprovalView } from '../approvals/views.ts';
-import { redactJson } from '../policy/redaction.ts';
+import { redactJson } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems, requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { coversPlan } from '../tenancy/plans.ts';
 import { defineHandlers, ok, parseBody } from './handler.ts';
 
 /**

@@ -1,11 +1,11 @@
 import { CreateProjectRequest, UpdateProjectRequest } from '../../contracts/api/tenancy.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { canAccessProject, type Project } from '../../contracts/tenancy/project.ts';
-import { requireConnection } from '../connections/connections.ts';
+import { requireConnection } from '../access/connections/connections.ts';
+import { assertTenantCluster } from '../access/tenancy/clusters.ts';
+import { changeProject, listProjects } from '../access/tenancy/projects.ts';
 import type { Store } from '../ports.ts';
 import { deriveId } from '../store/hash.ts';
-import { assertTenantCluster } from '../tenancy/clusters.ts';
-import { changeProject, listProjects } from '../tenancy/projects.ts';
 import {
   type ApiRequest,
   assertIfMatch,

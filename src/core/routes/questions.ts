@@ -1,9 +1,9 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type LlmJob, type Question, QuestionRequest } from '../../contracts/llm/reasoning.ts';
-import { recordChange } from '../audit/record-change.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';
+import { recordChange } from '../store/audit/record-change.ts';
 import { keys, llmPartition, prefixes } from '../store/keys.ts';
 import { loadItems, requireItem } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';

@@ -6,9 +6,8 @@ import {
   RunbookSource,
   SaveRunbookRequest,
 } from '../../contracts/api/runbooks.ts';
-import { recordChange } from '../audit/record-change.ts';
+import { loadCommandGuard } from '../command-guard/guard.ts';
 import { loadDraftResult, requestDraft } from '../drafting/jobs.ts';
-import { loadCommandGuard } from '../policy/guard/guard.ts';
 import type { Clock, Ports } from '../ports.ts';
 import { parseRunbook } from '../runbooks/parse.ts';
 import { diffVersions, renderMarkdown } from '../runbooks/render.ts';
@@ -22,6 +21,7 @@ import {
   requireRunbookVersion,
   saveRunbook,
 } from '../runbooks/store.ts';
+import { recordChange } from '../store/audit/record-change.ts';
 import { type ApiRequest, defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
 
 /** Handlers for drafting, editing and activating runbooks. */

@@ -1,16 +1,16 @@
 import { getManifestPath, ProbeRunQuery, SaveManifestRequest } from '../../contracts/api/services.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ProbeRunRecord } from '../../contracts/probes/schedule.ts';
-import { recordChange } from '../audit/record-change.ts';
 import {
   deleteManifest,
   describeManifest,
   listManifests,
   requireManifest,
   saveManifest,
-} from '../services/manifests.ts';
-import { describeRun, exportFile, listRuns, loadRun, readReport } from '../services/reports.ts';
-import { requestEnhancement, requestRun } from '../services/schedule.ts';
+} from '../probes/services/manifests.ts';
+import { describeRun, exportFile, listRuns, loadRun, readReport } from '../probes/services/reports.ts';
+import { requestEnhancement, requestRun } from '../probes/services/schedule.ts';
+import { recordChange } from '../store/audit/record-change.ts';
 import {
   type ApiRequest,
   defineHandlers,

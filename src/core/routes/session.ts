@@ -1,11 +1,11 @@
 import { SignInEmailRequest, SignInRequest, SsoCallbackRequest } from '../../contracts/api/auth.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sendSignInEmail } from '../auth/email-sign-in.ts';
-import { buildSessionCookie, parseSessionCookie } from '../auth/session-cookie.ts';
-import { redeemSignInCode, type Session, startSession } from '../auth/sessions.ts';
-import { resolveSsoUser } from '../auth/single-sign-on.ts';
-import { hashSecret, revokeToken } from '../auth/tokens.ts';
-import { toCurrentUser } from '../auth/users.ts';
+import { sendSignInEmail } from '../access/auth/email-sign-in.ts';
+import { buildSessionCookie, parseSessionCookie } from '../access/auth/session-cookie.ts';
+import { redeemSignInCode, type Session, startSession } from '../access/auth/sessions.ts';
+import { resolveSsoUser } from '../access/auth/single-sign-on.ts';
+import { hashSecret, revokeToken } from '../access/auth/tokens.ts';
+import { toCurrentUser } from '../access/auth/users.ts';
 import type { SingleSignOn } from '../ports.ts';
 import { type ApiRequest, defineHandlers, getCaller, ok, parseBody, type RoutePorts } from './handler.ts';
 

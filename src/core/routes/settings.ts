@@ -7,11 +7,11 @@ import { SettingName, settingSchemas } from '../../contracts/config/settings.ts'
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { SettingVersion } from '../../contracts/store/items.ts';
 import { assertEscalationChain } from '../approvals/follow-ups.ts';
-import { describeChanges } from '../audit/record-change.ts';
+import { replayPolicy, simulatePolicy } from '../approvals/policy-review/preview.ts';
+import { assertReachableQuorum, assertValidPolicy } from '../approvals/policy-review/validate.ts';
+import { redactText } from '../common/redaction.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
-import { redactText } from '../policy/redaction.ts';
-import { replayPolicy, simulatePolicy } from '../policy-review/preview.ts';
-import { assertReachableQuorum, assertValidPolicy } from '../policy-review/validate.ts';
+import { describeChanges } from '../store/audit/record-change.ts';
 import { commit } from '../store/commit.ts';
 import { hashJson } from '../store/hash.ts';
 import { keys, settingPartition } from '../store/keys.ts';

@@ -1,5 +1,5 @@
 import { SubmissionRequest } from '../../contracts/api/submissions.ts';
-import { submitProposals } from '../submissions/submit.ts';
+import { submitProposals } from '../proposals/submissions/submit.ts';
 import { defineHandlers, getCaller, parseBody } from './handler.ts';
 
 /** The handler that accepts plans from scripts and AI agents. It only reads their targets. */

@@ -3,15 +3,15 @@ import type { SignInLink } from '../../contracts/api/users.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Tenant } from '../../contracts/tenancy/tenant.ts';
-import { recordChange } from '../audit/record-change.ts';
-import { revokeFirstLink } from '../auth/first-link.ts';
-import { createSignInCode, sharedSignInCodeTtlSeconds } from '../auth/tokens.ts';
-import { addUser } from '../auth/users.ts';
+import { revokeFirstLink } from '../access/auth/first-link.ts';
+import { createSignInCode, sharedSignInCodeTtlSeconds } from '../access/auth/tokens.ts';
+import { addUser } from '../access/auth/users.ts';
+import { clusterNotFound } from '../access/tenancy/clusters.ts';
+import { assertPrimaryTenant, buildTenantWrite, loadTenants } from '../access/tenancy/tenants.ts';
 import type { Store, Write } from '../ports.ts';
+import { recordChange } from '../store/audit/record-change.ts';
 import { buildLogWrites, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
-import { clusterNotFound } from '../tenancy/clusters.ts';
-import { assertPrimaryTenant, buildTenantWrite, loadTenants } from '../tenancy/tenants.ts';
 import {
   type ApiRequest,
   assertIfMatch,

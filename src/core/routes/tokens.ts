@@ -1,6 +1,6 @@
 import { ConfirmLoginRequest, CreateTokenRequest } from '../../contracts/api/auth.ts';
 import { PageQuery } from '../../contracts/api/common.ts';
-import { confirmLogin, createServiceToken, listTokens, revokeToken } from '../auth/tokens.ts';
+import { confirmLogin, createServiceToken, listTokens, revokeToken } from '../access/auth/tokens.ts';
 import { defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
 
 /** Handlers for service tokens, CLI logins and sessions. */

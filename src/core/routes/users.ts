@@ -2,13 +2,13 @@ import { PageQuery } from '../../contracts/api/common.ts';
 import { CreateUserRequest, type SignInLink, UpdateUserRequest, UserId } from '../../contracts/api/users.ts';
 import { listCredentialHolders } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { requiresSso } from '../auth/email-sign-in.ts';
-import { createSignInCode, ownSignInCodeTtlSeconds, sharedSignInCodeTtlSeconds } from '../auth/tokens.ts';
-import { addUser, getUserEtag, toCurrentUser, toUserView, updateUser } from '../auth/users.ts';
+import { requiresSso } from '../access/auth/email-sign-in.ts';
+import { createSignInCode, ownSignInCodeTtlSeconds, sharedSignInCodeTtlSeconds } from '../access/auth/tokens.ts';
+import { addUser, getUserEtag, toCurrentUser, toUserView, updateUser } from '../access/auth/users.ts';
+import { assertProjects } from '../access/tenancy/projects.ts';
 import { indexes, keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { parseItem, schemas } from '../store/schemas.ts';
-import { assertProjects } from '../tenancy/projects.ts';
 import {
   type ApiRequest,
   assertIfMatch,

@@ -1,8 +1,5 @@
 import { PageQuery } from '../../contracts/api/common.ts';
 import { CreateWebhookRequest, TestWebhookRequest, UpdateWebhookRequest } from '../../contracts/api/webhooks.ts';
-import type { QueuedDelivery } from '../alerts/incoming.ts';
-import { validateDelivery } from '../alerts/parse-delivery.ts';
-import { recordChange } from '../audit/record-change.ts';
 import {
   addWebhook,
   getWebhookEtag,
@@ -11,7 +8,10 @@ import {
   toWebhookView,
   updateWebhook,
   warnOfUnknownClusters,
-} from '../auth/webhooks.ts';
+} from '../access/auth/webhooks.ts';
+import type { QueuedDelivery } from '../alerts/incoming.ts';
+import { validateDelivery } from '../alerts/parse-delivery.ts';
+import { recordChange } from '../store/audit/record-change.ts';
 import { indexes } from '../store/keys.ts';
 import { parseItem, schemas } from '../store/schemas.ts';
 import { assertIfMatch, defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';

@@ -6,8 +6,8 @@ import { type ConnectionInfo, connectionTypesByRequest } from '../../contracts/c
 import { type ActionCall, getRiskRank, type Plan, type PlanRunbook } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
-import type { CommandGuard } from '../policy/guard/guard.ts';
-import { redactText } from '../policy/redaction.ts';
+import type { CommandGuard } from '../command-guard/guard.ts';
+import { redactText } from '../common/redaction.ts';
 import { assertPermitted, renderCommand } from './commands/render.ts';
 import { resolveParameters } from './parameters.ts';
 import {

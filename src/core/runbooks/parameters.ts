@@ -3,7 +3,7 @@ import type { Json } from '../../contracts/common/json.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import type { PlanInput } from '../../contracts/remediation/plan.ts';
 import type { RunbookDefinition, RunbookParameter } from '../../contracts/runbooks/definition.ts';
-import { redactText } from '../policy/redaction.ts';
+import { redactText } from '../common/redaction.ts';
 import { attempt, createResolver, createRunbookError, type Resolver, type Scalar, type Variables } from './template.ts';
 
 const maxValueLength = 1000;

@@ -8,7 +8,7 @@ import {
   RunbookDefinition,
   type RunbookProblem,
 } from '../../contracts/runbooks/definition.ts';
-import type { CommandGuard } from '../policy/guard/guard.ts';
+import type { CommandGuard } from '../command-guard/guard.ts';
 import { type Issue, validateDefinition } from './validate.ts';
 
 /** `definition` is set if the source matches the schema, even if there are other errors. */

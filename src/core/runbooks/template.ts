@@ -1,7 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import { compileExpression } from '../expressions/cel.ts';
-import { hasPlaceholder } from '../policy/redaction.ts';
+import { compileExpression } from '../common/cel.ts';
+import { hasPlaceholder } from '../common/redaction.ts';
 
 /** The values that expressions can read, by name. */
 export type Variables = Readonly<Record<string, unknown>>;

@@ -6,9 +6,9 @@ import {
   type RunbookProblem,
   type RunbookStep,
 } from '../../contracts/runbooks/definition.ts';
-import { compileExpression } from '../expressions/cel.ts';
-import { findAction } from '../planning/actions/registry.ts';
-import type { CommandGuard } from '../policy/guard/guard.ts';
+import { findAction } from '../actions/registry.ts';
+import type { CommandGuard } from '../command-guard/guard.ts';
+import { compileExpression } from '../common/cel.ts';
 import { assertPermitted, renderCommand } from './commands/render.ts';
 import { compilePattern, parseParameter } from './parameters.ts';
 import {

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { formatIssues } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Reasoning, ReasoningNote } from '../../contracts/llm/reasoning.ts';
-import { loadClusterState } from '../diagnosis/engine/collect/load.ts';
+import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { emptyReasoning, selectPlanCitations } from '../incidents/citations.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { buildFailureNote, describeWorkflowFailure, StepInput } from '../incidents/workflow-state.ts';

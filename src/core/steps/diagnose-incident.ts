@@ -3,13 +3,13 @@ import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state
 import type { HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
-import { describeImpact } from '../diagnosis/engine/impact.ts';
-import { createClusterState } from '../diagnosis/model/cluster-state/cluster-state.ts';
+import { describeImpact } from '../diagnosis/impact.ts';
 import { analyzeState, getAlertResource, type IncidentFindings, selectFindings } from '../incidents/findings.ts';
 import { findRootCauseOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
+import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { suggestRemediations, toPlanningFields } from '../planning/suggestions.ts';
 import type { Write } from '../ports.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../store/commit.ts';

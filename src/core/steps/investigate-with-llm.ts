@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { loadClusterState } from '../diagnosis/engine/collect/load.ts';
+import { requireCluster } from '../access/tenancy/clusters.ts';
+import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { emptyReasoning } from '../incidents/citations.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { searchKnowledge } from '../knowledge/retrieval/search.ts';
@@ -11,7 +12,6 @@ import { loadInvestigation } from '../llm/investigation/store.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems, requireItem } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';
-import { requireCluster } from '../tenancy/clusters.ts';
 import { defineStep } from './step.ts';
 
 /** Runs the agent if rules do not explain the incident. It writes only to the LLM partitions. */

@@ -4,12 +4,12 @@ import type { FindingRecord, Incident } from '../../contracts/incidents/incident
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { attachPullRequests } from '../gitops/plan-pull-requests.ts';
 import { addCitations, selectRelevantFindings } from '../incidents/citations.ts';
-import { openFindingSource } from '../incidents/probe-source.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { draftBestProposal } from '../learning/select.ts';
 import { isRecordOf, selectFindingsToPlan } from '../planning/select-findings.ts';
+import { openFindingSource } from '../proposals/probe-source.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';

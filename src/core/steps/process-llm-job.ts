@@ -13,7 +13,7 @@ import { searchKnowledge } from '../knowledge/retrieval/search.ts';
 import { getDataset } from '../learning/fixes.ts';
 import { requestCitedText } from '../llm/cited-text.ts';
 import { listSources } from '../llm/sources.ts';
-import { processEnhancement } from '../services/enhancement.ts';
+import { processEnhancement } from '../probes/services/enhancement.ts';
 import { keys, llmPartition, prefixes } from '../store/keys.ts';
 import { loadItems, requireItem } from '../store/read.ts';
 import { createItem, schemas, updateItem } from '../store/schemas.ts';

@@ -3,7 +3,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { ProbeReport } from '../../contracts/probes/report.ts';
 import { ProbeJob, type StoredManifest } from '../../contracts/probes/schedule.ts';
 import { runProbes } from '../probes/run-probes.ts';
-import { resolveFailures, sendAlerts, trackFailures } from '../services/alerts.ts';
+import { resolveFailures, sendAlerts, trackFailures } from '../probes/services/alerts.ts';
 import {
   listRuns,
   loadEnhancement,
@@ -13,8 +13,8 @@ import {
   type RunRef,
   removeFiles,
   storeResult,
-} from '../services/reports.ts';
-import { getRetentionCutoff } from '../services/schedule.ts';
+} from '../probes/services/reports.ts';
+import { getRetentionCutoff } from '../probes/services/schedule.ts';
 import { hashJson } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
-import { copyToAuditTrail } from '../audit/replicate.ts';
-import { broadcastEntry } from '../event-stream/broadcast.ts';
 import { queueChannelUpdate } from '../notifications/channels/routing.ts';
+import { broadcastEntry } from '../notifications/event-stream/broadcast.ts';
+import { copyToAuditTrail } from '../store/audit/replicate.ts';
 import { defineStep } from './step.ts';
 
 /**

@@ -1,12 +1,12 @@
 import { compareByTime } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
-import { loadClusterState } from '../diagnosis/engine/collect/load.ts';
-import { openPlanningSource } from '../incidents/planning-source.ts';
+import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { findManualChanges, toManualEpisode } from '../learning/manual-fix.ts';
 import { buildLearning, loadEpisodes } from '../learning/memory.ts';
+import { openPlanningSource } from '../proposals/planning-source.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';

@@ -6,33 +6,33 @@ import { type Episode, hasFailed } from '../../contracts/learning/episode.ts';
 import { getOrigin, type PlanRunbook, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
 import type { ApprovalRequest, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
-import { diagnose } from '../diagnosis/engine/diagnose.ts';
-import { revalidatePrecondition } from '../diagnosis/engine/revalidate.ts';
-import { createClusterState } from '../diagnosis/model/cluster-state/cluster-state.ts';
+import { diagnose } from '../diagnosis/diagnose.ts';
+import { revalidatePrecondition } from '../diagnosis/revalidate.ts';
 import { attachPullRequests } from '../gitops/plan-pull-requests.ts';
 import { addCitations } from '../incidents/citations.ts';
-import { draftRevision } from '../incidents/edited-proposal.ts';
-import { openFindingSource } from '../incidents/probe-source.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
   type RemediationContext,
   RemediationInput,
 } from '../incidents/remediation.ts';
-import { draftRunbookProposal } from '../incidents/runbook-proposal.ts';
-import { selectRunbook } from '../incidents/select-runbook.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import { draftBestProposal, reviseCandidates } from '../learning/select.ts';
+import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { DraftOptions, DraftResult } from '../planning/proposal.ts';
 import { suggestRemediations, toPlanningFields } from '../planning/suggestions.ts';
 import { probeAnalyzerId } from '../probes/plan.ts';
+import { draftRevision } from '../proposals/edited-proposal.ts';
+import { openFindingSource } from '../proposals/probe-source.ts';
+import { draftRunbookProposal } from '../proposals/runbook-proposal.ts';
+import { selectRunbook } from '../proposals/select-runbook.ts';
+import { draftSubmittedProposal } from '../proposals/submissions/draft.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
 import { loadItem, requireItem } from '../store/read.ts';
 import { createItem, schemas, updateItem } from '../store/schemas.ts';
-import { draftSubmittedProposal } from '../submissions/draft.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /**

@@ -5,6 +5,7 @@ import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts
 import { queueFollowUpEmails } from '../approvals/outbox.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
 import { findApprovalLapse } from '../approvals/schedule.ts';
+import { isJsonEqual } from '../common/json.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import { getPollDelay } from '../execution/operations.ts';
 import { checkPreconditions, type PreconditionVerdict, toRemediationUpdate } from '../execution/preconditions.ts';
@@ -19,7 +20,6 @@ import {
 } from '../incidents/remediation.ts';
 import { combine, type Transition } from '../incidents/transitions.ts';
 import { decideApproval } from '../learning/autonomy.ts';
-import { isJsonEqual } from '../planning/actions/json.ts';
 import { pickStricterDecision } from '../policy/evaluate.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';

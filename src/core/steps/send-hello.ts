@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { isAuthorized, isConnecting } from '../event-stream/connections.ts';
-import { greetConnection } from '../event-stream/hello.ts';
+import { isAuthorized, isConnecting } from '../notifications/event-stream/connections.ts';
+import { greetConnection } from '../notifications/event-stream/hello.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';

@@ -1,5 +1,6 @@
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { triageAlerts } from '../alerts/triage/triage.ts';
 import { requireInvestigatedIncident, withChanges } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import type { Store, Write } from '../ports.ts';
@@ -8,7 +9,6 @@ import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
-import { triageAlerts } from '../triage/triage.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Determines the incident's severity and category, and whether it is actionable. A user's correction takes precedence. */

@@ -1,6 +1,7 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Verification } from '../../contracts/remediation/remediation.ts';
+import { redactText } from '../common/redaction.ts';
 import { type Conclusion, concludeVerification, findFiringAlert } from '../execution/verification/conclude.ts';
 import { createCheckContext, getVerifier } from '../execution/verification/registry.ts';
 import type { CheckContext, RecoveryCheck } from '../execution/verification/verifier.ts';
@@ -12,7 +13,6 @@ import {
   RemediationInput,
 } from '../incidents/remediation.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
-import { redactText } from '../policy/redaction.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';

@@ -5,7 +5,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { webSocketLimits } from '../../contracts/incidents/event-stream.ts';
 import type { Connection } from '../../contracts/store/items.ts';
-import { canSubscribe } from '../event-stream/connections.ts';
+import { canSubscribe } from '../notifications/event-stream/connections.ts';
 import type { Store } from '../ports.ts';
 import { sha256Hex } from '../store/hash.ts';
 import { connectionPartition, keys, prefixes } from '../store/keys.ts';

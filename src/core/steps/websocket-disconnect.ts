@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { removeConnection } from '../event-stream/connections.ts';
+import { removeConnection } from '../notifications/event-stream/connections.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { deleteItem, schemas } from '../store/schemas.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { openDatabaseReadOnly } from '../../adapters/sqlite/database.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import { verifyAnchors } from '../../core/audit/verify-anchors.ts';
+import { verifyAnchors } from '../../core/store/audit/verify-anchors.ts';
 import {
   type AuditLogVerification,
   type StoredAuditLog,

@@ -5,7 +5,7 @@ import { alertSources } from '../../contracts/alerts/sources.ts';
 import { type Webhook, webhookSecretPrefix } from '../../contracts/alerts/webhook.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import { buildOwnerWrites } from '../../core/auth/owners.ts';
+import { buildOwnerWrites } from '../../core/access/auth/owners.ts';
 import type { Store } from '../../core/ports.ts';
 import { commit } from '../../core/store/commit.ts';
 import { indexes, keys } from '../../core/store/keys.ts';

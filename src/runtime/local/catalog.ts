@@ -3,10 +3,10 @@ import { AlertSource } from '../../contracts/alerts/alert.ts';
 import { alertSources } from '../../contracts/alerts/sources.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { Policy } from '../../contracts/remediation/policy.ts';
-import { actions } from '../../core/planning/actions/registry.ts';
+import { actions } from '../../core/actions/registry.ts';
+import { assertValidPolicy } from '../../core/approvals/policy-review/validate.ts';
+import { listCausesFixedBy } from '../../core/causes/derivations/registry.ts';
 import { listKnownCauses } from '../../core/planning/cause-catalog.ts';
-import { listCausesFixedBy } from '../../core/planning/derivations/registry.ts';
-import { assertValidPolicy } from '../../core/policy-review/validate.ts';
 
 /**
  * Lists the causes, actions or alert sources that this build supports.

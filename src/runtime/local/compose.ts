@@ -21,7 +21,7 @@ import { withLockRetries } from '../../adapters/sqlite/retry.ts';
 import { createSqliteStore } from '../../adapters/sqlite/store.ts';
 import { createEngine } from '../../asl/index.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
-import { createConnectionLookup, createEncryptedValues } from '../../core/connections/lookup.ts';
+import { createConnectionLookup, createEncryptedValues } from '../../core/access/connections/lookup.ts';
 import type {
   Clock,
   Clusters,

@@ -1,12 +1,12 @@
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import { listTenants } from '../../core/access/tenancy/tenants.ts';
 import { isKillSwitchOn } from '../../core/policy/kill-switch.ts';
 import type { Clock, Item, Store } from '../../core/ports.ts';
 import { indexes } from '../../core/store/keys.ts';
 import { iterateIndex } from '../../core/store/read.ts';
 import { parseItem, schemas } from '../../core/store/schemas.ts';
-import { listTenants } from '../../core/tenancy/tenants.ts';
 import { logFailure } from './logger.ts';
 import type { Telemetry } from './telemetry.ts';
 

@@ -9,7 +9,7 @@ import {
 import { type Instant, toInstant, toMillis } from '../../../src/contracts/common/time.ts';
 import { DiagnosisSettings } from '../../../src/contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
-import { collectClusterState } from '../../../src/core/diagnosis/engine/collect/collect.ts';
+import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import type { Cluster } from '../../../src/core/ports.ts';
 
 export interface VirtualClock {

@@ -4,12 +4,12 @@ import type { PatchOp } from '../../../src/contracts/common/json.ts';
 import { Deployment, Pod } from '../../../src/contracts/kubernetes/core.ts';
 import type { Precondition } from '../../../src/contracts/remediation/plan.ts';
 import type { Verification } from '../../../src/contracts/remediation/remediation.ts';
-import { analyzeCluster } from '../../../src/core/diagnosis/engine/analyze-cluster.ts';
-import { revalidatePrecondition } from '../../../src/core/diagnosis/engine/revalidate.ts';
-import { createClusterState } from '../../../src/core/diagnosis/model/cluster-state/cluster-state.ts';
+import { analyzeCluster } from '../../../src/core/diagnosis/analyze-cluster.ts';
+import { revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.ts';
 import { captureBaseline } from '../../../src/core/execution/verification/kubernetes/baseline.ts';
 import { checkWorkload } from '../../../src/core/execution/verification/kubernetes/workload.ts';
 import { startVerification, updateVerification } from '../../../src/core/execution/verification/verify.ts';
+import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
 import { applyOptions, cart, collectState, limitPath, setUpDemo } from './helpers.ts';
 
 const recovery = { stabilityWindowSeconds: 60, gapFactor: 2, checkIntervalSeconds: 5, deadlineSeconds: 600 };

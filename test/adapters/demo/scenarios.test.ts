@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type ScenarioName, scenarios } from '../../../src/adapters/demo/index.ts';
 import { Pod } from '../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../src/core/diagnosis/engine/analyze-cluster.ts';
+import { analyzeCluster } from '../../../src/core/diagnosis/analyze-cluster.ts';
 import { collectState, dumpCluster, setUpDemo } from './helpers.ts';
 
 const shop = { namespace: 'shop' };

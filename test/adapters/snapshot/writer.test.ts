@@ -7,7 +7,7 @@ import { writeSnapshot } from '../../../src/adapters/snapshot/writer.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { SignalType } from '../../../src/contracts/diagnosis/signals.ts';
 import { Kind, type KubeObject } from '../../../src/contracts/kubernetes/core.ts';
-import { createEvidenceRedactor } from '../../../src/core/policy/evidence-redactor.ts';
+import { createEvidenceRedactor } from '../../../src/core/common/evidence-redactor.ts';
 import type { Cluster, SignalSource } from '../../../src/core/ports.ts';
 
 const at = '2026-03-09T08:15:00.000Z';

@@ -7,7 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
 import { type AuditEntry, type AuditEntryDraft, tenantLogId } from '../../../src/contracts/incidents/audit-log.ts';
-import { anchorLogs } from '../../../src/core/audit/anchor-logs.ts';
+import { anchorLogs } from '../../../src/core/store/audit/anchor-logs.ts';
 import { chainEntry } from '../../../src/core/store/audit-chain.ts';
 import { commit } from '../../../src/core/store/commit.ts';
 import { keys } from '../../../src/core/store/keys.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { analyzers } from '../../../src/core/diagnosis/analyzers/registry.ts';
-import { awsRules } from '../../../src/core/diagnosis/aws/rules/registry.ts';
+import { awsRules } from '../../../src/core/causes/aws/registry.ts';
+import { analyzers } from '../../../src/core/causes/registry.ts';
 import { mendgate } from '../run-cli.ts';
 
 const Causes = z.object({

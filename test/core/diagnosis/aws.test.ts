@@ -6,7 +6,7 @@ import { AwsState, awsKinds } from '../../../src/contracts/aws/resources.ts';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
 import { Guardrails } from '../../../src/contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
-import { diagnose } from '../../../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { filterPlannable, suggestRemediations } from '../../../src/core/planning/suggestions.ts';
 
 const at = '2026-03-01T08:00:00.000Z';

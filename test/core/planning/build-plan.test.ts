@@ -19,7 +19,7 @@ import {
   service,
   toState,
   wrongPort,
-} from './actions/fixtures.ts';
+} from '../actions/fixtures.ts';
 
 const defaultObjects: KubeObject[] = [
   deployment(),

@@ -2,9 +2,9 @@ import { applyPatch } from 'rfc6902';
 import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
+import { buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
 import { validateRollback } from '../../../src/core/planning/dry-run.ts';
-import { buildPatchStep } from '../../../src/core/planning/kubernetes-steps.ts';
-import { app, deployment, podTemplate } from './actions/fixtures.ts';
+import { app, deployment, podTemplate } from '../actions/fixtures.ts';
 
 const memory = '/spec/template/spec/containers/0/resources/limits/memory';
 const original = deployment();

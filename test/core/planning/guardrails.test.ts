@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import type { FieldChange, PatchStep } from '../../../src/contracts/remediation/step.ts';
-import { createClusterState } from '../../../src/core/diagnosis/model/cluster-state/cluster-state.ts';
+import { buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
+import { deriveCandidates } from '../../../src/core/causes/derivations/registry.ts';
+import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
 import { buildPlan } from '../../../src/core/planning/build-plan.ts';
-import { deriveCandidates } from '../../../src/core/planning/derivations/registry.ts';
 import { checkGuardrails } from '../../../src/core/planning/guardrails.ts';
-import { buildPatchStep } from '../../../src/core/planning/kubernetes-steps.ts';
-import { app, deployment, guardrails, outOfMemory, podTemplate } from './actions/fixtures.ts';
+import { app, deployment, guardrails, outOfMemory, podTemplate } from '../actions/fixtures.ts';
 
 const analysis = outOfMemory();
 const reads = (['Deployment', 'ReplicaSet', 'Pod'] as const).map((kind) => ({

@@ -5,10 +5,10 @@ import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { FieldChange } from '../../../src/contracts/remediation/step.ts';
-import { formatPointer, getValueAt, isJsonEqual, parsePointer } from '../../../src/core/planning/actions/json.ts';
+import { buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
+import { canRollBack, isPatchApplied } from '../../../src/core/actions/patch.ts';
+import { formatPointer, getValueAt, isJsonEqual, parsePointer } from '../../../src/core/common/json.ts';
 import { findPatchMismatch } from '../../../src/core/planning/guardrails.ts';
-import { buildPatchStep } from '../../../src/core/planning/kubernetes-steps.ts';
-import { canRollBack, isPatchApplied } from '../../../src/core/planning/patch.ts';
 
 const buildObject = (spec: Json): KubeObject => ({
   apiVersion: 'apps/v1',

@@ -4,7 +4,7 @@ import type { Json } from '../../../src/contracts/common/json.ts';
 import { Plan } from '../../../src/contracts/remediation/plan.ts';
 import { buildPlan } from '../../../src/core/planning/build-plan.ts';
 import { computePlanHash } from '../../../src/core/planning/plan-hash.ts';
-import { deployment, guardrails, outOfMemory, toState } from './actions/fixtures.ts';
+import { deployment, guardrails, outOfMemory, toState } from '../actions/fixtures.ts';
 
 function plan(): Plan {
   const analysis = outOfMemory();

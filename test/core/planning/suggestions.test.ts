@@ -12,7 +12,7 @@ import {
   podTemplate,
   replicaSet,
   toRecord,
-} from './actions/fixtures.ts';
+} from '../actions/fixtures.ts';
 
 const configMap = (name: string, data: Record<string, string>): KubeObject => ({
   apiVersion: 'v1',

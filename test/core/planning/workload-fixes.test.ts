@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { AnalysisResult } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
-import { findAction } from '../../../src/core/planning/actions/registry.ts';
+import { findAction } from '../../../src/core/actions/registry.ts';
+import { derivations } from '../../../src/core/causes/derivations/registry.ts';
 import { listKnownCauses } from '../../../src/core/planning/cause-catalog.ts';
-import { derivations } from '../../../src/core/planning/derivations/registry.ts';
 import { draftProposal } from '../../../src/core/planning/proposal.ts';
 import { filterPlannable, suggestRemediations } from '../../../src/core/planning/suggestions.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
@@ -23,7 +23,7 @@ import {
   target,
   toRecord,
   toState,
-} from './actions/fixtures.ts';
+} from '../actions/fixtures.ts';
 
 type Fields = Record<string, Json>;
 const object = (kind: string, name: string, fields: Fields = {}, metadata: Fields = {}): KubeObject => ({

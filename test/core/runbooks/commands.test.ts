@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { emptyGuardSettings } from '../../../src/contracts/config/guard.ts';
 import { RunbookCommand } from '../../../src/contracts/runbooks/definition.ts';
-import { loadCommandGuard } from '../../../src/core/policy/guard/guard.ts';
+import { loadCommandGuard } from '../../../src/core/command-guard/guard.ts';
 import { renderCommand } from '../../../src/core/runbooks/commands/render.ts';
 import { renderShell } from '../../../src/core/runbooks/commands/shell.ts';
 import { parseRunbook } from '../../../src/core/runbooks/parse.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { getSelfTestSource } from '../../../src/contracts/deployment/self-test.ts';
 import { Reflection } from '../../../src/contracts/learning/episode.ts';
-import { acceptInvitation } from '../../../src/core/auth/invitations.ts';
-import { addUser } from '../../../src/core/auth/users.ts';
+import { acceptInvitation } from '../../../src/core/access/auth/invitations.ts';
+import { addUser } from '../../../src/core/access/auth/users.ts';
 import type { Item, Ports } from '../../../src/core/ports.ts';
 import { websocketConnect } from '../../../src/core/steps/websocket-connect.ts';
 import { keys } from '../../../src/core/store/keys.ts';

@@ -1,7 +1,7 @@
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
-import { buildCreateStep, buildEvictStep, buildPatchStep } from '../../../src/core/planning/kubernetes-steps.ts';
+import { buildCreateStep, buildEvictStep, buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
 import { computePlanHash } from '../../../src/core/planning/plan-hash.ts';
 import type { Cluster, Ports, Write } from '../../../src/core/ports.ts';
 import { createItem, parseItem, schemas } from '../../../src/core/store/schemas.ts';

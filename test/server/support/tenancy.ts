@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { User } from '../../../src/contracts/auth/user.ts';
-import { hashSecret } from '../../../src/core/auth/tokens.ts';
+import { hashSecret } from '../../../src/core/access/auth/tokens.ts';
 import { keys } from '../../../src/core/store/keys.ts';
 import { createItem, schemas } from '../../../src/core/store/schemas.ts';
 import type { HttpTestServer, TestResponse } from './http.ts';

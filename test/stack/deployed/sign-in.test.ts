@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, inject, test } from 'vitest';
 import { formatLoginCode } from '../../../src/contracts/auth/token.ts';
-import { hashSecret } from '../../../src/core/auth/tokens.ts';
+import { hashSecret } from '../../../src/core/access/auth/tokens.ts';
 import { keys } from '../../../src/core/store/keys.ts';
 import { createItem, schemas } from '../../../src/core/store/schemas.ts';
 import { createDeploymentClient } from './client.ts';

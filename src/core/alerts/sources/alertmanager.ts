@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { normalizeLine } from '../../../contracts/common/text.ts';
+import { toValidationError } from '../../common/parse-json.ts';
 import { deriveIdFromLabels } from '../fingerprint.ts';
 import { alertLimits, parseAlertTime, StringMap } from '../normalize.ts';
-import { toValidationError } from '../parse-json.ts';
 import { type AlertDraft, buildDelivery, type SourceEvent } from './draft.ts';
 import type { SourceParser } from './types.ts';
 

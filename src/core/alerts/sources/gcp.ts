@@ -1,5 +1,5 @@
+import { parseUntrustedJson } from '../../common/parse-json.ts';
 import { alertLimits } from '../normalize.ts';
-import { parseUntrustedJson } from '../parse-json.ts';
 import { type AlertDraft, type AlertState, defineSource, testNotification } from './draft.ts';
 import { Fields } from './fields.ts';
 

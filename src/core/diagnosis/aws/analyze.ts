@@ -3,10 +3,10 @@ import { type AwsRef, alarmKind, awsKinds, formatAwsRef } from '../../../contrac
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
-import { formatHistory } from './metrics.ts';
-import { awsRules, awsRulesVersion } from './rules/registry.ts';
-import type { AwsRule, Detection } from './rules/rule.ts';
-import { type AwsView, findAwsView, formatEvent, listAlarmResources } from './view.ts';
+import { awsRules, awsRulesVersion } from '../../causes/aws/registry.ts';
+import type { AwsRule, Detection } from '../../causes/aws/rule.ts';
+import { formatHistory } from '../../model/aws/metrics.ts';
+import { type AwsView, findAwsView, formatEvent, listAlarmResources } from '../../model/aws/view.ts';
 
 /** Adds the account and Region of the evidence to a reference. */
 export const toAwsResource = ({ subject: { account, region } }: AwsEvidence, ref: AwsRef): Resource => ({

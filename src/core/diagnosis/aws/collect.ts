@@ -7,12 +7,12 @@ import { formatAwsLocation } from '../../../contracts/common/resource.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
-import { redactJson, redactText } from '../../policy/redaction.ts';
+import { loadBalancerRules } from '../../causes/aws/load-balancers.ts';
+import { redactJson, redactText } from '../../common/redaction.ts';
+import { listMetricQueries } from '../../model/aws/metrics.ts';
+import { findAwsView, listAlarmResources } from '../../model/aws/view.ts';
 import type { Aws, AwsReader } from '../../ports.ts';
 import { toAwsResource } from './analyze.ts';
-import { listMetricQueries } from './metrics.ts';
-import { loadBalancerRules } from './rules/load-balancers.ts';
-import { findAwsView, listAlarmResources } from './view.ts';
 
 /** Limits on one collection. The depth reaches from a dead-letter queue to the consumers of its sources. */
 const awsLimits = { resources: 8, depth: 2, alarms: 10, logSources: 3, events: 40, messageLength: 600 };

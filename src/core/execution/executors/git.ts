@@ -3,6 +3,7 @@ import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { PlannedPullRequest } from '../../../contracts/gitops/source.ts';
 import type { GitStep } from '../../../contracts/remediation/step.ts';
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
+import { isJsonEqual } from '../../common/json.ts';
 import {
   findPullRequest,
   openPullRequest,
@@ -10,7 +11,6 @@ import {
   withdrawPullRequest,
 } from '../../gitops/pull-requests.ts';
 import { openRepository } from '../../gitops/repositories.ts';
-import { isJsonEqual } from '../../planning/actions/json.ts';
 import { readField } from '../../planning/source-changes.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';

@@ -1,7 +1,7 @@
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import type { Confirmation } from '../../../contracts/remediation/remediation.ts';
 import type { RunbookPlanStep } from '../../../contracts/remediation/step.ts';
-import { redactText } from '../../policy/redaction.ts';
+import { redactText } from '../../common/redaction.ts';
 import { type BoundCommand, loadVariables, prepareCommand } from '../../runbooks/commands/prepare.ts';
 import { assessResponse, createLiveLog } from '../../runbooks/commands/response.ts';
 import { createResolver, isTrue, renderText, type Variables } from '../../runbooks/template.ts';

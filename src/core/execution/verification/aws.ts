@@ -1,13 +1,13 @@
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AwsVerification } from '../../../contracts/remediation/plan.ts';
-import { isAliasFailing } from '../../diagnosis/aws/rules/lambda.ts';
-import { awsRulesVersion, getAwsRule } from '../../diagnosis/aws/rules/registry.ts';
-import { type AwsView, findAwsView, findRecent, isViewOf, listRelated } from '../../diagnosis/aws/view.ts';
-import type { RevalidationResult } from '../../diagnosis/engine/revalidate.ts';
-import { createClusterState } from '../../diagnosis/model/cluster-state/cluster-state.ts';
-import { isJsonEqual } from '../../planning/actions/json.ts';
-import { findAction } from '../../planning/actions/registry.ts';
+import { findAction } from '../../actions/registry.ts';
+import { isAliasFailing } from '../../causes/aws/lambda.ts';
+import { awsRulesVersion, getAwsRule } from '../../causes/aws/registry.ts';
+import { isJsonEqual } from '../../common/json.ts';
+import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
+import { type AwsView, findAwsView, findRecent, isViewOf, listRelated } from '../../model/aws/view.ts';
+import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
 import type { CheckContext, PreconditionChecker, Verifier } from './verifier.ts';
 
 /** Instances must start and then report two datapoints, which basic monitoring publishes every five minutes. */

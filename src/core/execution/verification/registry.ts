@@ -4,7 +4,7 @@ import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-st
 import type { Precondition, VerificationSpec } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { collectAwsState } from '../../diagnosis/aws/collect.ts';
-import type { RevalidationResult } from '../../diagnosis/engine/revalidate.ts';
+import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
 import { awsChecker, awsVerifier } from './aws.ts';
 import { analyzerChecker, collectPlanState, kubernetesVerifier } from './kubernetes/verifier.ts';
 import { probeChecker, probeVerifier, withConfiguredProbes } from './probes.ts';

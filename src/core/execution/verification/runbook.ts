@@ -1,6 +1,6 @@
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import type { RunbookVerification } from '../../../contracts/remediation/plan.ts';
-import { redactText } from '../../policy/redaction.ts';
+import { redactText } from '../../common/redaction.ts';
 import { loadVariables, prepareCommand } from '../../runbooks/commands/prepare.ts';
 import { assessResponse } from '../../runbooks/commands/response.ts';
 import type { Variables } from '../../runbooks/template.ts';

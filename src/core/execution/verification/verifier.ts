@@ -5,7 +5,7 @@ import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-st
 import type { UsageChange } from '../../../contracts/learning/episode.ts';
 import type { Precondition, VerificationSpec } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
-import type { RevalidationResult } from '../../diagnosis/engine/revalidate.ts';
+import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
 import type { Ports } from '../../ports.ts';
 
 /** Read-only access to the state of a plan's targets. */

@@ -1,6 +1,6 @@
 import { createTwoFilesPatch, diffLines, FILE_HEADERS_ONLY } from 'diff';
 import type { SourceEdit } from '../../../contracts/gitops/source.ts';
-import { createRedactor, redactText } from '../../policy/redaction.ts';
+import { createRedactor, redactText } from '../../common/redaction.ts';
 import { hashJson } from '../../store/hash.ts';
 import { type Checkout, cannotEdit, type FileEdit } from './checkout.ts';
 import { editValues } from './helm.ts';

@@ -1,6 +1,6 @@
 import type { Json } from '../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange, SourceEdit } from '../../../contracts/gitops/source.ts';
-import { parsePointer } from '../../planning/actions/json.ts';
+import { parsePointer } from '../../common/json.ts';
 import {
   buildMergePatch,
   formatFieldPath,

@@ -13,7 +13,7 @@ import {
 } from 'yaml';
 import type { Json } from '../../../contracts/common/json.ts';
 import type { FieldPath } from '../../../contracts/gitops/source.ts';
-import { isJsonEqual } from '../../planning/actions/json.ts';
+import { isJsonEqual } from '../../common/json.ts';
 import { findElement, formatFieldPath, readField, withField } from '../../planning/source-changes.ts';
 import { cannotEdit } from './checkout.ts';
 

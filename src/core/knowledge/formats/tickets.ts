@@ -1,6 +1,6 @@
 import { CsvError, parse } from 'csv-parse/sync';
 import * as z from 'zod';
-import { redactJson } from '../../policy/redaction.ts';
+import { redactJson } from '../../common/redaction.ts';
 import { MIB } from './bytes.ts';
 import { invalidFile, type ParsedDocument, type ParseResult } from './document.ts';
 

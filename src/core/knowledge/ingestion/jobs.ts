@@ -8,7 +8,7 @@ import type {
   UploadedFile,
 } from '../../../contracts/knowledge/ingestion.ts';
 import { createFileResult } from '../../../contracts/knowledge/ingestion.ts';
-import { redactJson, redactText } from '../../policy/redaction.ts';
+import { redactJson, redactText } from '../../common/redaction.ts';
 import type { Ports } from '../../ports.ts';
 import { deriveId } from '../../store/hash.ts';
 import { indexes, keys } from '../../store/keys.ts';

@@ -8,7 +8,7 @@ import {
   maxChunksPerDocument,
   type UploadedFile,
 } from '../../../contracts/knowledge/ingestion.ts';
-import { redactJson, redactText } from '../../policy/redaction.ts';
+import { redactJson, redactText } from '../../common/redaction.ts';
 import type { Ports, UploadStore } from '../../ports.ts';
 import { documentPartition } from '../../store/keys.ts';
 import { loadItems } from '../../store/read.ts';

@@ -6,10 +6,10 @@ import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import type { ProposedAction } from '../../../contracts/llm/investigation.ts';
 import type { ActionCall } from '../../../contracts/remediation/plan.ts';
-import { createClusterState } from '../../diagnosis/model/cluster-state/cluster-state.ts';
-import type { WorkloadView } from '../../diagnosis/model/workloads/workload-view.ts';
-import type { ActionRefusal } from '../../planning/actions/action.ts';
-import { formatMemoryLimit } from '../../planning/actions/quantities.ts';
+import type { ActionRefusal } from '../../actions/action.ts';
+import { formatMemoryLimit } from '../../actions/quantities.ts';
+import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
 
 /** The finding that an action is proposed for, and the evidence to check it against. */

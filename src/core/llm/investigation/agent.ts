@@ -7,8 +7,8 @@ import {
   type InvestigationResult,
   type ToolCall,
 } from '../../../contracts/llm/investigation.ts';
-import { analyzers } from '../../diagnosis/analyzers/registry.ts';
-import { awsRules } from '../../diagnosis/aws/rules/registry.ts';
+import { awsRules } from '../../causes/aws/registry.ts';
+import { analyzers } from '../../causes/registry.ts';
 import { callLlm, type LlmPorts } from '../client.ts';
 import { type Background, collectInitialObservations } from './context.ts';
 import { addObservation, addStep, gatherEvidence, type Transcript, toolTimeShare } from './loop.ts';

@@ -5,8 +5,8 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Observation, ToolCall } from '../../../contracts/llm/investigation.ts';
 import { getRange, sanitizeEvents } from '../../diagnosis/aws/collect.ts';
-import { buildMetricQuery, formatHistory } from '../../diagnosis/aws/metrics.ts';
-import { formatEvent } from '../../diagnosis/aws/view.ts';
+import { buildMetricQuery, formatHistory } from '../../model/aws/metrics.ts';
+import { formatEvent } from '../../model/aws/view.ts';
 import type { AwsReader } from '../../ports.ts';
 import { joinLines } from './render.ts';
 

@@ -1,8 +1,8 @@
 import type { Diagnosis, Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import type { InvestigationResult } from '../../../contracts/llm/investigation.ts';
-import { getAnalyzer } from '../../diagnosis/analyzers/registry.ts';
-import { toTargetKey } from '../../diagnosis/model/format.ts';
+import { getAnalyzer } from '../../causes/registry.ts';
+import { toTargetKey } from '../../model/format.ts';
 import { filterPlannable } from '../../planning/suggestions.ts';
 import { type AcceptedFinding, type InvestigationSubject, maxLlmConfidence, validateFindings } from './validate.ts';
 

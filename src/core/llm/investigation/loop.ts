@@ -3,7 +3,7 @@ import { normalizeText } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { LlmFailure } from '../../../contracts/llm/call.ts';
 import type { AgentStep, InvestigationResult, Observation } from '../../../contracts/llm/investigation.ts';
-import { redactText } from '../../policy/redaction.ts';
+import { redactText } from '../../common/redaction.ts';
 import { callLlm, type LlmPorts, type LlmRequest } from '../client.ts';
 import { sanitizeReply } from './validate.ts';
 

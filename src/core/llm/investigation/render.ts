@@ -2,11 +2,11 @@ import * as z from 'zod';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { compareStrings } from '../../diagnosis/model/cluster-state/cluster-state.ts';
-import { parsePods, parseWorkload } from '../../diagnosis/model/cluster-state/parse.ts';
-import { formatObjectRef } from '../../diagnosis/model/finding.ts';
-import { isReady, listContainers } from '../../diagnosis/model/pods/pod-state.ts';
-import type { WorkloadView } from '../../diagnosis/model/workloads/workload-view.ts';
+import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
+import { parsePods, parseWorkload } from '../../model/cluster-state/parse.ts';
+import { formatObjectRef } from '../../model/finding.ts';
+import { isReady, listContainers } from '../../model/pods/pod-state.ts';
+import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import { diffPodTemplates } from './template-diff.ts';
 
 /** The size limit of an observation in characters, about 2,000 tokens. */

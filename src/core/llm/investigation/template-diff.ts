@@ -1,7 +1,7 @@
 import type { Json } from '../../../contracts/common/json.ts';
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { FieldChange } from '../../../contracts/remediation/step.ts';
-import { formatPointer, isJsonEqual } from '../../planning/actions/json.ts';
+import { formatPointer, isJsonEqual } from '../../common/json.ts';
 
 type Fields = Record<string, unknown>;
 const root = ['spec', 'template'];

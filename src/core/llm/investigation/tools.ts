@@ -5,10 +5,10 @@ import { type EvidenceQuery, formatQuery, type QueryResult } from '../../../cont
 import type { SearchResult } from '../../../contracts/knowledge/search.ts';
 import { type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ToolCall } from '../../../contracts/llm/investigation.ts';
-import { type QueryContext, runSingleQuery } from '../../diagnosis/engine/collect/run-queries.ts';
-import { createClusterState } from '../../diagnosis/model/cluster-state/cluster-state.ts';
-import { getWorkloadView } from '../../diagnosis/model/workloads/workload-view.ts';
-import { redactText } from '../../policy/redaction.ts';
+import { redactText } from '../../common/redaction.ts';
+import { type QueryContext, runSingleQuery } from '../../diagnosis/collect/run-queries.ts';
+import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import type { AwsReader } from '../../ports.ts';
 import { runAwsTool } from './aws.ts';
 import {

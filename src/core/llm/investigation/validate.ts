@@ -5,15 +5,15 @@ import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-st
 import type { AnalysisResult, Diagnosis, Resolution, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
 import { formatObjectRef, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
-import { getAnalyzer } from '../../diagnosis/analyzers/registry.ts';
+import type { ActionRefusal } from '../../actions/action.ts';
+import { getAwsRule } from '../../causes/aws/registry.ts';
+import { getAnalyzer } from '../../causes/registry.ts';
+import { redactText } from '../../common/redaction.ts';
 import { toAwsResource } from '../../diagnosis/aws/analyze.ts';
-import { getAwsRule } from '../../diagnosis/aws/rules/registry.ts';
-import { llmPrecondition } from '../../diagnosis/engine/llm-precondition.ts';
-import { createClusterState } from '../../diagnosis/model/cluster-state/cluster-state.ts';
-import { toTargetKey } from '../../diagnosis/model/format.ts';
-import { getWorkloadView, type WorkloadView } from '../../diagnosis/model/workloads/workload-view.ts';
-import type { ActionRefusal } from '../../planning/actions/action.ts';
-import { redactText } from '../../policy/redaction.ts';
+import { llmPrecondition } from '../../diagnosis/llm-precondition.ts';
+import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import { toTargetKey } from '../../model/format.ts';
+import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { validateAction } from './actions.ts';
 
 /** What an investigation is about. None of it comes from a model. */

@@ -10,7 +10,7 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { WorkflowSettings } from '../../../contracts/config/settings.ts';
 import type { ConnectionTest } from '../../../contracts/connectors/connection.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
-import { type Change, commitChange, requireCredentialOfType } from '../../connections/connections.ts';
+import { type Change, commitChange, requireCredentialOfType } from '../../access/connections/connections.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { channelPartition, indexes, keys, prefixes } from '../../store/keys.ts';

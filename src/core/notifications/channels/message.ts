@@ -7,7 +7,7 @@ import type { ApprovalRequest, Proposal } from '../../../contracts/remediation/r
 import { describeTiming, formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { listApprovers, listPlanApprovers } from '../../approvals/approvers.ts';
 import { formatApprovalName, isOpen, requireProposal } from '../../approvals/requests.ts';
-import { redactText } from '../../policy/redaction.ts';
+import { redactText } from '../../common/redaction.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { incidentPartition, keys, prefixes } from '../../store/keys.ts';
 import { loadItems, requireItem } from '../../store/read.ts';

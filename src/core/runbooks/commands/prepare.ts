@@ -1,9 +1,9 @@
 import type { ConnectionInfo, ConnectorOptions } from '../../../contracts/connectors/request.ts';
 import type { OperationRecord, Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { RunbookCommand } from '../../../contracts/runbooks/definition.ts';
-import { isJsonEqual } from '../../planning/actions/json.ts';
-import { loadCommandGuard } from '../../policy/guard/guard.ts';
-import { redactText } from '../../policy/redaction.ts';
+import { loadCommandGuard } from '../../command-guard/guard.ts';
+import { isJsonEqual } from '../../common/json.ts';
+import { redactText } from '../../common/redaction.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { incidentPartition, prefixes } from '../../store/keys.ts';
 import { loadItems } from '../../store/read.ts';

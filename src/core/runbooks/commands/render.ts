@@ -2,7 +2,7 @@ import { join } from 'shlex';
 import type { GuardRequest, GuardResult } from '../../../contracts/config/guard.ts';
 import type { ConnectionType, ConnectorRequest } from '../../../contracts/connectors/request.ts';
 import type { RunbookCommand } from '../../../contracts/runbooks/definition.ts';
-import type { CommandGuard } from '../../policy/guard/guard.ts';
+import type { CommandGuard } from '../../command-guard/guard.ts';
 import {
   createRunbookError,
   fillTemplate,

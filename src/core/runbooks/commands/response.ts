@@ -2,8 +2,8 @@ import type { Json } from '../../../contracts/common/json.ts';
 import { normalizeLine, sanitizeText } from '../../../contracts/common/text.ts';
 import type { ConnectorResponse } from '../../../contracts/connectors/request.ts';
 import type { RunbookStep } from '../../../contracts/runbooks/definition.ts';
-import { parseUntrustedJson } from '../../alerts/parse-json.ts';
-import { redactJson, redactText } from '../../policy/redaction.ts';
+import { parseUntrustedJson } from '../../common/parse-json.ts';
+import { redactJson, redactText } from '../../common/redaction.ts';
 import { attempt, createResolver, createRunbookError, isTrue, type Resolver, type Variables } from '../template.ts';
 
 /** A command is stopped once it has produced this much output. */

@@ -2,7 +2,7 @@ import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { createChannels } from '../../../adapters/channels/registry.ts';
 import { createSecretsManagerValues } from '../../../adapters/credentials/secrets-manager.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { createConnectionLookup } from '../../../core/connections/lookup.ts';
+import { createConnectionLookup } from '../../../core/access/connections/lookup.ts';
 import type { ExternalSecrets } from '../../../core/ports.ts';
 import { store } from './dynamodb.ts';
 import { clientOptions, memoizePort } from './factory.ts';

@@ -20,7 +20,7 @@ import {
   type EksCluster,
   getClusterRoleArn,
 } from '../../../contracts/deployment/clusters.ts';
-import { withRedactionKey } from '../../../core/policy/evidence-redactor.ts';
+import { withRedactionKey } from '../../../core/common/evidence-redactor.ts';
 import type { Attribution, ClusterIdentity, Clusters, Secrets, SignalSource } from '../../../core/ports.ts';
 import { clientOptions, type EnvironmentReader, memoizePort } from './factory.ts';
 import { secrets as deploymentSecrets } from './secrets.ts';

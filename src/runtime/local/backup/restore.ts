@@ -10,9 +10,9 @@ import { createSqliteExecutionStore } from '../../../adapters/sqlite/executions.
 import { createSqliteStore } from '../../../adapters/sqlite/store.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
+import { listTenants } from '../../../core/access/tenancy/tenants.ts';
 import { interruptStartedPlans, recordRestore } from '../../../core/incidents/restore.ts';
 import { closeRemediation } from '../../../core/steps/close-remediation.ts';
-import { listTenants } from '../../../core/tenancy/tenants.ts';
 import { defaultTenant } from '../bootstrap.ts';
 import { databaseNames, extractArchive, fileNames, type Manifest } from './archive.ts';
 import { type BackupOptions, checkCopy, withStaging } from './create.ts';

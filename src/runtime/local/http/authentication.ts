@@ -1,8 +1,8 @@
 import type { Route } from '../../../contracts/api/routes/route.ts';
 import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { authenticateBearer, authenticateSession } from '../../../core/auth/authenticate.ts';
-import { parseSessionCookie } from '../../../core/auth/session-cookie.ts';
+import { authenticateBearer, authenticateSession } from '../../../core/access/auth/authenticate.ts';
+import { parseSessionCookie } from '../../../core/access/auth/session-cookie.ts';
 import type { Ports } from '../../../core/ports.ts';
 import type { ApiResponse as Answer, ApiRequest as Asked } from '../../../core/routes/handler.ts';
 import { applyRateLimit, createRateLimiter } from '../../../core/routes/rate-limit.ts';

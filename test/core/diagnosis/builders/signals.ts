@@ -1,7 +1,7 @@
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { ExternalCheck, TraceEdge } from '../../../../src/contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { diagnose } from '../../../../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { type AppOptions, app, appLog, cluster } from './network.ts';
 import { crashLoopStatus, service } from './objects.ts';
 

@@ -1,6 +1,6 @@
 import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
-import { createClusterState } from '../../../../src/core/diagnosis/model/cluster-state/cluster-state.ts';
-import type { Analyzer, Verdict } from '../../../../src/core/diagnosis/model/types.ts';
+import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
+import type { Analyzer, Verdict } from '../../../../src/core/model/types.ts';
 import { deployment, type RevisionOptions, template } from './objects.ts';
 
 /** Runs the analyzer on the object named `cart`, or else on the first object of the kind. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { diagnose } from '../../../../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { cluster, object } from '../builders/network.ts';
 import { ago, deployment, pod, replicaSetName, running, service, template } from '../builders/objects.ts';
 

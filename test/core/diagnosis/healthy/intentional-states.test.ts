@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { diagnose } from '../../../../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { cluster, namespace, object } from '../builders/network.ts';
 import { node } from '../builders/nodes.ts';
 import { ago, event, owner, pod, running, service, terminatedState, waiting } from '../builders/objects.ts';

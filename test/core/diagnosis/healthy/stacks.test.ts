@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
-import { diagnose } from '../../../../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { applications } from './stacks/applications.ts';
 import { buildStackState, buildStackStateWithError, getMaxLogLength, type Stack } from './stacks/builders.ts';
 import { cloud } from './stacks/cloud.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { summarizeCustomResource } from '../../../../src/contracts/kubernetes/custom-resources.ts';
-import { analyzeCluster } from '../../../../src/core/diagnosis/engine/analyze-cluster.ts';
+import { analyzeCluster } from '../../../../src/core/diagnosis/analyze-cluster.ts';
 import { cluster, object } from '../builders/network.ts';
 import { ago, event } from '../builders/objects.ts';
 import { unschedulableCart } from '../builders/scheduling.ts';

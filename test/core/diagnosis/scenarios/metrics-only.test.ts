@@ -1,6 +1,6 @@
+import { metricPair } from '../../model/metrics/fixtures.ts';
 import { object } from '../builders/network.ts';
 import { ago } from '../builders/objects.ts';
-import { metricPair } from '../model/metrics/fixtures.ts';
 import { describeScenarios, type Scenario } from './describe-scenarios.ts';
 import {
   coreDnsFixtures,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { diagnose } from '../../../../src/core/diagnosis/engine/diagnose.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { cluster, condition, kubeletStoppedCondition, node } from '../builders/nodes.ts';
 import { crashLoopStatus, deployment, owner, pod, replicaSetName, template } from '../builders/objects.ts';
 

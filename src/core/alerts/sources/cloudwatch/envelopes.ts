@@ -1,8 +1,8 @@
 import { utf8ToBytes } from '@noble/hashes/utils.js';
 import * as z from 'zod';
 import { MendgateError, toMendgateError } from '../../../../contracts/common/errors.ts';
+import { parseUntrustedJson, toValidationError } from '../../../common/parse-json.ts';
 import { alertLimits } from '../../normalize.ts';
-import { parseUntrustedJson, toValidationError } from '../../parse-json.ts';
 import { Fields, parseTags } from '../fields.ts';
 
 const Scalar = z.union([z.string(), z.number().transform(String)]);

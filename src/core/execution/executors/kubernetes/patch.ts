@@ -1,8 +1,8 @@
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
+import { canRollBack, changesPodTemplate, isPatchApplied } from '../../../actions/patch.ts';
 import { dryRunPod, validateRollback } from '../../../planning/dry-run.ts';
-import { canRollBack, changesPodTemplate, isPatchApplied } from '../../../planning/patch.ts';
 import {
   type DryRunContext,
   type ExecutionContext,

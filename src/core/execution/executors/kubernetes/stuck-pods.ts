@@ -1,9 +1,9 @@
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
-import { asRecord, parsePods } from '../../../diagnosis/model/cluster-state/parse.ts';
-import { isActivePod, isReady } from '../../../diagnosis/model/pods/pod-state.ts';
-import { isOwner } from '../../../diagnosis/model/workloads/ownership.ts';
+import { asRecord, parsePods } from '../../../model/cluster-state/parse.ts';
+import { isActivePod, isReady } from '../../../model/pods/pod-state.ts';
+import { isOwner } from '../../../model/workloads/ownership.ts';
 import type { ExecutionContext, StepResult } from '../executor.ts';
 import { formatName, openForExecution } from './client.ts';
 

@@ -2,12 +2,12 @@ import * as z from 'zod';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import type { Usage } from '../../../../contracts/learning/episode.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
-import { findCondition, isReady } from '../../../diagnosis/model/pods/pod-state.ts';
-import { getContainerUsage } from '../../../diagnosis/model/pods/resources.ts';
-import { listAutoscalers } from '../../../diagnosis/model/scaling/autoscalers.ts';
-import type { ClusterState } from '../../../diagnosis/model/types.ts';
-import { verificationKinds } from '../../../diagnosis/model/workloads/kinds.ts';
-import { listWorkloadPods } from '../../../planning/actions/workloads/workload.ts';
+import { listWorkloadPods } from '../../../actions/workloads/workload.ts';
+import { findCondition, isReady } from '../../../model/pods/pod-state.ts';
+import { getContainerUsage } from '../../../model/pods/resources.ts';
+import { listAutoscalers } from '../../../model/scaling/autoscalers.ts';
+import type { ClusterState } from '../../../model/types.ts';
+import { verificationKinds } from '../../../model/workloads/kinds.ts';
 import { getNamespaceHealth } from './namespace-health.ts';
 import { getRolloutStatus } from './rollout.ts';
 

@@ -1,14 +1,9 @@
 import { type Instant, parseInstant, toMillis } from '../../../../contracts/common/time.ts';
 import { EndpointSlice } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
-import {
-  parsePods,
-  parseReplicaSets,
-  parseServices,
-  parseWorkload,
-} from '../../../diagnosis/model/cluster-state/parse.ts';
-import { isActivePod, isReady } from '../../../diagnosis/model/pods/pod-state.ts';
-import type { ClusterState } from '../../../diagnosis/model/types.ts';
+import { parsePods, parseReplicaSets, parseServices, parseWorkload } from '../../../model/cluster-state/parse.ts';
+import { isActivePod, isReady } from '../../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../../model/types.ts';
 import { getController } from './subjects.ts';
 
 const runToCompletionPolicies: ReadonlySet<unknown> = new Set(['Never', 'OnFailure']);

@@ -1,10 +1,10 @@
 import type { KubeObject, Pod, ReplicaSet } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
-import { asRecord, parsePods, parseReplicaSets, parseWorkload } from '../../../diagnosis/model/cluster-state/parse.ts';
-import { isActivePod } from '../../../diagnosis/model/pods/pod-state.ts';
-import type { ClusterState } from '../../../diagnosis/model/types.ts';
-import { getRevisionNumber } from '../../../diagnosis/model/workloads/revisions.ts';
-import { isJsonEqual } from '../../../planning/actions/json.ts';
+import { isJsonEqual } from '../../../common/json.ts';
+import { asRecord, parsePods, parseReplicaSets, parseWorkload } from '../../../model/cluster-state/parse.ts';
+import { isActivePod } from '../../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../../model/types.ts';
+import { getRevisionNumber } from '../../../model/workloads/revisions.ts';
 
 /** The rollout progress of a workload's current template. */
 export interface RolloutStatus {

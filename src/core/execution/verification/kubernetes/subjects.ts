@@ -1,9 +1,9 @@
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
-import type { ClusterState } from '../../../diagnosis/model/types.ts';
-import { longRunningKinds } from '../../../diagnosis/model/workloads/kinds.ts';
-import { changesPodTemplate } from '../../../planning/patch.ts';
+import { changesPodTemplate } from '../../../actions/patch.ts';
+import type { ClusterState } from '../../../model/types.ts';
+import { longRunningKinds } from '../../../model/workloads/kinds.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
 
 /** Whether the object is a Deployment, StatefulSet or DaemonSet. */

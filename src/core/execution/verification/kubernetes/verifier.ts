@@ -5,16 +5,12 @@ import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
-import { getAnalyzer } from '../../../diagnosis/analyzers/registry.ts';
-import { collectClusterState } from '../../../diagnosis/engine/collect/collect.ts';
-import {
-  getCustomWorkload,
-  type RevalidationResult,
-  revalidatePrecondition,
-} from '../../../diagnosis/engine/revalidate.ts';
-import { createClusterState } from '../../../diagnosis/model/cluster-state/cluster-state.ts';
-import type { ClusterState } from '../../../diagnosis/model/types.ts';
-import { requireCluster } from '../../../tenancy/clusters.ts';
+import { requireCluster } from '../../../access/tenancy/clusters.ts';
+import { getAnalyzer } from '../../../causes/registry.ts';
+import { collectClusterState } from '../../../diagnosis/collect/collect.ts';
+import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
+import { createClusterState } from '../../../model/cluster-state/cluster-state.ts';
+import type { ClusterState } from '../../../model/types.ts';
 import { formatName, isSameObject } from '../../executors/kubernetes/client.ts';
 import type { CheckContext, PreconditionChecker, RecoveryCheck, Verifier } from '../verifier.ts';
 import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseline.ts';

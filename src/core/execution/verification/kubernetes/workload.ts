@@ -1,11 +1,11 @@
 import { type Instant, parseInstant, toMillis } from '../../../../contracts/common/time.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
-import type { RevalidationResult } from '../../../diagnosis/engine/revalidate.ts';
-import { asRecord } from '../../../diagnosis/model/cluster-state/parse.ts';
-import { findCondition, isAwaitingRestart, isReady, listContainers } from '../../../diagnosis/model/pods/pod-state.ts';
-import type { ClusterState } from '../../../diagnosis/model/types.ts';
-import { findTrueCondition } from '../../../diagnosis/model/workloads/jobs.ts';
+import type { RevalidationResult } from '../../../diagnosis/revalidate.ts';
+import { asRecord } from '../../../model/cluster-state/parse.ts';
+import { findCondition, isAwaitingRestart, isReady, listContainers } from '../../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../../model/types.ts';
+import { findTrueCondition } from '../../../model/workloads/jobs.ts';
 import type { RecoveryCheck } from '../verifier.ts';
 import { adjustForAutoscaling, type Baseline, sumCounts } from './baseline.ts';
 import { getNamespaceHealth } from './namespace-health.ts';

@@ -1,0 +1,91 @@
+import { join } from 'shlex';
+import type * as z from 'zod';
+import type { Guardrails } from '../../contracts/config/settings.ts';
+import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { ActionCall, BlastRadius, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
+import type { FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
+import type { ClusterState } from '../model/types.ts';
+import type { RollbackOptions } from './kubernetes-steps.ts';
+
+/** The reason that an action does not apply, as a message for the user. */
+export interface ActionRefusal {
+  refused: string;
+}
+
+/** One Kubernetes write. `object` is the current object, or the manifest to create. */
+export type Write = { object: KubeObject; title?: string; irreversible?: boolean } & (
+  | ({ verb: 'patch'; changes: FieldChange[] } & RollbackOptions)
+  | { verb: 'create' | 'delete' }
+  /** With `pods`, `object` is their node or workload. */
+  | { verb: 'evict'; pods?: readonly KubeObject[] }
+);
+
+/** What an action would do. The plan's steps, diff and rollback are derived from `writes`, in order. */
+export interface ActionDraft {
+  title: string;
+  solution: string;
+  /** The equivalent command, for display only. */
+  preview: string;
+  writes: Write[];
+  /** Steps outside Kubernetes. They run after the writes. */
+  steps?: PlanStep[];
+  /** Replaces the diff of the writes. */
+  diff?: string;
+  /** Replaces the blast radius of the writes. */
+  blastRadius?: BlastRadius;
+  /** Defaults to the health of the Kubernetes objects. */
+  verification?: VerificationSpec;
+}
+
+/** The object that an action is called on, and the state to build it from. */
+export interface ActionContext {
+  target: Target;
+  /** Recorded evidence when a candidate is checked. Live, unredacted lists when its plan is built. */
+  cluster: ClusterState;
+  guardrails: Guardrails;
+}
+
+/** A typed remediation. It turns validated parameters into writes, whatever the cause, and never runs a command. */
+export interface Action<P = unknown> {
+  readonly id: string;
+  readonly title: string;
+  readonly risk: Risk;
+  /** The permission group that a user opts into, such as `workloads`. */
+  readonly group: string;
+  /** The Kubernetes writes it may make. Guardrails enforce them, and RBAC is generated from them. */
+  readonly rules: readonly { kind: Kind; verbs: readonly Write['verb'][] }[];
+  /** The kinds that `build` reads besides the target's. They are listed in the target's namespace, if it has one. */
+  readonly reads: readonly Kind[];
+  /** Set if it also changes objects other than its target and pods. Guardrails refuse that otherwise. */
+  readonly changesRelatedObjects?: true;
+  readonly params: z.ZodType<P>;
+  build(params: P, context: ActionContext): ActionDraft | ActionRefusal;
+}
+
+/** A possible fix. It is complete unless `inputs` names parameters that a human must give. */
+export interface Candidate extends Omit<ActionCall, 'risk'> {
+  /** The evidence for the values, as a sentence for the approver. */
+  reason: string;
+}
+
+/** A finding and the redacted evidence that it came from. */
+export interface DerivationContext {
+  analysis: AnalysisResult;
+  cluster: ClusterState;
+  guardrails: Guardrails;
+}
+
+/** Derives fixes for some causes from evidence. */
+export interface Derivation {
+  /** The ids of the causes that it handles. */
+  readonly causes: readonly string[];
+  /** The ids of the actions that it can propose for each of them. */
+  readonly actions: readonly string[];
+  /** Returns the candidates that the evidence supports, best first. None is better than a guess. */
+  derive(context: DerivationContext): Candidate[];
+}
+
+/** Builds a kubectl command line that is safe to paste into a shell, quoting arguments where needed. */
+export const formatKubectl = (target: { namespace?: string | undefined }, ...args: string[]): string =>
+  join(['kubectl', ...(target.namespace === undefined ? [] : ['-n', target.namespace]), ...args]);

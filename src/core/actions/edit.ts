@@ -1,0 +1,90 @@
+import type { Json } from '../../contracts/common/json.ts';
+import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import type { FieldChange } from '../../contracts/remediation/step.ts';
+import { formatPointer, isJsonEqual, parsePointer } from '../common/json.ts';
+import { asRecord } from '../model/cluster-state/parse.ts';
+import type { ClusterState } from '../model/types.ts';
+import type { ActionContext, ActionRefusal, Write } from './action.ts';
+
+/** Formats a target for a message, such as `Deployment shop/cart`. */
+export const describeTarget = ({ kind, namespace, name }: Target): string =>
+  `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
+
+/** Lists the objects of a kind, or none if they could not be read. Do not use it to prove that an object is absent. */
+export function listKnown(cluster: ClusterState, kind: Kind, namespace: string | undefined): readonly KubeObject[] {
+  const listed = cluster.list(kind, namespace);
+  return listed.is === 'found' ? listed.objects : [];
+}
+
+/** Finds the object that an action is called on. Refuses one that is unreadable, gone or being deleted. */
+export function findTarget({
+  target,
+  cluster,
+}: Pick<ActionContext, 'target' | 'cluster'>): { object: KubeObject } | ActionRefusal {
+  const label = describeTarget(target);
+  const kind = Kind.safeParse(target.kind).data;
+  if (kind === undefined) return { refused: `Mendgate cannot change a ${target.kind}: fix it manually` };
+  const found = cluster.get({ kind, namespace: target.namespace, name: target.name });
+  if (found.is === 'unknown') return { refused: `${label} could not be read: ${found.reason}` };
+  if (found.is === 'absent') return { refused: `${label} no longer exists: diagnose again` };
+  return found.object.metadata.deletionTimestamp ? { refused: `${label} is being deleted` } : { object: found.object };
+}
+
+/**
+ * Returns the patch for the edits that `edit` makes to a copy of the object. Write values as the API server stores them
+ * (canonical quantities, defaults filled in, no empty lists), because the rollback tests them.
+ */
+export function editObject<T extends KubeObject>(
+  object: T,
+  edit: (draft: T) => void,
+): Extract<Write, { verb: 'patch' }> {
+  const draft = structuredClone(object);
+  edit(draft);
+  return { verb: 'patch', object, changes: diffFields([], object, draft) };
+}
+
+/** Returns a copy of the object with the changes applied. */
+export function applyChanges(object: KubeObject, changes: readonly FieldChange[]): KubeObject {
+  const copy = structuredClone(object);
+  for (const { path, after } of changes) {
+    const keys = parsePointer(path) ?? [];
+    const field = keys.pop() ?? '';
+    let parent: Record<string, unknown> = copy;
+    for (const key of keys) {
+      if (!Object.hasOwn(parent, key)) parent[key] = {};
+      parent = parent[key] as Record<string, unknown>;
+    }
+    if (after === undefined) delete parent[field];
+    else parent[field] = after;
+  }
+  return copy;
+}
+
+/** Computes the smallest field changes between two values. A list whose elements were added or moved is replaced. */
+export function diffFields(path: readonly string[], before: unknown, after: unknown): FieldChange[] {
+  if (haveSameShape(before, after)) {
+    const [left, right] = [before, after] as [Record<string, unknown>, Record<string, unknown>];
+    return Object.keys({ ...left, ...right }).flatMap((key) => diffFields([...path, key], left[key], right[key]));
+  }
+  if (isJsonEqual(before, after)) return [];
+  return [
+    {
+      path: formatPointer(path),
+      ...(before !== undefined && { before: before as Json }),
+      ...(after !== undefined && { after: JSON.parse(JSON.stringify(after)) as Json }),
+    },
+  ];
+}
+
+const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** Only named elements are patched in place, because a patch identifies an element by testing its name. */
+function haveSameShape(before: unknown, after: unknown): boolean {
+  if (!Array.isArray(before) || !Array.isArray(after)) return isObject(before) && isObject(after);
+  const names = before.map((item) => asRecord(item).name);
+  return (
+    before.length === after.length &&
+    names.every((name, index) => name !== undefined && name === asRecord(after[index]).name)
+  );
+}

@@ -1,0 +1,177 @@
+import * as z from 'zod';
+import { Node } from '../../../contracts/kubernetes/cluster.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { isActivePod, isReady } from '../../model/pods/pod-state.ts';
+import {
+  formatTaint,
+  isConditionTaint,
+  isControlPlaneTaint,
+  isTerminationTaint,
+} from '../../model/scheduling/taints.ts';
+import type { Action, ActionContext, ActionRefusal, Write } from '../action.ts';
+import { editObject, listKnown } from '../edit.ts';
+import { ObjectName, readEditableTarget, readObject, toDraft } from './define.ts';
+import {
+  checkDisruptionBudgets,
+  checkRecreated,
+  checkRescheduling,
+  describeDisruption,
+  isNodeReady,
+  listDrainablePods,
+} from './disruption.ts';
+
+const Names = z.array(ObjectName).min(1).max(250);
+const nodeAction = { risk: 'high', group: 'nodes', rules: [{ kind: 'Node', verbs: ['patch'] }], reads: [] } as const;
+
+function readWorker(context: ActionContext): { object: Node } | ActionRefusal {
+  const found = readEditableTarget(context, ['Node'], Node);
+  if ('refused' in found) return found;
+  const isControlPlane = Object.keys(found.object.metadata.labels ?? {}).some((key) => isControlPlaneTaint({ key }));
+  return isControlPlane ? { refused: `${context.target.name} is a control plane node: change it manually` } : found;
+}
+
+const cordonNode = (node: Node): Write => ({
+  ...editObject(node, (draft) => {
+    draft.spec = { ...draft.spec, unschedulable: true };
+  }),
+  title: `Cordon node ${node.metadata.name}`,
+});
+
+const cordon: Action = {
+  ...nodeAction,
+  id: 'node.cordon',
+  title: 'Cordon a node',
+  params: z.strictObject({}),
+  build(_params, context) {
+    const found = readWorker(context);
+    if ('refused' in found) return found;
+    const summary = {
+      title: `Cordon node ${context.target.name}`,
+      solution: 'No new pods are scheduled there. The node still needs repair or replacement.',
+    };
+    return toDraft(summary, [cordonNode(found.object)]);
+  },
+};
+
+const Uncordon = z.strictObject({
+  nodes: Names,
+  /** A taint to remove too, as `key=value:Effect`. */
+  taint: z.string().max(400).optional(),
+});
+
+const uncordon: Action<z.infer<typeof Uncordon>> = {
+  ...nodeAction,
+  id: 'node.uncordon',
+  title: 'Uncordon nodes or remove a taint',
+  changesRelatedObjects: true,
+  params: Uncordon,
+  build({ nodes, taint }, { cluster }) {
+    const writes: Write[] = [];
+    for (const name of new Set(nodes)) {
+      const node = readObject(cluster, { kind: 'Node', name }, Node);
+      if (node === undefined || !canAcceptPods(node))
+        return { refused: `node ${name} is unhealthy or is being removed` };
+      const removed = node.spec?.taints?.find((item) => formatTaint(item) === taint);
+      if (removed && (isConditionTaint(removed) || isControlPlaneTaint(removed)))
+        return { refused: `the cluster manages the taint ${taint}` };
+      writes.push(editObject(node, (draft) => makeSchedulable(draft, taint)));
+    }
+    const title = `${taint === undefined ? 'Uncordon' : `Remove the taint ${taint} from`} ${nodes.join(', ')}`;
+    return toDraft(
+      {
+        title,
+        solution:
+          'Pending pods can then be scheduled there, and stay after a rollback. Reject this plan if maintenance is in progress.',
+      },
+      writes,
+    );
+  },
+};
+
+/** Whether a node is ready and not about to be removed. */
+export const canAcceptPods = (node: Node): boolean =>
+  isNodeReady(node) && !node.metadata.deletionTimestamp && !node.spec?.taints?.some(isTerminationTaint);
+
+/** Removes fields instead of emptying them, as the API server does, so that the rollback finds what it expects. */
+function makeSchedulable({ spec }: Node, taint: string | undefined): void {
+  if (!spec) return;
+  delete spec.unschedulable;
+  if (taint === undefined) return;
+  spec.taints = (spec.taints ?? []).filter((item) => formatTaint(item) !== taint);
+  if (spec.taints.length === 0) delete spec.taints;
+}
+
+const Drain = z.strictObject({
+  /** Limits the drain to these pods. */
+  only: z.strictObject({ namespace: ObjectName, pods: Names }).optional(),
+});
+
+const drain: Action<z.infer<typeof Drain>> = {
+  ...nodeAction,
+  id: 'node.drain',
+  title: 'Drain a node',
+  risk: 'critical',
+  rules: [...nodeAction.rules, { kind: 'Pod', verbs: ['evict'] }],
+  reads: ['Pod', 'PodDisruptionBudget', 'PersistentVolumeClaim', 'PersistentVolume', 'Namespace'],
+  params: Drain,
+  build({ only }, context) {
+    const { cluster, target } = context;
+    const found = readWorker(context);
+    if ('refused' in found) return found;
+    const pods = (listDrainablePods(cluster, target.name) ?? []).filter(
+      ({ metadata }) =>
+        only === undefined || (metadata.namespace === only.namespace && only.pods.includes(metadata.name)),
+    );
+    if (pods.length === 0) return { refused: `found no pods to evict from node ${target.name}` };
+    const refusal =
+      checkRecreated(pods) ?? checkDisruptionBudgets(cluster, pods) ?? checkRescheduling(cluster, found.object, pods);
+    const summary = {
+      title: `Cordon node ${target.name} and evict ${pods.length} of its pods`,
+      solution: `${describeDisruption(cluster, pods)} The node still needs repair or replacement.`,
+    };
+    return refusal ?? toDraft(summary, [cordonNode(found.object), { verb: 'evict', object: found.object, pods }]);
+  },
+};
+
+/** Defines an action that removes pods in the target's namespace so that their controller replaces them. */
+function definePodRemoval(verb: 'evict' | 'delete', title: string): Action<{ pods: string[] }> {
+  return {
+    id: `pod.${verb}`,
+    title,
+    risk: 'low',
+    group: 'pods',
+    rules: [{ kind: 'Pod', verbs: [verb] }],
+    reads: ['Pod', 'PodDisruptionBudget'],
+    params: z.strictObject({ pods: Names }),
+    build({ pods: names }, { cluster, target }) {
+      const pods = parsePods(listKnown(cluster, 'Pod', target.namespace)).valid.filter(
+        (pod) => names.includes(pod.metadata.name) && isActivePod(pod),
+      );
+      if (pods.length !== names.length)
+        return { refused: `not all of the pods ${names.join(', ')} still exist: diagnose again` };
+      if (verb === 'delete' && pods.some(isReady))
+        return { refused: 'deleting a ready pod would bypass its PodDisruptionBudget: use pod.evict' };
+      const summary = {
+        title: `${verb === 'evict' ? 'Evict' : 'Delete'} pod ${names.join(', ')}`,
+        solution: describeDisruption(cluster, pods),
+      };
+      return (
+        checkRecreated(pods) ??
+        checkDisruptionBudgets(cluster, pods) ??
+        toDraft(
+          summary,
+          pods.map((object) => ({ verb, object })),
+        )
+      );
+    },
+  };
+}
+
+/** The actions that change where pods run, or replace them. */
+export const nodeActions: readonly Action[] = [
+  cordon,
+  uncordon,
+  drain,
+  definePodRemoval('evict', 'Evict a pod'),
+  definePodRemoval('delete', 'Delete an unready pod so that its controller recreates it'),
+];

@@ -1,0 +1,38 @@
+import * as z from 'zod';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { FieldChange } from '../../../contracts/remediation/step.ts';
+import { getValueAt, isJsonEqual, parsePointer } from '../../common/json.ts';
+import type { Action } from '../action.ts';
+import { describeTarget, findTarget } from '../edit.ts';
+import { formatPatchCommand } from './template-action.ts';
+import { templateKinds } from './workload.ts';
+
+/** Whether the field at a JSON Pointer has this value. Undefined stands for a missing field. */
+export function hasFieldValue(object: KubeObject, path: string, value: unknown): boolean {
+  const field = getValueAt(object, parsePointer(path) ?? []);
+  return field.found ? isJsonEqual(field.value, value) : value === undefined;
+}
+
+/** Repeats a change that a human made to a workload. Only learning proposes it, so it is not in the catalog. */
+export const repeatChange: Action<{ changes: FieldChange[] }> = {
+  id: 'workload.repeat-change',
+  title: 'Repeat a manual fix',
+  risk: 'medium',
+  group: 'workloads',
+  rules: templateKinds.map((kind) => ({ kind, verbs: ['patch'] })),
+  reads: [],
+  params: z.strictObject({ changes: z.array(FieldChange).min(1).max(20) }),
+  build({ changes }, context) {
+    const { target } = context;
+    const found = findTarget(context);
+    if ('refused' in found) return found;
+    if (!changes.every(({ path, before }) => hasFieldValue(found.object, path, before)))
+      return { refused: `${describeTarget(target)} no longer has the values that the manual fix replaced` };
+    return {
+      title: `Repeat the manual fix of ${target.name}`,
+      solution: 'Make the change that a user made the last time. It may include unrelated edits, so check the diff.',
+      preview: formatPatchCommand(target, changes),
+      writes: [{ verb: 'patch', object: found.object, changes }],
+    };
+  },
+};

@@ -1,0 +1,150 @@
+import * as z from 'zod';
+import { type RecommendedActionId, recommendedActions } from '../../../contracts/diagnosis/recommended-actions.ts';
+import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { type Action, type ActionContext, type ActionRefusal, formatKubectl } from '../action.ts';
+import { editObject, findTarget, listKnown } from '../edit.ts';
+import { findRollbackObstacle } from './rollback-checks.ts';
+import { defineTemplateAction, type EditDescription, formatPatchCommand, ObjectName } from './template-action.ts';
+import { findWorkload, getRevisions } from './workload.ts';
+
+/** Restores the pod template of an earlier revision, like `kubectl rollout undo`. */
+export const rollBackWorkload = defineTemplateAction({
+  id: 'workload.roll-back',
+  params: z.strictObject({
+    revision: z.int().min(0),
+    /** The ReplicaSet, ControllerRevision or Job that holds the template. */
+    replicaSet: ObjectName,
+  }),
+  edit({ revision: number, replicaSet }, { target, cluster, workload, template, ref }) {
+    const { current, earlier } = getRevisions(cluster, workload);
+    const revision = [current, ...earlier].find((item) => item?.replicaSet === replicaSet);
+    if (revision === undefined)
+      return {
+        refused: `revision ${number} (${replicaSet}) of ${target.name} no longer exists: fix the pod template manually`,
+      };
+    // The controller renumbers a revision on rollback, so a different number means that one has already happened.
+    if (revision.number !== number)
+      return { refused: `${replicaSet} is now revision ${revision.number}, not ${number}: diagnose again` };
+    const obstacle = findRollbackObstacle(cluster, workload, revision);
+    if (obstacle !== undefined) return { refused: obstacle };
+    template.spec = structuredClone(revision.template.spec);
+    // The controllers of these kinds add their own labels to each revision.
+    if (target.kind !== 'CronJob' && target.kind !== 'Rollout') {
+      template.metadata = structuredClone(revision.template.metadata);
+      delete template.metadata?.labels?.['pod-template-hash'];
+    }
+    return {
+      title: `Roll ${target.name} back to ${target.kind === 'CronJob' ? `the template of Job ${replicaSet}` : `revision ${number}`}`,
+      solution: `Restore the pod template from ${replicaSet}.`,
+      kubectl: ['rollout', 'undo', ref, `--to-revision=${number}`],
+    };
+  },
+});
+
+/** Replaces the pods with the workload's own rollout strategy, like `kubectl rollout restart`. */
+export const restartWorkload = defineTemplateAction({
+  id: 'workload.restart',
+  params: z.strictObject({}),
+  edit(_, { target, cluster, template, ref }) {
+    if (target.kind === 'CronJob')
+      return { refused: 'a CronJob starts new pods for every run, so it cannot be restarted' };
+    const annotations = { ...template.metadata?.annotations, 'kubectl.kubernetes.io/restartedAt': cluster.at };
+    template.metadata = { ...template.metadata, annotations };
+    return { title: `Restart ${target.name}`, kubectl: ['rollout', 'restart', ref] };
+  },
+});
+
+interface SpecAction<P> extends Pick<Action<P>, 'params' | 'reads'> {
+  id: RecommendedActionId;
+  kinds: readonly Kind[];
+  /** Returns the fields of `spec` to replace. An undefined value removes the field. */
+  edit(params: P, context: ActionContext & { ref: string }): (EditDescription & { spec: object }) | ActionRefusal;
+}
+
+function defineSpecAction<P>({ kinds, edit, ...action }: SpecAction<P>): Action<P> {
+  return {
+    ...action,
+    ...recommendedActions[action.id],
+    group: 'workloads',
+    rules: kinds.map((kind) => ({ kind, verbs: ['patch'] })),
+    build(params, context) {
+      const { target } = context;
+      if (!kinds.some((kind) => kind === target.kind))
+        return { refused: `${action.id} does not support a ${target.kind}` };
+      const found = findTarget(context);
+      if ('refused' in found) return found;
+      const result = edit(params, { ...context, ref: `${target.kind.toLowerCase()}/${target.name}` });
+      if ('refused' in result) return result;
+      const { title, solution = `${title}.`, kubectl, spec } = result;
+      const write = editObject(found.object, (draft) => {
+        draft.spec = { ...asRecord(draft.spec), ...spec };
+      });
+      const preview =
+        kubectl && target.kind !== 'Rollout'
+          ? formatKubectl(target, ...kubectl)
+          : formatPatchCommand(target, write.changes);
+      return { title, solution, preview, writes: [write] };
+    },
+  };
+}
+
+/** Sets the replica count. Refuses a count that an autoscaler would undo. */
+export const scaleWorkload = defineSpecAction({
+  id: 'workload.scale',
+  kinds: ['Deployment', 'StatefulSet', 'Rollout'],
+  reads: ['HorizontalPodAutoscaler'],
+  params: z.strictObject({ replicas: z.int().min(1).max(1000) }),
+  edit({ replicas }, context) {
+    const { target, cluster, ref } = context;
+    const autoscaler = findAutoscaler(cluster, target);
+    const workload = findWorkload(context);
+    // An autoscaler is inactive while its target has no replicas.
+    if (autoscaler !== undefined && ('refused' in workload || workload.normalized.spec.replicas !== 0))
+      return {
+        refused: `HorizontalPodAutoscaler ${autoscaler.metadata.name} would undo the change: change its limits instead`,
+      };
+    return {
+      title: `Scale ${target.name} to ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`,
+      kubectl: ['scale', ref, `--replicas=${replicas}`],
+      spec: { replicas },
+    };
+  },
+});
+
+/** Finds the HorizontalPodAutoscaler of a workload. */
+export const findAutoscaler = (cluster: ClusterState, target: Target): KubeObject | undefined =>
+  listKnown(cluster, 'HorizontalPodAutoscaler', target.namespace).find(({ spec }) => {
+    const { kind, name } = asRecord(asRecord(spec).scaleTargetRef);
+    return kind === target.kind && name === target.name;
+  });
+
+/** Resumes a rollout that a user paused. */
+export const resumeRollout = defineSpecAction({
+  id: 'rollout.resume',
+  kinds: ['Deployment', 'Rollout'],
+  reads: [],
+  params: z.strictObject({}),
+  edit: (_, { target, ref }) => ({
+    title: `Resume the rollout of ${target.name}`,
+    kubectl: ['rollout', 'resume', ref],
+    spec: { paused: undefined },
+  }),
+});
+
+/** Makes a Deployment stop old pods before it starts new ones, either all at once or one at a time. */
+export const setStrategy = defineSpecAction({
+  id: 'workload.set-strategy',
+  kinds: ['Deployment'],
+  reads: [],
+  params: z.strictObject({ type: z.enum(['Recreate', 'RollingUpdate']) }),
+  edit: ({ type }, { target }) =>
+    type === 'Recreate'
+      ? { title: `Switch ${target.name} to the Recreate strategy`, spec: { strategy: { type } } }
+      : {
+          title: `Replace the pods of ${target.name} one at a time, without a surge pod`,
+          spec: { strategy: { type, rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } },
+        },
+});

@@ -1,0 +1,181 @@
+import * as z from 'zod';
+import { type RecommendedActionId, recommendedActions } from '../../../contracts/diagnosis/recommended-actions.ts';
+import type { Container, KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import type { FieldChange } from '../../../contracts/remediation/step.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { isReady } from '../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import { isOwner } from '../../model/workloads/ownership.ts';
+import {
+  type Action,
+  type ActionContext,
+  type ActionDraft,
+  type ActionRefusal,
+  formatKubectl,
+  type Write,
+} from '../action.ts';
+import { describeTarget, diffFields, listKnown } from '../edit.ts';
+import { findWorkload, getTemplatePath, listWorkloadPods, templateKinds, type Workload } from './workload.ts';
+
+/** The name of a Kubernetes object, container, volume or key. */
+export const ObjectName = z.string().regex(/^[\w.-]{1,253}$/, 'must be a Kubernetes name');
+
+/** The text for an edit. `kubectl` holds the arguments of a command that is easier to read than a patch. */
+export interface EditDescription {
+  title: string;
+  solution?: string;
+  kubectl?: string[];
+}
+
+/** An action's context with the workload, and the copy of its pod template to edit. */
+export interface EditContext extends ActionContext {
+  workload: Workload;
+  template: PodTemplate;
+  /** The workload as a kubectl argument, such as `deployment/cart`. */
+  ref: string;
+}
+
+interface TemplateAction<P, C> extends Pick<Action<P>, 'params'> {
+  id: RecommendedActionId;
+  edit(params: P, context: C): EditDescription | ActionRefusal;
+}
+
+/** Defines an action that edits the pod template of any kind of workload, and gets the change to the failing pods. */
+export function defineTemplateAction<P>({ id, params, edit }: TemplateAction<P, EditContext>): Action<P> {
+  return {
+    id,
+    ...recommendedActions[id],
+    group: 'workloads',
+    rules: [
+      ...templateKinds.map((kind) => ({ kind, verbs: ['patch'] as const })),
+      { kind: 'Pod', verbs: ['delete'] },
+      { kind: 'Job', verbs: ['delete'] },
+    ],
+    reads: [],
+    params,
+    build: (values, context) => buildTemplateDraft(context, (editContext) => edit(values, editContext)),
+  };
+}
+
+/** Defines a template action on the container that its `container` parameter names. */
+export function defineContainerAction<P extends { container: string }>(
+  action: TemplateAction<P, EditContext & { container: Container }>,
+): Action<P> {
+  return defineTemplateAction({
+    ...action,
+    edit(params, context) {
+      const container = findContainer(context.template, params.container);
+      if (container !== undefined) return action.edit(params, { ...context, container });
+      return {
+        refused: `the pod template of ${context.target.name} has no container ${params.container}: if it is injected, change the injector's configuration; otherwise diagnose again`,
+      };
+    },
+  });
+}
+
+function buildTemplateDraft(
+  context: ActionContext,
+  edit: (context: EditContext) => EditDescription | ActionRefusal,
+): ActionDraft | ActionRefusal {
+  const { target, cluster } = context;
+  const workload = findWorkload(context);
+  if ('refused' in workload) return workload;
+  if (workload.normalized.spec.paused === true)
+    return {
+      refused: `the rollout of ${describeTarget(target)} is paused, so no pod would get the change: resume it first`,
+    };
+  const template = structuredClone(workload.template);
+  const ref = `${target.kind.toLowerCase()}/${target.name}`;
+  const description = edit({ ...context, workload, template, ref });
+  if ('refused' in description) return description;
+  const blockers = findRolloutBlockers(cluster, workload);
+  if ('refused' in blockers) return blockers;
+  const changes = diffFields(getTemplatePath(target.kind), workload.template, template);
+  // Only `kubectl patch` supports every kind.
+  const args = longRunningKinds.some((kind) => kind === target.kind) ? description.kubectl : undefined;
+  return {
+    title: description.title,
+    solution: [description.solution ?? `${description.title}.`, ...describeRollout(target.kind, blockers)].join(' '),
+    preview: [
+      args === undefined ? formatPatchCommand(target, changes) : formatKubectl(target, ...args),
+      ...blockers.map(({ kind, metadata }) => formatKubectl(target, 'delete', kind.toLowerCase(), metadata.name)),
+    ].join(' && '),
+    writes: [
+      { verb: 'patch', object: workload.object, changes, rollBackPods: keepsUnreadyPods(workload.object) },
+      ...blockers.map((object): Write => ({ verb: 'delete', object })),
+    ],
+  };
+}
+
+/** Fields that can hold literal credentials, and the lists that contain them. */
+const SENSITIVE_FIELD = /["/](?:env|args|command|httpHeaders|annotations|csi|flexVolume)["/]/;
+
+/** Formats changes as a kubectl command. Live values are not redacted, so those that may be secret are left to the diff. */
+export function formatPatchCommand(target: Target, changes: readonly FieldChange[]): string {
+  const ref = `${target.kind.toLowerCase()}/${target.name}`;
+  const patch = JSON.stringify(
+    changes.map(({ path, after }) =>
+      after === undefined ? { op: 'remove', path } : { op: 'add', path, value: after },
+    ),
+  );
+  return SENSITIVE_FIELD.test(patch)
+    ? formatKubectl(target, 'edit', ref)
+    : formatKubectl(target, 'patch', ref, '--type=json', '-p', patch);
+}
+
+const keepsUnreadyPods = ({ kind, spec }: KubeObject): boolean =>
+  kind === 'StatefulSet' || asRecord(asRecord(spec).updateStrategy).type === 'OnDelete';
+
+/**
+ * Finds the failing pods or Jobs that the controller would not replace after the template changes.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
+ */
+function findRolloutBlockers(cluster: ClusterState, { object }: Workload): KubeObject[] | ActionRefusal {
+  const { name } = object.metadata;
+  if (object.kind === 'CronJob') return findBlockingJobs(cluster, object);
+  const strategy = asRecord(asRecord(object.spec).updateStrategy);
+  if (!keepsUnreadyPods(object)) return [];
+  const pods = listWorkloadPods(cluster, object);
+  const unready = pods.filter((pod) => !isReady(pod));
+  if (strategy.type === 'OnDelete' && unready.length === 0 && pods.length > 0)
+    return {
+      refused: `${name} uses the OnDelete strategy and its pods are ready: change it and replace them manually`,
+    };
+  const partition = Number(asRecord(strategy.rollingUpdate).partition ?? 0);
+  const excluded = (unready.length > 0 ? unready : pods).find(
+    ({ metadata }) => Number(metadata.name.split('-').at(-1)) < partition,
+  );
+  if (excluded !== undefined)
+    return {
+      refused: `pod ${excluded.metadata.name} is below partition ${partition} and would not get the change: lower the partition first`,
+    };
+  return unready;
+}
+
+/** With `concurrencyPolicy: Forbid`, a Job whose pods cannot start prevents every later run. */
+function findBlockingJobs(cluster: ClusterState, cronJob: KubeObject): KubeObject[] {
+  if (asRecord(cronJob.spec).concurrencyPolicy !== 'Forbid') return [];
+  const pods = listWorkloadPods(cluster, cronJob);
+  if (pods.some(({ status }) => status?.phase !== 'Pending')) return [];
+  return listKnown(cluster, 'Job', cronJob.metadata.namespace).filter((job) =>
+    pods.some(({ metadata }) => isOwner(job, metadata.ownerReferences)),
+  );
+}
+
+function describeRollout(kind: string, blockers: readonly KubeObject[]): string[] {
+  const names = blockers.map(({ metadata }) => metadata.name).join(', ');
+  if (kind === 'Rollout') return ['Argo Rollouts applies the change with the steps and pauses of its strategy.'];
+  if (kind === 'CronJob')
+    return [
+      names === ''
+        ? 'The change applies from the next run.'
+        : `Then delete Job ${names}, which cannot start and blocks the next run.`,
+    ];
+  return names === ''
+    ? []
+    : [`Then delete ${names}, because this ${kind} does not replace unready pods. PVCs are kept.`];
+}

@@ -1,0 +1,105 @@
+import { parseInstant } from '../../../contracts/common/time.ts';
+import type { Container, Deployment, Kind, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { asRecord, parseReplicaSets } from '../../model/cluster-state/parse.ts';
+import { isUncollected } from '../../model/cluster-state/uncollected.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { getControllerRevisions } from '../../model/workloads/controller-revisions.ts';
+import { inferWorkloads } from '../../model/workloads/inferred-workloads.ts';
+import { findTrueCondition } from '../../model/workloads/jobs.ts';
+import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { isOwner } from '../../model/workloads/ownership.ts';
+import { getDeploymentRevisions, type Revision } from '../../model/workloads/revisions.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import type { ActionContext, ActionRefusal } from '../action.ts';
+import { describeTarget, findTarget, listKnown } from '../edit.ts';
+
+/** The kinds whose pod template can be changed. */
+export const templateKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Rollout'] as const satisfies Kind[];
+
+/** A workload as the API server stores it, and in the shape of a Deployment. */
+export interface Workload {
+  object: KubeObject;
+  normalized: Deployment;
+  template: PodTemplate;
+}
+
+/** Finds the target workload. If a partial snapshot omits its kind, it is reconstructed from its pods. */
+export function findWorkload(context: Pick<ActionContext, 'target' | 'cluster'>): Workload | ActionRefusal {
+  const { target, cluster } = context;
+  const kind = templateKinds.find((item) => item === target.kind);
+  if (kind === undefined) return { refused: `the pod template of a ${target.kind} cannot be changed: fix it manually` };
+  const listed = cluster.list(kind, target.namespace);
+  const inferred =
+    listed.is === 'unknown' && isUncollected(listed.reason)
+      ? inferWorkloads(cluster, kind, target.namespace).find(({ metadata }) => metadata.name === target.name)
+      : undefined;
+  const found = inferred === undefined ? findTarget(context) : { object: inferred };
+  if ('refused' in found) return found;
+  const parsed = normalizeWorkload(found.object);
+  if ('reason' in parsed) return { refused: `${describeTarget(target)} has no readable pod template: fix it manually` };
+  return { object: found.object, normalized: parsed.value, template: parsed.value.spec.template };
+}
+
+/** Returns the path of the pod template in an object of this kind. */
+export const getTemplatePath = (kind: string): string[] =>
+  kind === 'CronJob' ? ['spec', 'jobTemplate', 'spec', 'template'] : ['spec', 'template'];
+
+/** Lists the containers and init containers of a template or pod. */
+export const listAllContainers = ({ spec }: Pick<PodTemplate, 'spec'>): Container[] => [
+  ...spec.containers,
+  ...(spec.initContainers ?? []),
+];
+
+/** Returns the elements of an untyped list, such as `volumes`. They are not copied. */
+export const listItems = (value: unknown): Record<string, unknown>[] =>
+  Array.isArray(value) ? value.map(asRecord) : [];
+
+/** Lists the pods of every revision of a workload. */
+export function listWorkloadPods(cluster: ClusterState, object: KubeObject): Pod[] {
+  const result = getWorkloadView(cluster, object);
+  return result.is === 'found' ? [...result.view.pods, ...result.view.olderPods] : [];
+}
+
+/** Returns a workload's current revision and its earlier ones, newest first. A CronJob's revisions are its Jobs. */
+export function getRevisions(
+  cluster: ClusterState,
+  { object, normalized }: Workload,
+): { current: Revision | undefined; earlier: readonly Revision[] } {
+  const listOwned = (kind: Kind) =>
+    listKnown(cluster, kind, object.metadata.namespace).filter(({ metadata }) =>
+      isOwner(object, metadata.ownerReferences),
+    );
+  switch (object.kind) {
+    case 'Deployment':
+    case 'Rollout':
+      return getDeploymentRevisions(normalized, parseReplicaSets(listOwned('ReplicaSet')).valid);
+    case 'CronJob':
+      return {
+        current: undefined,
+        earlier: listOwned('Job')
+          .flatMap(toJobRevision)
+          .sort((a, b) => b.number - a.number),
+      };
+    default:
+      return getControllerRevisions(cluster, object, listWorkloadPods(cluster, object));
+  }
+}
+
+/** A scheduled Job's name ends with its start time in minutes, which serves as the revision number. */
+function toJobRevision(job: KubeObject): Revision[] {
+  const { name, creationTimestamp } = job.metadata;
+  const parsed = normalizeWorkload(job);
+  const number = /-(\d{8,10})$/.exec(name)?.[1];
+  if ('reason' in parsed || number === undefined) return [];
+  return [
+    {
+      number: Number(number),
+      replicaSet: name,
+      from: `job/${name}`,
+      template: parsed.value.spec.template,
+      createdAt: parseInstant(creationTimestamp),
+      available: 0,
+      availability: findTrueCondition(job, 'Complete') === undefined ? 'unknown' : 'before',
+    },
+  ];
+}

@@ -1,0 +1,99 @@
+import editDistance from 'damerau-levenshtein';
+import { Severity } from '../../../contracts/alerts/alert.ts';
+import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
+import type { WorkflowSettings } from '../../../contracts/config/settings.ts';
+import { Origin, Risk } from '../../../contracts/remediation/plan.ts';
+import type { Policy } from '../../../contracts/remediation/policy.ts';
+import { canAccessProject } from '../../../contracts/tenancy/project.ts';
+import { actions } from '../../actions/registry.ts';
+import { repeatChange } from '../../actions/workloads/repeat-change.ts';
+import { listKnownCauses } from '../../planning/cause-catalog.ts';
+import { compileCondition, conditionVariables } from '../../policy/conditions.ts';
+import type { Store } from '../../ports.ts';
+import { probeCauses } from '../../probes/causes.ts';
+import { fixRisks } from '../../probes/fixes.ts';
+import { listApprovers } from '../approvers.ts';
+
+/** The values of fields that have a fixed set. `open` matches those that are only known at run time. */
+const vocabularies: Readonly<Record<string, { values: readonly string[]; open?: RegExp }>> = {
+  'incident.severity': { values: Severity.options },
+  'plan.risk': { values: Risk.options },
+  'plan.origin': { values: Origin.options },
+  'plan.action': {
+    values: [...actions.map(({ id }) => id), repeatChange.id, ...Object.keys(fixRisks)],
+    open: /^runbook\./,
+  },
+  'plan.cause': {
+    values: [...listKnownCauses().map(({ id }) => id), ...Object.keys(probeCauses), 'llm.other', 'external'],
+    open: /^runbook\./,
+  },
+};
+
+/** Explains why a field can never have a value, or returns undefined if it can. */
+export function findUnknownValue(field: string, value: string): string | undefined {
+  const shown = value.slice(0, 60);
+  if (value.includes('*')) return `"${shown}" is compared literally; use ${field}.startsWith() or .matches()`;
+  const { values, open } = vocabularies[field] ?? {};
+  if (values === undefined || values.includes(value) || open?.test(value)) return undefined;
+  if (values.length <= 5) return `${field} is never "${shown}" (use ${values.join(', ')})`;
+  const ranked = values.map((known) => ({ known, steps: editDistance(shown, known).steps }));
+  const [closest] = ranked.sort((a, b) => a.steps - b.steps);
+  return `${field} is never "${shown}" (the closest is "${closest?.known}")`;
+}
+
+function* checkCondition(source: string): Generator<string | undefined> {
+  try {
+    for (const { field, value } of compileCondition(source).comparisons) yield findUnknownValue(field, value);
+  } catch (error) {
+    yield toMendgateError(error).message;
+  }
+}
+
+function* findProblems(policy: Policy): Generator<string> {
+  for (const list of ['conditions', 'freezes', 'limits'] as const)
+    for (const [index, { when = 'true' }] of (policy[list] ?? []).entries())
+      for (const problem of checkCondition(when)) if (problem) yield `${list}.${index}.when: ${problem}`;
+  for (const [index, action] of (policy.irreversible_actions ?? []).entries()) {
+    const problem = action !== 'runbook.*' && findUnknownValue('plan.action', action);
+    if (problem) yield `irreversible_actions.${index}: ${problem}`;
+  }
+}
+
+/**
+ * Checks what the schema cannot: the types in each condition, and the values that it compares with.
+ *
+ * @throws MendgateError `InvalidInput` for the first problem.
+ */
+export function assertValidPolicy(policy: Policy): void {
+  const [problem] = findProblems(policy);
+  if (problem === undefined) return;
+  const fields = Object.entries(conditionVariables).flatMap(([name, types]) =>
+    Object.keys(types).map((field) => `${name}.${field}`),
+  );
+  throw new MendgateError('InvalidInput', problem, `Correct the policy. Conditions can read ${fields.join(', ')}.`);
+}
+
+/**
+ * Checks the quorums that a change raises. Otherwise the default quorum would keep a single owner from saving anything.
+ *
+ * @throws MendgateError `InvalidInput` if plans would need more approvals than there are users who can give one.
+ */
+export async function assertReachableQuorum(
+  store: Store,
+  tenant: string,
+  { approvals }: WorkflowSettings,
+  previous: WorkflowSettings,
+): Promise<void> {
+  const approvers = await listApprovers(store, tenant);
+  // Users who are limited to different projects cannot approve the same plan.
+  const countIn = (project: string) => approvers.filter((user) => canAccessProject(user, project)).length;
+  const projects = new Set(approvers.flatMap((user) => user.projects ?? []));
+  const available = Math.max(1, ...['', ...projects].map(countIn));
+  for (const [risk, required] of Object.entries(approvals ?? {}))
+    if (required > Math.max(available, previous.approvals?.[Risk.parse(risk)] ?? 1))
+      throw new MendgateError(
+        'InvalidInput',
+        `approvals.${risk}: ${required} approvals are required, but at most ${available} can be given`,
+        'Lower the number, or first add approvers with `mendgate users add`.',
+      );
+}

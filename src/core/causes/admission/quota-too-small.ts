@@ -1,0 +1,89 @@
+import { parseInstant } from '../../../contracts/common/time.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { getQuotaUsagePerPod, listQuotaUsage } from '../../model/admission/quotas.ts';
+import { formatQuotaShortage, parseQuotaShortages } from '../../model/admission/rejection-messages.ts';
+import { listRejectedWorkloads, type RejectedWorkload } from '../../model/admission/rejections.ts';
+import { findRecentFieldChange } from '../../model/cluster-state/recent-changes.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import type { Analyzer } from '../../model/types.ts';
+
+/**
+ * Reports the quota as the cause if it is newer than the workload it blocks, is below current usage, or blocks several
+ * workloads. Otherwise the rejection is attributed to the workload.
+ */
+export const quotaTooSmall: Analyzer & { id: 'quota.too-small' } = {
+  id: 'quota.too-small',
+  title: 'ResourceQuota is too small for the namespace',
+  version: 1,
+  failureModes: [61],
+  kinds: ['ResourceQuota'],
+  requiredKinds: ['Event'],
+  recommendations: ['quota.set-limits', 'workload.scale'],
+  analyze(cluster, quota) {
+    const rejected = listRejectedWorkloads(cluster, quota.metadata.namespace).filter(
+      ({ rejection: { error } }) => error.is === 'quota-exceeded' && error.name === quota.metadata.name,
+    );
+    const [first] = rejected;
+    if (first === undefined) return { is: 'healthy' };
+    const reason =
+      describeOverusedQuota(quota) ??
+      findRecentFieldChange(cluster, quota, 'spec.hard')?.message ??
+      describeNewerQuota(quota, rejected) ??
+      describeSharedImpact(rejected);
+    if (reason === undefined) return { is: 'healthy' };
+    const shortages = parseQuotaShortages(first.rejection.error.detail);
+    const resources = shortages.map((shortage) => shortage.resource).sort();
+    return createFinding(quotaTooSmall, cluster, {
+      view: quota,
+      confidence: 0.92,
+      evidence: [
+        { from: formatObjectRef(quota), message: reason },
+        ...rejected.slice(0, 3).map(({ view, rejection: { message } }) => ({
+          from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+          message: `pod creation failed: ${message.slice(0, 300)}`,
+        })),
+      ],
+      facts: { resources },
+      recommendations: [
+        {
+          id: 'quota.set-limits',
+          message: `Raise the exceeded quota limits: ${shortages.map(formatQuotaShortage).join('; ') || 'see its status'}`,
+        },
+        { id: 'workload.scale', message: 'Or run fewer pods in this namespace' },
+      ],
+    });
+  },
+};
+
+/** Admission never lets usage exceed a quota, so this state means that the quota was lowered. */
+function describeOverusedQuota(quota: KubeObject): string | undefined {
+  const exceeded = listQuotaUsage(quota).filter(({ remaining }) => remaining < 0n);
+  if (exceeded.length === 0) return undefined;
+  return `is below current usage (${exceeded.map(({ evidence }) => evidence.message).join(', ')})`;
+}
+
+/** Finds a revision from before the quota that needed as much. A restart creates a revision but changes no requests. */
+function describeNewerQuota(quota: KubeObject, rejected: readonly RejectedWorkload[]): string | undefined {
+  const createdAt = parseInstant(quota.metadata.creationTimestamp);
+  const older = rejected.find(({ view, rejection }) => {
+    const [previous] = view.earlier;
+    const isUnchanged =
+      previous !== undefined &&
+      parseQuotaShortages(rejection.error.detail).every(
+        ({ resource }) =>
+          getQuotaUsagePerPod(view.template, resource) <= getQuotaUsagePerPod(previous.template, resource),
+      );
+    const since =
+      (isUnchanged ? previous : view.current)?.createdAt ?? parseInstant(view.object.metadata.creationTimestamp);
+    return createdAt !== undefined && since !== undefined && since < createdAt;
+  });
+  return older && `created at ${createdAt}, after ${older.view.name} was deployed with its current requests`;
+}
+
+const describeSharedImpact = (rejected: readonly RejectedWorkload[]): string | undefined =>
+  rejected.length < 2
+    ? undefined
+    : `blocks ${rejected.length} workloads: ${rejected
+        .slice(0, 5)
+        .map(({ view }) => view.name)
+        .join(', ')}`;

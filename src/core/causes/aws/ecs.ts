@@ -1,0 +1,145 @@
+import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
+import { formatHistory, median } from '../../model/aws/metrics.ts';
+import { type AwsView, findRecent, formatEvent, getRecent, isSustained, listRelated } from '../../model/aws/view.ts';
+import { countTargets } from './load-balancers.ts';
+import { type AwsRule, anyMetric, defineRule, saturationPercent } from './rule.ts';
+
+type Service = AwsView<AwsStateOf<'service'>>;
+
+/** Matches the event of a task that did not stop on request. */
+const taskFailure = /^Task stopped/;
+const describeTasks = ({ state }: Service): string => `${state.running} of ${state.desired} tasks are running`;
+
+/** Whether all tasks run, no deployment is in progress and no target is unhealthy. */
+function isSteady(view: Service): boolean {
+  const { desired, running, deployments } = view.state;
+  const groups = listRelated(view, 'targetGroup').filter(
+    ({ state }) => countTargets(state, 'unhealthy', 'initial') === 0,
+  );
+  return desired > 0 && running >= desired && deployments.length <= 1 && groups.length === view.related.length;
+}
+
+/** Creates a rule for a failure that ECS reports in events. A single event that the service got over does not count. */
+const defineEventRule = (id: string, title: string, pattern: RegExp, advice: string, confidence = 0.9): AwsRule =>
+  defineRule('service', {
+    id,
+    title,
+    explains: anyMetric,
+    detect(view) {
+      const events = findRecent(view, 'events', pattern);
+      if (events.length < (isSteady(view) ? 3 : 1)) return undefined;
+      return { confidence, evidence: [describeTasks(view), ...events.slice(0, 2).map(formatEvent)], advice };
+    },
+  });
+
+const badDeployment = defineRule('service', {
+  id: 'ecs.errors-since-deployment',
+  title: 'ECS tasks fail since a deployment',
+  explains: anyMetric,
+  detect(view) {
+    const [primary, ...older] = view.state.deployments;
+    if (primary === undefined || (primary.rollout !== 'FAILED' && primary.failed < 2)) return undefined;
+    const previous = older.find(
+      ({ running, taskDefinition }) => running > 0 && taskDefinition !== primary.taskDefinition,
+    );
+    if (previous === undefined) return undefined;
+    return {
+      confidence: 0.9,
+      evidence: [
+        `${primary.failed} tasks of ${primary.taskDefinition} failed, while ${previous.running} of ${previous.taskDefinition} still run`,
+        ...findRecent(view, 'events', taskFailure).slice(0, 2).map(formatEvent),
+      ],
+      advice: `Update the service to task definition ${previous.taskDefinition}`,
+    };
+  },
+});
+
+const scaledToZero = defineRule('service', {
+  id: 'ecs.scaled-to-zero',
+  title: 'ECS service is scaled to zero',
+  explains: anyMetric,
+  action: 'ecs.scale',
+  detect({ state, metrics }) {
+    if (state.desired > 0) return undefined;
+    return {
+      confidence: 0.85,
+      evidence: [`the desired count is 0; running tasks: ${formatHistory(metrics.RunningTasks ?? [])}`],
+      advice: 'Raise the desired count, unless the service was stopped on purpose',
+    };
+  },
+  isRecovered: isSteady,
+});
+
+const cpuSaturated = defineRule('service', {
+  id: 'ecs.cpu-saturated',
+  title: 'ECS service is short of CPU',
+  explains: /cpu/i,
+  action: 'ecs.scale',
+  detect(view) {
+    if (!isSustained(view, 'CPUUtilization', (value) => value >= saturationPercent)) return undefined;
+    return {
+      confidence: 0.75,
+      evidence: [describeTasks(view), `CPUUtilization: ${formatHistory(getRecent(view, 'CPUUtilization'))}`],
+      advice: 'Add tasks or raise the limit of the scaling policy. If the load has not grown, profile the application',
+      facts: { desired: view.state.desired },
+    };
+  },
+  isRecovered: (view) => isSteady(view) && isSustained(view, 'CPUUtilization', (value) => value < saturationPercent),
+});
+
+const memoryLeak = defineRule('service', {
+  id: 'ecs.memory-leak',
+  title: 'ECS service uses more and more memory',
+  explains: /memory/i,
+  action: 'ecs.redeploy',
+  detect(view) {
+    const [primary] = view.state.deployments;
+    const points = (view.metrics.MemoryUtilization ?? []).filter(({ at }) => at >= (primary?.createdAt ?? ''));
+    if (points.length < 60 || !isSustained(view, 'MemoryUtilization', (value) => value >= saturationPercent))
+      return undefined;
+    // Growth in every quarter of the period rules out a warm-up or a single step in load.
+    const quarters = [...Map.groupBy(points, (_, index) => Math.floor((4 * index) / points.length)).values()];
+    const levels = quarters.map((quarter) => median(quarter) ?? 0);
+    if (!levels.every((level, index) => level >= (levels[index - 1] ?? 0) + 2)) return undefined;
+    return {
+      confidence: 0.7,
+      evidence: [`MemoryUtilization: ${formatHistory(points)}`],
+      advice: 'Take a heap profile and fix the leak. Replacing the tasks helps only for a while',
+      facts: { deployment: primary?.id ?? null },
+    };
+  },
+  isRecovered: (view) => isSteady(view) && isSustained(view, 'MemoryUtilization', (value) => value < saturationPercent),
+});
+
+/** The rules for ECS services. */
+export const ecsRules = [
+  scaledToZero,
+  defineEventRule(
+    'ecs.image-pull-failed',
+    'CannotPullContainerError: ECS cannot pull the image',
+    /CannotPullContainer/,
+    'Check the image tag, the task execution role and the route to the registry',
+  ),
+  defineEventRule(
+    'ecs.tasks-unplaceable',
+    'ECS cannot place tasks',
+    /unable to place a task/,
+    'Add capacity to the cluster, or correct the requirement that the event names',
+  ),
+  badDeployment,
+  defineEventRule(
+    'ecs.out-of-memory',
+    'OutOfMemoryError: ECS tasks exceed their memory',
+    /OutOfMemory/,
+    'Raise the memory in the task definition',
+  ),
+  defineEventRule(
+    'ecs.tasks-failing',
+    'ECS tasks keep stopping',
+    taskFailure,
+    'Correct the error in the stop reason or the logs',
+    0.6,
+  ),
+  memoryLeak,
+  cpuSaturated,
+];

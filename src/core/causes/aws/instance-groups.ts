@@ -1,0 +1,73 @@
+import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
+import { formatHistory } from '../../model/aws/metrics.ts';
+import { type AwsView, findRecent, formatEvent, getRecent, isSustained, listRelated } from '../../model/aws/view.ts';
+import { anyMetric, type Detection, defineRule, saturationPercent } from './rule.ts';
+
+type Group = AwsView<AwsStateOf<'autoScalingGroup'>>;
+
+const describeSize = ({ state }: Group): string =>
+  `${state.inService} in service, desired ${state.desired}, maximum ${state.max}`;
+const isSaturated = (view: Group): boolean =>
+  isSustained(view, 'CPUUtilization', (value) => value >= saturationPercent);
+
+const hasCapacity = (view: Group): boolean =>
+  view.state.desired > 0 &&
+  view.state.inService >= view.state.desired &&
+  isSustained(view, 'CPUUtilization', (value) => value < saturationPercent);
+
+function detectShortage(view: Group): Detection | undefined {
+  const { desired, max, inService } = view.state;
+  // Instances that are still launching may be enough.
+  if (desired > 0 && (inService < desired || !isSaturated(view))) return undefined;
+  return {
+    confidence: 0.75,
+    evidence: [
+      describeSize(view),
+      `desired capacity: ${formatHistory(view.metrics.GroupDesiredCapacity ?? [])}`,
+      `CPUUtilization: ${formatHistory(getRecent(view, 'CPUUtilization'))}`,
+    ],
+    advice: 'Raise the size of the group, unless it was reduced on purpose',
+    facts: { desired, max },
+  };
+}
+
+const launchFailing = defineRule('autoScalingGroup', {
+  id: 'autoscaling.launch-failing',
+  title: 'Auto Scaling group cannot launch instances',
+  explains: anyMetric,
+  detect(view) {
+    const { inService, desired, isLaunchSuspended } = view.state;
+    const [failure] = findRecent(view, 'events', /^(Failed|Cancelled)/);
+    if (inService >= desired || (failure === undefined && !isLaunchSuspended)) return undefined;
+    return {
+      confidence: 0.9,
+      evidence: [describeSize(view), failure ? formatEvent(failure) : 'the Launch process is suspended'],
+      advice: failure
+        ? 'Correct the launch template, quota or instance types that the activity names'
+        : 'Resume the Launch process',
+    };
+  },
+});
+
+const explains = /cpu|capacity|instances/i;
+
+const groupTooSmall = defineRule('autoScalingGroup', {
+  id: 'autoscaling.group-too-small',
+  title: 'Auto Scaling group has too few instances',
+  explains,
+  action: 'autoscaling.set-size',
+  detect: (view) => (view.state.managedBy === 'EKS' ? undefined : detectShortage(view)),
+  isRecovered: hasCapacity,
+});
+
+const nodeGroupTooSmall = defineRule('nodeGroup', {
+  id: 'eks.node-group-too-small',
+  title: 'EKS node group has too few nodes',
+  explains,
+  action: 'eks.set-node-group-size',
+  detect: (view) => listRelated(view, 'autoScalingGroup').map(detectShortage)[0],
+  isRecovered: (view) => view.state.status === 'ACTIVE' && listRelated(view, 'autoScalingGroup').some(hasCapacity),
+});
+
+/** The rules for Auto Scaling groups and node groups. */
+export const instanceGroupRules = [launchFailing, groupTooSmall, nodeGroupTooSmall];

@@ -1,0 +1,54 @@
+import { parseInstant } from '../../../contracts/common/time.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { readCronJob } from '../../model/batch/runs.ts';
+import { parseSchedule, wasDue } from '../../model/batch/schedule.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { isScaledDownOnSchedule } from '../../model/workloads/scaling.ts';
+
+const MIN_MISSED_RUNS = 3;
+/** A longer suspension is assumed to be intentional. */
+const RETIRED_SECONDS = 30 * 86_400;
+
+/** Detects a recently suspended CronJob. One that has never run is assumed to be a template for manual runs. */
+export const cronSuspended: Analyzer & { id: 'cron.suspended' } = {
+  id: 'cron.suspended',
+  title: 'CronJob is suspended and missing runs',
+  version: 1,
+  failureModes: [83],
+  kinds: ['CronJob'],
+  requiredKinds: ['Deployment', 'StatefulSet'],
+  recommendations: ['cron.resume'],
+  analyze(cluster, candidate) {
+    const cron = readCronJob(candidate);
+    const last = parseInstant(cron?.status?.lastScheduleTime);
+    if (cron?.spec.suspend !== true || last === undefined) return { is: 'healthy' };
+    const schedule = parseSchedule(cron.spec.schedule);
+    if (schedule === undefined || (ageSeconds(last, cluster.at) ?? 0) > RETIRED_SECONDS) return { is: 'healthy' };
+    if (!wasDue(schedule, last, cluster.at, MIN_MISSED_RUNS) || isHibernated(cluster, candidate))
+      return { is: 'healthy' };
+    return createFinding(cronSuspended, cluster, {
+      view: candidate,
+      confidence: 0.65,
+      evidence: [
+        {
+          from: formatObjectRef(candidate),
+          message: `spec.suspend is true; schedule is "${cron.spec.schedule}", last started at ${last}`,
+        },
+      ],
+      facts: { schedule: cron.spec.schedule },
+      recommendations: [{ id: 'cron.resume', message: 'Resume the CronJob unless the suspension is still needed' }],
+    });
+  },
+};
+
+/** Whether a downscaler manages the CronJob, or its whole namespace is scaled to zero. */
+function isHibernated(cluster: ClusterState, candidate: KubeObject): boolean {
+  const workloads = (['Deployment', 'StatefulSet'] as const).flatMap((kind) => {
+    const listed = cluster.list(kind, candidate.metadata.namespace);
+    return listed.is === 'found' ? listed.objects : [];
+  });
+  const isAtZero = ({ spec }: KubeObject): boolean => (spec as { replicas?: unknown } | undefined)?.replicas === 0;
+  return isScaledDownOnSchedule(candidate) || (workloads.length > 0 && workloads.every(isAtZero));
+}

@@ -1,0 +1,260 @@
+import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
+import type { Container } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import type { Recommendation } from '../../model/finding.ts';
+import type { LogSignalKind } from '../../model/logs/signal.ts';
+import { isForkFailure } from '../../model/nodes/fork-failures.ts';
+import type { LoggedFailure } from '../../model/pods/logged-failure.ts';
+import { findMount, type Mount } from '../../model/pods/mounts.ts';
+import { findFullPvc, isSharedMemoryError } from '../../model/storage/disk-full.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { findUnavailableInjectors } from '../../model/workloads/sidecar-injection.ts';
+import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+
+/** A logged failure with its workload, container spec and the volume mount involved, if any. */
+export interface ApplicationErrorContext extends LoggedFailure {
+  view: WorkloadView;
+  spec: Container;
+  mount: Mount | undefined;
+}
+/** Builds the context for a logged failure, resolving paths in the log line to a volume mount. */
+export function buildErrorContext(
+  failure: LoggedFailure,
+  view: WorkloadView,
+  spec: Container,
+): ApplicationErrorContext {
+  const paths = [failure.signal.path ?? '', ...failure.signal.line.matchAll(/(?<![\w/:.])\/[\w./@+-]{1,200}/g)].map(
+    String,
+  );
+  const mounts = paths.flatMap((path) => findMount(view.template, spec, path) ?? []);
+  return { ...failure, view, spec, mount: mounts[0] };
+}
+
+/** Maps a kind of log signal to a cause and its recommendations. */
+export interface ApplicationErrorRule {
+  id: `pod.${string}`;
+  title: string;
+  signal: LogSignalKind;
+  failureModes: readonly number[];
+  category?: 'symptom';
+  recommendations: readonly RecommendedActionId[];
+  recommend(context: ApplicationErrorContext): Recommendation[];
+  /** Whether the manifest supports the logged error, which raises the confidence. */
+  isCorroborated?(context: ApplicationErrorContext): boolean;
+  /** Objects whose own findings, if any, would explain this error. */
+  findRootCauses?(context: ApplicationErrorContext, cluster: ClusterState): Target[];
+}
+
+const getSecurityContext = ({ view, spec }: ApplicationErrorContext): Readonly<Record<string, unknown>> => ({
+  ...(view.template.spec.securityContext as object | undefined),
+  ...(spec.securityContext as object | undefined),
+});
+const getDirectory = (path: string): string => path.replace(/\/[^/]{0,300}$/, '') || '/';
+
+/** Causes that are visible only in application logs. */
+export const applicationErrorRules: readonly ApplicationErrorRule[] = [
+  {
+    id: 'pod.flag-unknown',
+    title: 'Unknown command-line option or subcommand',
+    signal: 'flag-unknown',
+    failureModes: [3, 5, 23],
+    recommendations: ['workload.set-command', 'workload.roll-back'],
+    recommend: ({ spec, signal }) => [
+      {
+        id: 'workload.set-command',
+        message: `Remove or correct ${signal.name ?? 'the option'} in the arguments of ${spec.name}`,
+      },
+    ],
+    isCorroborated: ({ spec, signal }) =>
+      signal.name !== undefined &&
+      [...(spec.command ?? []), ...(spec.args ?? [])].some((item) => item.includes(signal.name ?? '')),
+  },
+  {
+    id: 'pod.library-missing',
+    title: 'Required library or module is missing from the image',
+    signal: 'library-missing',
+    failureModes: [3, 5, 23],
+    recommendations: ['workload.roll-back', 'workload.set-image'],
+    recommend: ({ spec, signal }) => [
+      {
+        id: 'workload.set-image',
+        message: `Use an image for ${spec.name} that includes ${signal.name ?? 'the missing library'}`,
+      },
+    ],
+  },
+  {
+    id: 'pod.file-system-read-only',
+    title: 'Application writes to a read-only file system',
+    signal: 'file-system-read-only',
+    failureModes: [22],
+    recommendations: ['workload.set-volumes', 'workload.set-security-context'],
+    recommend: ({ spec, signal, mount }) => [
+      mount?.readOnly
+        ? {
+            id: 'workload.set-volumes',
+            message: `Mount ${mount.volume} at ${mount.path} as writable, or configure ${spec.name} to write elsewhere`,
+          }
+        : {
+            id: 'workload.set-volumes',
+            message: `Mount an emptyDir at ${signal.path === undefined ? `the directory that ${spec.name} writes to` : getDirectory(signal.path)}`,
+          },
+    ],
+    isCorroborated: (context) =>
+      context.mount?.readOnly === true || getSecurityContext(context).readOnlyRootFilesystem === true,
+  },
+  {
+    id: 'pod.data-locked',
+    title: 'Data is locked by another instance',
+    signal: 'data-locked',
+    failureModes: [72, 3],
+    recommendations: ['workload.set-strategy', 'pod.delete', 'escalate'],
+    recommend: ({ view: { kind, object }, podContainer }) => [
+      ...(kind === 'Deployment' && (object.spec.strategy as { type?: unknown } | undefined)?.type !== 'Recreate'
+        ? [
+            {
+              id: 'workload.set-strategy',
+              message: 'Use strategy Recreate with one replica: the old pod keeps the lock until it exits',
+            } as const,
+          ]
+        : []),
+      {
+        id: 'escalate',
+        message: `Confirm that no other pod uses the volume of ${podContainer.pod.metadata.name}, then remove the stale lock left by an unclean shutdown`,
+      },
+    ],
+    isCorroborated: ({ mount }) => mount !== undefined,
+  },
+  {
+    id: 'pod.data-corrupted',
+    title: 'Application data is corrupted',
+    signal: 'data-damaged',
+    failureModes: [3, 76],
+    recommendations: ['escalate'],
+    recommend: ({ podContainer: { pod }, mount }) => [
+      {
+        id: 'escalate',
+        message: `Back up ${mount?.volume ?? `the volume of ${pod.metadata.name}`} first, then repair it with the application's tools or restore it from a replica or backup`,
+      },
+    ],
+    isCorroborated: ({ mount }) => mount !== undefined,
+  },
+  {
+    id: 'pod.disk-full',
+    title: 'No space left on device',
+    signal: 'disk-full',
+    failureModes: [28, 74],
+    recommendations: ['pvc.expand', 'workload.set-volumes', 'escalate'],
+    recommend: ({ spec, mount, podContainer, signal }) => [
+      isSharedMemoryError(signal.line)
+        ? {
+            id: 'workload.set-volumes',
+            message: `Mount an emptyDir with medium Memory at /dev/shm in ${spec.name}: the default size is 64 MB`,
+          }
+        : mount?.source === 'persistentVolumeClaim' || mount?.source === 'ephemeral'
+          ? {
+              id: 'pvc.expand',
+              message: `Expand or clean up volume ${mount.volume} (PVC ${mount.sourceName ?? mount.volume})`,
+            }
+          : mount?.source === 'emptyDir'
+            ? { id: 'workload.set-volumes', message: `Raise sizeLimit of ${mount.volume}, or clean it up` }
+            : {
+                id: 'escalate',
+                message: `Check the usage of the disk that ${spec.name} writes to on ${podContainer.pod.spec.nodeName ?? 'its node'}`,
+              },
+    ],
+    findRootCauses({ view: { namespace }, signal, podContainer, spec }) {
+      if (isSharedMemoryError(signal.line)) return [];
+      const pvc = findFullPvc(podContainer.pod, spec, signal);
+      if (pvc !== undefined)
+        return [{ kind: 'PersistentVolumeClaim', ...(namespace !== undefined && { namespace }), name: pvc }];
+      return podContainer.pod.spec.nodeName === undefined
+        ? []
+        : [{ kind: 'Node', name: podContainer.pod.spec.nodeName }];
+    },
+  },
+  {
+    id: 'pod.handles-exhausted',
+    title: 'File descriptor, thread or process limit reached',
+    signal: 'too-many-files',
+    failureModes: [59],
+    recommendations: ['workload.restart', 'escalate'],
+    recommend: ({ spec }) => [
+      { id: 'workload.restart', message: 'Restart the workload as a temporary fix' },
+      { id: 'escalate', message: `Raise the container runtime's limits on the node, or find the leak in ${spec.name}` },
+    ],
+    findRootCauses: ({ signal, podContainer: { pod } }) =>
+      isForkFailure(signal.line) && pod.spec.nodeName !== undefined ? [{ kind: 'Node', name: pod.spec.nodeName }] : [],
+  },
+  {
+    id: 'pod.heap-exhausted',
+    title: 'Application heap is exhausted',
+    signal: 'out-of-memory',
+    failureModes: [1, 27],
+    recommendations: ['workload.set-env', 'workload.set-resources'],
+    recommend: ({ spec }) => [
+      {
+        id: 'workload.set-env',
+        message: `Increase the heap size of ${spec.name} (such as -Xmx or --max-old-space-size), keeping it below the memory limit`,
+      },
+      { id: 'workload.set-resources', message: `Raise the memory limit of ${spec.name} accordingly` },
+    ],
+  },
+  {
+    id: 'pod.permission-denied',
+    title: 'Permission denied on a file, directory or port',
+    signal: 'permission-denied',
+    failureModes: [113, 22],
+    recommendations: ['workload.set-security-context', 'workload.set-volumes'],
+    recommend({ spec, signal, mount }) {
+      const message =
+        signal.port !== undefined
+          ? `Configure ${spec.name} to listen on a port above 1023, or add the NET_BIND_SERVICE capability`
+          : mount !== undefined
+            ? `Set fsGroup to a group of the user that ${spec.name} runs as, so that it can access ${mount.volume} at ${mount.path}`
+            : `Run ${spec.name} as the user that its image was built for`;
+      return [{ id: 'workload.set-security-context', message }];
+    },
+    isCorroborated: (context) =>
+      context.mount !== undefined ||
+      ['runAsUser', 'runAsNonRoot', 'capabilities'].some((item) => getSecurityContext(context)[item]),
+  },
+  {
+    id: 'pod.file-missing',
+    title: 'Required file not found',
+    signal: 'file-missing',
+    failureModes: [3, 5, 23, 73],
+    recommendations: ['workload.roll-back', 'workload.set-volumes', 'workload.set-command'],
+    recommend({ spec, signal, mount }) {
+      const path = signal.path ?? 'the file';
+      const message =
+        mount === undefined
+          ? `Mount ${path} into ${spec.name}, or correct the path: nothing is mounted there`
+          : `Check ${mount.volume}${mount.sourceName === undefined ? '' : ` (${mount.sourceName})`}, mounted at ${mount.path}: it does not contain ${path}`;
+      return [{ id: 'workload.set-volumes', message }];
+    },
+    isCorroborated: ({ mount }) => mount !== undefined,
+    findRootCauses: ({ view, podContainer }, cluster) => findUnavailableInjectors(cluster, view, podContainer.pod),
+  },
+  {
+    id: 'pod.configuration-invalid',
+    title: 'Application configuration is invalid',
+    signal: 'configuration-invalid',
+    failureModes: [3, 23],
+    recommendations: ['workload.roll-back', 'configuration.set-value', 'workload.set-env'],
+    recommend: ({ spec, signal, mount }) => [
+      {
+        id: 'configuration.set-value',
+        message: `Correct ${signal.name ?? signal.path ?? 'the setting reported in the log'} in the configuration of ${spec.name}${mount?.sourceName === undefined ? '' : `, which comes from ${mount.sourceName}`}`,
+      },
+    ],
+  },
+  {
+    id: 'pod.application-crash',
+    title: 'CrashLoopBackOff: application exits with an error',
+    signal: 'crashed',
+    failureModes: [3, 7, 23],
+    category: 'symptom',
+    recommendations: ['workload.set-image', 'escalate'],
+    recommend: ({ spec }) => [{ id: 'escalate', message: `Send the last log lines of ${spec.name} to its developers` }],
+  },
+];

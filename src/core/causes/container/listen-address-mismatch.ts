@@ -1,0 +1,157 @@
+import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { toEventEvidence } from '../../model/cluster-state/events.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { listClientErrors } from '../../model/dependencies/client-errors.ts';
+import { createFinding, formatPodRef } from '../../model/finding.ts';
+import { listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
+import {
+  getProbeTarget,
+  isConnectFailure,
+  listProbeFailures,
+  resolvePort,
+} from '../../model/probes/container-probes.ts';
+import { isLoopbackOnly, parseListenPorts } from '../../model/probes/listeners.ts';
+import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+
+interface ListenMismatch {
+  podContainer: PodContainer;
+  /** The port that the manifest directs traffic to. */
+  expectedPort: number;
+  /** Equal to `expectedPort` if the application listens on the loopback interface only. */
+  actualPort: number;
+  probe: string;
+  connectionError: { from: string; message: string };
+  log: string;
+}
+
+/** Detects an application that logs an unexpected listen port or binds only to loopback. */
+export const listenAddressMismatch: Analyzer & { id: 'pod.listen-address-mismatch' } = {
+  id: 'pod.listen-address-mismatch',
+  title: 'Application listens on the wrong port or address',
+  version: 1,
+  failureModes: [9, 106],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-env', 'workload.set-probe'],
+  analyze: (cluster, candidate) =>
+    forWorkload((cluster, view) => {
+      if (view.problems.length === 0 && listClientErrors(cluster, candidate).length === 0) return { is: 'healthy' };
+      let gap: UnknownResult | undefined;
+      const pods = view.problems.length > 0 ? view.problems.map(({ pod }) => pod) : view.pods;
+      for (const podContainer of pods.flatMap(listContainers)) {
+        const found =
+          view.problems.length > 0
+            ? findFromProbes(cluster, podContainer)
+            : findFromClientErrors(cluster, candidate, podContainer);
+        if (found === undefined) continue;
+        if ('is' in found) {
+          gap ??= found;
+          continue;
+        }
+        const { expectedPort, actualPort, probe } = found;
+        const { name } = podContainer.spec;
+        const spec = findContainer(view.template, name) ?? podContainer.spec;
+        const portVariable = (spec.env ?? []).find((item) => item.value === String(actualPort))?.name;
+        const isLoopback = actualPort === expectedPort;
+        const message = isLoopback
+          ? `Configure ${name} to listen on 0.0.0.0:${expectedPort}: 127.0.0.1 is reachable only from inside the pod`
+          : portVariable === undefined
+            ? `Configure ${name} to listen on ${expectedPort}`
+            : `Set ${portVariable} of ${name} to ${expectedPort}, the port used by ${probe} and other clients`;
+        return createFinding(listenAddressMismatch, cluster, {
+          view,
+          container: name,
+          confidence: portVariable === undefined ? 0.84 : 0.92,
+          evidence: [
+            found.connectionError,
+            { from: found.log, message: `listening on ${isLoopback ? '127.0.0.1:' : ''}${actualPort}` },
+            {
+              from: formatPodRef(podContainer.pod),
+              message: `${probe} connects to port ${expectedPort}${portVariable === undefined ? '' : `; ${portVariable} is ${actualPort}`}`,
+            },
+          ],
+          facts: { container: name, expectedPort, actualPort },
+          recommendations: [
+            { id: 'workload.set-env', message },
+            ...(isLoopback
+              ? []
+              : [
+                  {
+                    id: 'workload.set-probe' as const,
+                    message: `Or change the ports, probes and Services of ${name} to ${actualPort}`,
+                  },
+                ]),
+          ],
+          pods,
+        });
+      }
+      return gap ?? { is: 'healthy' };
+    })(cluster, candidate),
+};
+
+function findFromProbes(cluster: ClusterState, podContainer: PodContainer): ListenMismatch | UnknownResult | undefined {
+  const failures = listProbeFailures(cluster, podContainer);
+  if ('is' in failures) return failures;
+  for (const { probe, event } of failures) {
+    const target = getProbeTarget(podContainer.spec, probe);
+    const expectedPort = target === undefined ? undefined : resolvePort(podContainer.spec, target.port);
+    if (expectedPort === undefined || !isConnectFailure(event.message, expectedPort)) continue;
+    const logged = findLoggedPort(cluster, podContainer, expectedPort);
+    if (logged === undefined) continue;
+    const connectionError = toEventEvidence(event);
+    return { podContainer, expectedPort, probe, connectionError, ...logged };
+  }
+  return undefined;
+}
+
+/** Returns the listen port from the container's log if it does not accept traffic for the expected port. */
+function findLoggedPort(
+  cluster: ClusterState,
+  { pod, spec }: PodContainer,
+  expectedPort: number,
+): Pick<ListenMismatch, 'actualPort' | 'log'> | undefined {
+  const query = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name, container: spec.name };
+  for (const previous of [false, true]) {
+    const log = cluster.logs({ ...query, previous });
+    if (log.is !== 'found') continue;
+    const ports = parseListenPorts(log.text);
+    const other = ports.find((port) => !(spec.ports ?? []).some((item) => item.containerPort === port));
+    const actualPort = ports.includes(expectedPort)
+      ? isLoopbackOnly(log.text, expectedPort)
+        ? expectedPort
+        : undefined
+      : other;
+    if (actualPort !== undefined) return { actualPort, log: formatQuery({ verb: 'logs', ...query, previous }) };
+  }
+  return undefined;
+}
+
+/** Without a readiness probe the pod is always ready, so only client errors reveal the mismatch. */
+function findFromClientErrors(
+  cluster: ClusterState,
+  candidate: KubeObject,
+  podContainer: PodContainer,
+): ListenMismatch | undefined {
+  const declared = (podContainer.spec.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP');
+  if (declared.length === 0 || podContainer.spec.readinessProbe !== undefined) return undefined;
+  for (const { client, signal, dependency } of listClientErrors(cluster, candidate)) {
+    const [first, ...otherPorts] = dependency.service?.spec.ports ?? [];
+    const target = first?.targetPort ?? first?.port;
+    const expectedPort =
+      target === undefined || otherPorts.length > 0 ? undefined : resolvePort(podContainer.spec, target);
+    if (signal.kind !== 'connection-refused' || !declared.some((item) => item.containerPort === expectedPort)) continue;
+    const logged = expectedPort === undefined ? undefined : findLoggedPort(cluster, podContainer, expectedPort);
+    if (expectedPort === undefined || logged === undefined) continue;
+    return {
+      podContainer,
+      expectedPort,
+      probe: client.metadata.name,
+      connectionError: { from: signal.from, message: signal.line },
+      ...logged,
+    };
+  }
+  return undefined;
+}

@@ -1,0 +1,83 @@
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
+import { createFinding, formatPodRef } from '../../model/finding.ts';
+import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+
+/** Evicted pods are retained for days. Only recent evictions indicate an ongoing problem. */
+const MAX_AGE_SECONDS = 3600;
+
+/** A container that used less than this did not cause the disk pressure. */
+const MIN_USAGE_BYTES = 2 ** 30;
+
+/** Kubelet eviction messages for a container, pod or emptyDir storage limit. */
+const LIMIT_EXCEEDED =
+  /Container (?<container>\S{1,253}) exceeded its local ephemeral storage limit "(?<limit>[^"]{1,40})|local storage usage exceeds the total limit of containers (?<total>\S{1,40}?)\.(?:\s|$)|EmptyDir volume "(?<volume>[^"]{1,253})" exceeds the limit "(?<size>[^"]{1,40})/i;
+
+/** The node ran low on storage and this container used more than it requested. */
+const REQUEST_EXCEEDED =
+  /low on resource: ephemeral-storage.{0,200}?Container (?<container>\S{1,253}) was using (?<used>\w{1,20}), request is (?<request>\w{1,20})/;
+
+/** Detects pods that were evicted for their own ephemeral storage usage. */
+export const localStorageExceeded: Analyzer & { id: 'pod.local-storage-exceeded' } = {
+  id: 'pod.local-storage-exceeded',
+  title: 'Evicted: ephemeral storage exceeded',
+  version: 1,
+  failureModes: [28],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet'],
+  recommendations: ['workload.set-resources', 'workload.set-volumes'],
+  analyze: forWorkload((cluster, view) => {
+    const evicted = [...new Set([...view.failedPods, ...view.pods])].flatMap((pod) => {
+      const groups = pod.status?.reason === 'Evicted' ? parseEviction(pod.status.message ?? '') : undefined;
+      return groups === undefined || !isRecentEviction(pod, cluster) ? [] : [{ pod, groups }];
+    });
+    const [first] = evicted;
+    if (first === undefined) return { is: 'healthy' };
+    const { container, limit, total, volume, size, request } = first.groups;
+    const bound = limit ?? total ?? size ?? request ?? '';
+    const summary =
+      evicted.length > 1
+        ? [{ from: formatPodRef(first.pod), message: `${evicted.length} pods were evicted in the last hour` }]
+        : [];
+    return createFinding(localStorageExceeded, cluster, {
+      view,
+      ...(container === undefined ? {} : { container }),
+      confidence: (evicted.length > 1 ? 0.95 : 0.9) - (request === undefined ? 0 : 0.12),
+      evidence: [
+        { from: formatPodRef(first.pod), message: `Evicted: ${first.pod.status?.message?.slice(0, 300)}` },
+        ...summary,
+      ],
+      facts: { bound, ...(container === undefined ? {} : { container }), ...(volume === undefined ? {} : { volume }) },
+      recommendations: [
+        volume === undefined
+          ? {
+              id: 'workload.set-resources',
+              message: `Raise the ephemeral-storage ${request === undefined ? 'limit' : 'request'} of ${container ?? 'its containers'} above ${bound}, or write fewer logs and files`,
+            }
+          : {
+              id: 'workload.set-volumes',
+              message: `Raise sizeLimit of the volume ${volume} above ${bound}, or clean it up`,
+            },
+      ],
+      pods: evicted.map((eviction) => eviction.pod),
+    });
+  }),
+};
+
+function parseEviction(message: string): Record<string, string | undefined> | undefined {
+  const groups = LIMIT_EXCEEDED.exec(message)?.groups ?? REQUEST_EXCEEDED.exec(message)?.groups;
+  const used = parseQuantity(groups?.used);
+  return groups?.used !== undefined && (used === undefined || quantityToNumber(used) < MIN_USAGE_BYTES)
+    ? undefined
+    : groups;
+}
+
+function isRecentEviction(pod: Pod, cluster: ClusterState): boolean {
+  const evictedAt = findCondition(pod.status?.conditions, 'DisruptionTarget')?.lastTransitionTime;
+  const since =
+    evictedAt ?? findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? pod.status?.startTime;
+  return (ageSeconds(since ?? pod.metadata.creationTimestamp, cluster.at) ?? 0) <= MAX_AGE_SECONDS;
+}

@@ -1,0 +1,155 @@
+import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import {
+  getObjectEvents,
+  listEventsByReason,
+  type NormalizedEvent,
+  toEventEvidence,
+} from '../../model/cluster-state/events.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
+import { findDependencyErrors } from '../../model/dependencies/errors.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
+import type { LogSignalKind } from '../../model/logs/signal.ts';
+import { ageSeconds, findCondition, listContainers } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+
+/** A flapping pod always has a Ready transition within this window. */
+const RECENT_TRANSITION_SECONDS = 600;
+/** A probe that failed within this window is considered to be still failing. */
+const RECENT_FAILURE_SECONDS = 60;
+/** Required uptime before a transition, so that initial startup does not count. */
+const MIN_UPTIME_SECONDS = 300;
+/** Transitions closer together than this suggest one shared outage. */
+const MIN_SPREAD_SECONDS = 30;
+
+interface Transition {
+  pod: Pod;
+  container: string;
+  failure: NormalizedEvent;
+  /** Seconds since the Ready condition last changed. */
+  age: number;
+}
+
+/** Detects pods that alternate between ready and unready without restarting. */
+export const readinessFlapping: Analyzer & { id: 'pod.readiness-flapping' } = {
+  id: 'pod.readiness-flapping',
+  title: 'Pod readiness is flapping',
+  version: 1,
+  category: 'symptom',
+  failureModes: [9, 8, 106],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  recommendations: ['workload.set-probe', 'escalate'],
+  analyze: (cluster, candidate) =>
+    forWorkload((cluster, view) => {
+      const probeEvents = listEventsByReason(cluster, view.namespace, 'Unhealthy');
+      if (view.problems.length > 0 || probeEvents?.length === 0) return { is: 'healthy' };
+      const transitions: Transition[] = [];
+      for (const pod of view.pods) {
+        const transition = findTransition(cluster, pod);
+        if (transition !== undefined && 'is' in transition) return transition;
+        if (transition !== undefined) transitions.push(transition);
+      }
+      const [first] = transitions;
+      if (first === undefined || hasDependencyErrors(cluster, candidate)) return { is: 'healthy' };
+      // Occasional probe failures on ready pods are normal. Report them only if clients are affected.
+      if (
+        !isRecurring(transitions, cluster) &&
+        !(isFailing(transitions, cluster) && hasClientImpact(cluster, candidate, view))
+      )
+        return { is: 'healthy' };
+      const { container, failure } = first;
+      const lastGood = findLastGoodRevision(view.earlier);
+      const [previous, current] = [lastGood?.template, view.template].map(
+        (template) => template && findContainer(template, container)?.readinessProbe,
+      );
+      const hasProbeChanged = previous !== undefined && JSON.stringify(previous) !== JSON.stringify(current);
+      const changed: Evidence[] =
+        lastGood === undefined || !hasProbeChanged
+          ? []
+          : [{ from: lastGood.from, message: `revision ${lastGood.number} ran with a different readinessProbe` }];
+      const isTimeout = /deadline exceeded|timeout|timed? ?out|awaiting headers/i.test(failure.message);
+      return createFinding(readinessFlapping, cluster, {
+        view,
+        container,
+        confidence: hasProbeChanged ? 0.7 : 0.55,
+        evidence: [
+          toEventEvidence(failure),
+          ...transitions.slice(0, 3).map(({ pod, age }) => ({
+            from: formatPodRef(pod),
+            message: `${age > RECENT_TRANSITION_SECONDS ? 'is ready' : `Ready changed ${Math.round(age)} s ago, long after it started`}, and no container was restarted`,
+          })),
+          ...changed,
+        ],
+        facts: { container, probe: 'readinessProbe' },
+        recommendations: [
+          {
+            id: 'workload.set-probe',
+            message: isTimeout
+              ? `Raise timeoutSeconds and failureThreshold of the readinessProbe of ${container}, and investigate the slow responses`
+              : `Review the readinessProbe of ${container}: a brief dependency failure should not make every pod unready`,
+          },
+        ],
+        pods: transitions.map(({ pod }) => pod),
+      });
+    })(cluster, candidate),
+};
+
+/** A readiness check may include dependencies. If those are failing, the dependency analyzers are more specific. */
+function hasDependencyErrors(cluster: ClusterState, candidate: KubeObject): boolean {
+  const errors = findDependencyErrors(cluster, candidate, DEPENDENCY_ERRORS);
+  return (
+    errors !== undefined && !('is' in errors) && errors.errors.some(({ dependency }) => dependency.workloads.length > 0)
+  );
+}
+const DEPENDENCY_ERRORS: readonly LogSignalKind[] = [
+  'connection-refused',
+  'connection-lost',
+  'timed-out',
+  'upstream-error',
+  'too-many-connections',
+];
+
+function findTransition(cluster: ClusterState, pod: Pod): Transition | UnknownResult | undefined {
+  const ready = findCondition(pod.status?.conditions, 'Ready');
+  const age = ageSeconds(ready?.lastTransitionTime, cluster.at);
+  if (age === undefined) return undefined;
+  const longRunning = listContainers(pod).filter(
+    ({ status, spec }) =>
+      spec.readinessProbe !== undefined &&
+      (ageSeconds(status.state?.running?.startedAt, cluster.at) ?? 0) >
+        Math.min(age, RECENT_TRANSITION_SECONDS) + MIN_UPTIME_SECONDS,
+  );
+  if (longRunning.length === 0) return undefined;
+  const found = getObjectEvents(cluster, pod);
+  if (found.is === 'unknown') return found;
+  for (const { spec } of longRunning) {
+    const minFailures = 2 * (spec.readinessProbe?.failureThreshold ?? 3);
+    const failure = found.events.findLast(
+      (event) =>
+        event.reason === 'Unhealthy' &&
+        event.message.startsWith('Readiness') &&
+        (event.container ?? spec.name) === spec.name &&
+        event.count >= minFailures &&
+        (ageSeconds(event.last, cluster.at) ?? 0) <= RECENT_TRANSITION_SECONDS,
+    );
+    if (failure !== undefined) return { pod, container: spec.name, failure, age };
+  }
+  return undefined;
+}
+
+/** Distinguishes flapping from one past outage: a probe has failed since, or pods changed state at different times. */
+function isRecurring(all: readonly Transition[], cluster: ClusterState): boolean {
+  const transitions = all.filter(({ age }) => age <= RECENT_TRANSITION_SECONDS);
+  const ages = transitions.map(({ age }) => age);
+  return (
+    Math.max(...ages) - Math.min(...ages) >= MIN_SPREAD_SECONDS ||
+    transitions.some(({ failure, age }) => (ageSeconds(failure.last, cluster.at) ?? age) < age)
+  );
+}
+
+const isFailing = (transitions: readonly Transition[], cluster: ClusterState): boolean =>
+  transitions.some(({ failure }) => (ageSeconds(failure.last, cluster.at) ?? 0) <= RECENT_FAILURE_SECONDS);

@@ -1,0 +1,59 @@
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
+import type { LogSignalKind } from '../../model/logs/signal.ts';
+import { listOngoingSignals, type PodLogSignal } from '../../model/logs/workload-signals.ts';
+import type { LoggedFailure, LoggedFailureResult } from '../../model/pods/logged-failure.ts';
+import { listContainers } from '../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../model/types.ts';
+import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+import { buildErrorContext } from './application-error-rules.ts';
+
+/** Reported even if no client is affected. */
+const SEVERE_ERRORS: readonly LogSignalKind[] = [
+  'disk-full',
+  'too-many-files',
+  'file-system-read-only',
+  'variable-missing',
+];
+/** Reported only if clients are affected. */
+const TOLERABLE_ERRORS: readonly LogSignalKind[] = [
+  'out-of-memory',
+  'library-missing',
+  'command-missing',
+  'permission-denied',
+  'file-missing',
+  'crashed',
+];
+
+/** Finds an ongoing application error in the logs of ready pods. Probes often miss errors that affect real requests. */
+export function findReadyPodFailure(
+  cluster: ClusterState,
+  candidate: KubeObject,
+  view: WorkloadView,
+): LoggedFailureResult {
+  const signals = listOngoingSignals(cluster, view, [...SEVERE_ERRORS, ...TOLERABLE_ERRORS]);
+  if (signals.length === 0) return {};
+  const failures = signals
+    .sort((a, b) => getPriority(a) - getPriority(b))
+    .flatMap((fact): LoggedFailure[] => {
+      const pod = view.pods.find(({ metadata }) => metadata.name === fact.pod);
+      const podContainer =
+        pod === undefined ? undefined : listContainers(pod).find(({ spec }) => spec.name === fact.container);
+      return podContainer === undefined ? [] : [{ podContainer, signal: fact, exited: false }];
+    });
+  const failure =
+    failures.find((item) => SEVERE_ERRORS.includes(item.signal.kind) || isMountPermissionError(view, item)) ??
+    (hasClientImpact(cluster, candidate, view) ? failures[0] : undefined);
+  return failure === undefined ? {} : { failure };
+}
+
+const getPriority = ({ kind }: PodLogSignal): number => [...SEVERE_ERRORS, ...TOLERABLE_ERRORS].indexOf(kind);
+/** Whether access was denied to a path on one of the container's volumes. */
+const isMountPermissionError = (view: WorkloadView, failure: LoggedFailure): boolean =>
+  failure.signal.kind === 'permission-denied' &&
+  buildErrorContext(
+    failure,
+    view,
+    findContainer(view.template, failure.podContainer.spec.name) ?? failure.podContainer.spec,
+  ).mount !== undefined;

@@ -1,0 +1,126 @@
+import { addSeconds, parseInstant } from '../../../contracts/common/time.ts';
+import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { createFinding, type Evidence, formatObjectRef } from '../../model/finding.ts';
+import { getLeaseRenewal } from '../../model/nodes/clocks.ts';
+import { getPodOwner, listPodsOnNode } from '../../model/nodes/node-pods.ts';
+import { ageSeconds, isActivePod } from '../../model/pods/pod-state.ts';
+import { listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { type ControlPlaneComponent, controlPlaneComponents } from './components.ts';
+
+/** Leaders renew their lease every 2 seconds, and failover takes at most 15 seconds. */
+const STALE_SECONDS = 120;
+/** A lease this old with no waiting pods means that leader election was disabled. */
+const ABANDONED_SECONDS = 86_400;
+const GRACE_SECONDS = 60;
+const SYSTEM_NAMESPACE = 'kube-system';
+
+interface Outage {
+  confidence: number;
+  evidence: Evidence[];
+  causedBy?: readonly Target[];
+}
+
+/**
+ * Analyzers that detect a stopped scheduler or controller manager. A stale Lease shows this even in managed clusters.
+ * On a node, the evidence is a failed service check, or waiting pods while the component's pod is missing.
+ */
+export const componentStoppedAnalyzers: readonly Analyzer[] = controlPlaneComponents.map((component) => {
+  const { id, title, modes, name, impact } = component;
+  const analyzer: Analyzer = {
+    id,
+    title,
+    version: 1,
+    failureModes: modes,
+    kinds: ['Lease', 'Node'],
+    requiredKinds: ['Pod'],
+    recommendations: ['escalate'],
+    analyze(cluster, candidate) {
+      const listResult = cluster.list('Pod', undefined);
+      const pods = listResult.is === 'unknown' ? [] : parsePods(listResult.objects).valid;
+      const detect = candidate.kind === 'Lease' ? detectFromLease : detectFromNode;
+      const outage = detect(cluster, candidate, component, pods);
+      if (outage === undefined) return { is: 'healthy' };
+      const waiting = listWaitingPods(cluster, component, pods);
+      return createFinding(analyzer, cluster, {
+        view: candidate,
+        confidence: outage.confidence,
+        evidence: [
+          ...outage.evidence,
+          { from: formatObjectRef(candidate), message: `without ${name}, ${impact}` },
+          ...(waiting.length > 0 ? [{ from: 'list Pod', message: `${waiting.length} pods are waiting for it` }] : []),
+        ],
+        facts: { component: name },
+        causedBy: outage.causedBy ?? [],
+        affects: waiting.map(getPodOwner),
+        recommendations: [
+          {
+            id: 'escalate',
+            message: `Check the manifest, container and logs of ${name} on the control plane nodes. For a managed cluster, contact the provider`,
+          },
+        ],
+      });
+    },
+  };
+  return analyzer;
+});
+
+type OutageDetector = (
+  cluster: ClusterState,
+  candidate: KubeObject,
+  component: ControlPlaneComponent,
+  pods: readonly Pod[],
+) => Outage | undefined;
+
+const detectFromLease: OutageDetector = (cluster, candidate, component, pods) => {
+  const { name, namespace } = candidate.metadata;
+  if (name !== component.name || namespace !== SYSTEM_NAMESPACE) return undefined;
+  const renewal = getLeaseRenewal(cluster, candidate);
+  if (renewal === undefined || renewal.lagSeconds < STALE_SECONDS) return undefined;
+  const cutoff = addSeconds(renewal.at, STALE_SECONDS / 2);
+  if (pods.some((pod) => (parseInstant(component.getActivityTime(pod)) ?? '') > cutoff)) return undefined;
+  const hasWaitingPods = listWaitingPods(cluster, component, pods).length > 0;
+  if (!hasWaitingPods && renewal.lagSeconds > ABANDONED_SECONDS) return undefined;
+  return {
+    confidence: hasWaitingPods ? 0.95 : 0.85,
+    evidence: [{ from: formatObjectRef(candidate), message: `last renewed by ${renewal.holder} at ${renewal.at}` }],
+    causedBy: pods
+      .filter((pod) => isComponentPod(pod, name))
+      .map(({ metadata }) => ({ kind: 'Pod', namespace, name: metadata.name })),
+  };
+};
+
+const detectFromNode: OutageDetector = (cluster, candidate, component, pods) => {
+  const failed = listObjectChecks(cluster, candidate).find(
+    ({ ok, target }) => !ok && target.service?.includes(component.name),
+  );
+  if (failed !== undefined) return { confidence: 0.88, evidence: [toCheckEvidence(failed)] };
+  const nodePods = listPodsOnNode(cluster, candidate.metadata.name);
+  const server =
+    nodePods.is === 'unknown' ? undefined : nodePods.pods.find((pod) => isComponentPod(pod, 'kube-apiserver'));
+  if (server === undefined || pods.some((pod) => isComponentPod(pod, component.name))) return undefined;
+  // Prefer the Lease if it is available.
+  if (
+    listWaitingPods(cluster, component, pods).length === 0 ||
+    cluster.get({ kind: 'Lease', namespace: SYSTEM_NAMESPACE, name: component.name }).is === 'found'
+  )
+    return undefined;
+  return {
+    confidence: 0.8,
+    evidence: [{ from: formatObjectRef(candidate), message: `runs ${server.metadata.name} but not ${component.name}` }],
+  };
+};
+
+/** Excludes pods created within the grace period. */
+const listWaitingPods = (cluster: ClusterState, component: ControlPlaneComponent, pods: readonly Pod[]): Pod[] =>
+  pods.filter(
+    (pod) =>
+      component.isWaiting(pod) &&
+      isActivePod(pod) &&
+      (ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS) >= GRACE_SECONDS,
+  );
+
+const isComponentPod = ({ metadata }: Pod, name: string): boolean =>
+  metadata.namespace === SYSTEM_NAMESPACE && metadata.name.startsWith(`${name}-`);

@@ -1,0 +1,165 @@
+import type { Json } from '../../../contracts/common/json.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { type ClientError, listClientErrors } from '../../model/dependencies/client-errors.ts';
+import { isDataStoreTemplate } from '../../model/dependencies/data-stores.ts';
+import type { Dependency } from '../../model/dependencies/dependency.ts';
+import { findDependencyErrors } from '../../model/dependencies/errors.ts';
+import { createFinding, type Evidence, formatObjectRef, type Recommendation, toTarget } from '../../model/finding.ts';
+import type { LogSignalKind } from '../../model/logs/signal.ts';
+import { getLogSignals, type PodLogSignal } from '../../model/logs/workload-signals.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { longRunningKinds, workloadKinds } from '../../model/workloads/kinds.ts';
+import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+
+interface ServerAnalyzerSpec<I extends string>
+  extends Pick<Analyzer, 'title' | 'failureModes' | 'recommendations' | 'category'> {
+  id: I;
+  kinds: readonly LogSignalKind[];
+  /** The confidence with one reporting client. Each additional client raises it slightly. */
+  confidence: number;
+  applies?(cluster: ClusterState, server: KubeObject, errors: readonly ClientError[]): boolean;
+  /** Also accept errors in the data store's own logs as evidence. */
+  checkServerLogs?: true;
+  /** Returns objects whose findings, if any, would explain the client errors instead. */
+  findRootCauses?(cluster: ClusterState, server: KubeObject, errors: readonly ClientError[]): readonly Target[];
+  recommend(server: string, errors: readonly ClientError[]): readonly Recommendation[];
+}
+
+/** Creates an analyzer that reports a server, such as a database, based on the errors that its clients log. */
+export function defineServerAnalyzer<I extends string>({
+  kinds,
+  confidence,
+  applies,
+  findRootCauses,
+  checkServerLogs,
+  recommend,
+  ...cause
+}: ServerAnalyzerSpec<I>): Analyzer & { id: I } {
+  const analyzer: Analyzer & { id: I } = {
+    ...cause,
+    version: 1,
+    kinds: longRunningKinds,
+    requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+    analyze(cluster, candidate) {
+      const errors = listClientErrors(cluster, candidate).filter(({ signal }) => kinds.includes(signal.kind));
+      const serverErrors = checkServerLogs ? findServerErrors(cluster, candidate, kinds) : [];
+      const hasEnoughClients = errors.length >= (errors.every(({ isWeak }) => isWeak) ? 2 : 1);
+      if (serverErrors.length === 0 && (!hasEnoughClients || applies?.(cluster, candidate, errors) === false))
+        return { is: 'healthy' };
+      const { name } = candidate.metadata;
+      // The address may be in a Secret and lead to a server outside the cluster.
+      const isAssumed = serverErrors.length === 0 && errors.every(({ signal }) => signal.inferredFrom === 'protocol');
+      const caveat = isAssumed ? `. First confirm that the clients use ${name}: their errors name no address` : '';
+      return createFinding<string>(analyzer, cluster, {
+        view: candidate,
+        confidence: confidence + 0.04 * (Math.min(errors.length + serverErrors.length, 4) - 1) - (isAssumed ? 0.12 : 0),
+        evidence: [
+          ...serverErrors,
+          ...errors.slice(0, 4).map(({ client, signal }) => ({
+            from: signal.from,
+            message: `${formatObjectRef(client)}: ${signal.line}`,
+          })),
+        ],
+        facts: {},
+        recommendations: recommend(name, errors).map((item) => ({ ...item, message: item.message + caveat })),
+        ...(findRootCauses && { causedBy: findRootCauses(cluster, candidate, errors) }),
+        affects: errors.map(({ client }) => toTarget(client)),
+      });
+    },
+  };
+  return analyzer;
+}
+
+/** Finds a persistent error that a ready data store logs about its own state. */
+function findServerErrors(cluster: ClusterState, candidate: KubeObject, kinds: readonly LogSignalKind[]): Evidence[] {
+  const viewResult = getWorkloadView(cluster, candidate);
+  if (
+    viewResult.is !== 'found' ||
+    viewResult.view.problems.length > 0 ||
+    !isDataStoreTemplate(viewResult.view.template)
+  )
+    return [];
+  const signal = getLogSignals(cluster, viewResult.view, { kinds, healthy: true }).signals.find(
+    ({ persistent, host }) => persistent && !host,
+  );
+  return signal === undefined ? [] : [{ from: signal.from, message: signal.line }];
+}
+
+/** Describes a cause that is reported on the client that logs the error. */
+interface ClientAnalyzerSpec<I extends string>
+  extends Pick<Analyzer, 'title' | 'failureModes' | 'recommendations' | 'category'> {
+  id: I;
+  kinds: readonly LogSignalKind[];
+  /** Returns the details of the finding, or undefined if the cause does not apply. */
+  diagnose(context: ClientErrorContext): ClientDiagnosis | undefined;
+}
+/** A client's primary dependency error and its context. */
+export interface ClientErrorContext {
+  clusterState: ClusterState;
+  client: KubeObject;
+  view: WorkloadView;
+  /** The pods are ready despite the error. */
+  isHealthy: boolean;
+  signal: PodLogSignal;
+  dependency: Dependency;
+}
+/** The cause-specific parts of a finding. */
+export interface ClientDiagnosis {
+  confidence: number;
+  facts?: Record<string, Json>;
+  evidence?: readonly Evidence[];
+  recommendations: readonly Recommendation[];
+  causedBy?: readonly Target[];
+  groupKey?: string;
+}
+
+/** Creates an analyzer that reports a workload whose primary dependency error is one of `kinds`. */
+export function defineClientAnalyzer<I extends string>({
+  kinds,
+  diagnose,
+  ...cause
+}: ClientAnalyzerSpec<I>): Analyzer & { id: I } {
+  const analyzer: Analyzer & { id: I } = {
+    ...cause,
+    version: 1,
+    kinds: workloadKinds,
+    requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+    analyze(cluster, candidate) {
+      const result = findDependencyErrors(cluster, candidate, kinds);
+      if (result === undefined) return { is: 'healthy' };
+      if ('is' in result) return result;
+      const { view, isHealthy, primary } = result;
+      const { signal, dependency } = primary;
+      const diagnosis = kinds.includes(signal.kind)
+        ? diagnose({ clusterState: cluster, client: candidate, view, isHealthy, signal, dependency })
+        : undefined;
+      if (diagnosis === undefined) return { is: 'healthy' };
+      return createFinding<string>(analyzer, cluster, {
+        view,
+        container: signal.container,
+        // An error in a healthy workload is more likely to be harmless.
+        confidence: diagnosis.confidence - (isHealthy ? 0.12 : 0),
+        evidence: [
+          { from: signal.from, message: signal.line },
+          ...describeEdge(dependency),
+          ...(diagnosis.evidence ?? []),
+        ],
+        facts: { container: signal.container, dependency: dependency.name, ...diagnosis.facts },
+        recommendations: diagnosis.recommendations,
+        pods: view.pods.filter((pod) => pod.metadata.name === signal.pod),
+        ...(diagnosis.causedBy === undefined ? {} : { causedBy: diagnosis.causedBy }),
+        ...(diagnosis.groupKey === undefined ? {} : { groupKey: diagnosis.groupKey }),
+      });
+    },
+  };
+  return analyzer;
+}
+
+function describeEdge({ edge }: Dependency): Evidence[] {
+  if (edge === undefined) return [];
+  return [{ from: formatObjectRef(edge.definedIn), message: `${edge.location} points to ${edge.address.text}` }];
+}
+
+/** Returns a dependency's workloads as finding targets. */
+export const toDependencyTargets = ({ workloads }: Dependency): Target[] => workloads.map(toTarget);

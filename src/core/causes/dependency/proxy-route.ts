@@ -1,0 +1,109 @@
+import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import { toNameStem } from '../../model/dependencies/attribution.ts';
+import { listConfigMapCallers, toCallerTargets } from '../../model/dependencies/edges.ts';
+import { type ProxyRoute, parseProxyRoutes } from '../../model/dependencies/proxy-routes.ts';
+import { getDataEntries } from '../../model/dependencies/template-settings.ts';
+import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
+import { findRecentLogLines } from '../../model/logs/search.ts';
+import { getServicesByName } from '../../model/network/resolve.ts';
+import { listBackendWorkloads } from '../../model/network/services.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+
+const MIN_FAILED_REQUESTS = 3;
+
+/**
+ * Detects a Service that a proxy does not route to, although requests for the path with its name fail. Applies only to
+ * proxies that name other paths after their Services.
+ */
+export const proxyRouteWrong: Analyzer = {
+  id: 'proxy.route-wrong-backend',
+  title: 'Proxy does not route a path to its Service',
+  version: 1,
+  failureModes: [92],
+  kinds: ['ConfigMap'],
+  requiredKinds: ['ConfigMap', 'Service', 'Pod'],
+  recommendations: ['configuration.set-value'],
+  analyze(cluster, candidate) {
+    const callers = listConfigMapCallers(cluster, candidate);
+    const proxies = [...new Set(callers.map(({ workload }) => workload))];
+    const routes = proxies.length === 0 ? [] : getDataEntries(candidate).flatMap(([, text]) => parseProxyRoutes(text));
+    if (!routes.some(({ path, host }) => isNamedAfter(path, host))) return { is: 'healthy' };
+    const services = getServicesByName(cluster, candidate.metadata.namespace) ?? new Map<string, Service>();
+    for (const [name, service] of services) {
+      const route = routes.find(({ path }) => isNamedAfter(path, name));
+      // A backend that does not exist is reported as a wrong address.
+      if (route && (isNamedAfter(route.path, route.host) || !services.has(getFirstLabel(route.host)))) continue;
+      if (!route && routes.some(({ host }) => getFirstLabel(host) === name)) continue;
+      const backends = listBackendWorkloads(cluster, service);
+      if (backends.length === 0 || backends.some((backend) => proxies.includes(backend))) continue;
+      const failures = [
+        ...findFailedRequests(cluster, proxies, name, route),
+        ...findErrorCounts(cluster, service, route),
+      ];
+      if (failures.length === 0) continue;
+      const observed = route ? `routes ${route.path} to ${route.host}` : `has no route to ${name}`;
+      const current = route && services.get(getFirstLabel(route.host));
+      return createFinding(proxyRouteWrong, cluster, {
+        view: candidate,
+        confidence: route ? 0.82 : 0.62,
+        evidence: [{ from: formatObjectRef(candidate), message: observed }, ...failures.slice(0, 3)],
+        facts: { ...route, suggested: name },
+        causedBy: current ? [current, ...listBackendWorkloads(cluster, current)].map(toTarget) : [],
+        affects: [...toCallerTargets(callers), ...backends.map(toTarget)],
+        recommendations: [
+          {
+            id: 'configuration.set-value',
+            message: `Route ${route?.path ?? 'the failing path'} to ${name} in ConfigMap ${candidate.metadata.name}, then reload the proxy`,
+          },
+        ],
+      });
+    }
+    return { is: 'healthy' };
+  },
+};
+
+const getFirstLabel = (host: string): string => host.split('.')[0] ?? '';
+
+/** Compares the first specific segment of a path with a host, with and without a prefix such as a release name. */
+function isNamedAfter(path: string, host: string): boolean {
+  const segment = path.split('/').find((part) => !/^(?:api|v?\d{1,2}|)$/.test(part));
+  const name = getFirstLabel(host);
+  return segment !== undefined && [name, name.replace(/^\w+-/, '')].map(toNameStem).includes(toNameStem(segment));
+}
+
+/** A wrong backend can fail in any way. Without a route, only "not found" is relevant. */
+const isRoutingError = (status: number, route: ProxyRoute | undefined): boolean =>
+  status === 404 || (route !== undefined && (status === 403 || status === 405 || status >= 500));
+
+function findFailedRequests(
+  cluster: ClusterState,
+  proxies: readonly KubeObject[],
+  service: string,
+  route: ProxyRoute | undefined,
+): Evidence[] {
+  const pods = proxies
+    .map((proxy) => getWorkloadView(cluster, proxy))
+    .flatMap((result) => (result.is === 'found' ? result.view.pods : []));
+  return pods.flatMap((pod) => {
+    // Counts the failures since the last success.
+    let failures = 0;
+    const match = findRecentLogLines(cluster, pod, ({ request }) => {
+      if (request === undefined || !isNamedAfter(request.path, service)) return false;
+      failures = isRoutingError(request.status, route) ? failures + 1 : 0;
+      return failures > 0;
+    });
+    return match && failures >= MIN_FAILED_REQUESTS ? [match.line] : [];
+  });
+}
+
+function findErrorCounts(cluster: ClusterState, { metadata }: Service, route: ProxyRoute | undefined): Evidence[] {
+  const metrics = cluster.signals('metrics', metadata.namespace);
+  return (metrics.is === 'found' ? metrics.items : []).flatMap(({ name, labels, value, values }) => {
+    const count = Number(value ?? values?.at(-1)?.[1] ?? 0);
+    if (name !== 'http_client_errors' || labels.window === 'baseline' || count < MIN_FAILED_REQUESTS) return [];
+    if (!isNamedAfter(labels.path ?? '', metadata.name) || (!route && !Object.values(labels).includes('404')))
+      return [];
+    return [{ from: `metric ${name}`, message: `${count} failed calls to ${labels.path}` }];
+  });
+}

@@ -1,0 +1,98 @@
+import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { isOwner, workloadSelectsPod } from '../../model/workloads/ownership.ts';
+
+/** Measured from `deletionTimestamp`, which already includes the grace period. */
+const OVERDUE_SECONDS = 120;
+
+const terminatingCache = new WeakMap<readonly Pod[], readonly Pod[]>();
+const listTerminatingPods = (pods: readonly Pod[]): readonly Pod[] => {
+  const terminating = terminatingCache.get(pods) ?? pods.filter((pod) => pod.metadata.deletionTimestamp);
+  terminatingCache.set(pods, terminating);
+  return terminating;
+};
+
+/** Detects pods that still exist well after their deletion deadline. */
+export const stuckTerminating: Analyzer & { id: 'pod.stuck-terminating' } = {
+  id: 'pod.stuck-terminating',
+  title: 'Pod is stuck in Terminating',
+  version: 1,
+  failureModes: [85],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'Event'],
+  recommendations: ['escalate', 'pod.delete'],
+  analyze(cluster, candidate) {
+    const listed = cluster.list('Pod', candidate.metadata.namespace);
+    if (listed.is === 'unknown') return { is: 'healthy' };
+    const stuck = listTerminatingPods(parsePods(listed.objects).valid).filter(
+      (pod) =>
+        (ageSeconds(pod.metadata.deletionTimestamp, cluster.at) ?? 0) > OVERDUE_SECONDS && belongsTo(pod, candidate),
+    );
+    const [first] = stuck;
+    if (first === undefined) return { is: 'healthy' };
+    const finalizers = listFinalizers(first);
+    const node = first.spec.nodeName;
+    const events = getObjectEvents(cluster, first);
+    const failureEvent =
+      events.is === 'found'
+        ? events.events.findLast(({ reason }) =>
+            /^(Failed(KillPod|PreStopHook|UnMount|Unmount)|ExceededGracePeriod)/.test(reason),
+          )
+        : undefined;
+    const evidence: Evidence[] = [
+      {
+        from: formatPodRef(first),
+        message: `deletion overdue since ${first.metadata.deletionTimestamp}${finalizers.length > 0 ? `, waiting for finalizers ${finalizers.join(', ')}` : ''}`,
+      },
+      ...(failureEvent === undefined
+        ? []
+        : [{ from: failureEvent.from, message: `${failureEvent.reason}: ${failureEvent.message.slice(0, 300)}` }]),
+    ];
+    return createFinding(stuckTerminating, cluster, {
+      view: candidate,
+      confidence: finalizers.length > 0 ? 0.9 : 0.75,
+      evidence,
+      facts: { finalizers },
+      recommendations:
+        finalizers.length > 0
+          ? [
+              {
+                id: 'escalate',
+                message: `Check the controller that owns ${finalizers[0]}; removing the finalizer skips its cleanup`,
+              },
+            ]
+          : [
+              {
+                id: 'escalate',
+                message: `Check the kubelet on node ${node ?? '(none)'} for preStop hook, unmount or runtime errors`,
+              },
+              {
+                id: 'pod.delete',
+                message:
+                  'Force-delete the pod only after confirming that it has stopped: two writers can corrupt a volume',
+              },
+            ],
+      pods: stuck,
+      ...(node === undefined || finalizers.length > 0 ? {} : { causedBy: [{ kind: 'Node', name: node }] }),
+    });
+  },
+};
+
+function belongsTo(pod: Pod, candidate: KubeObject): boolean {
+  if (candidate.kind === 'Pod') return pod.metadata.name === candidate.metadata.name;
+  if (isOwner(candidate, pod.metadata.ownerReferences)) return true;
+  if (candidate.kind !== 'Deployment') return false;
+  const parsed = normalizeWorkload(candidate);
+  return 'value' in parsed && workloadSelectsPod(parsed.value, pod);
+}
+
+function listFinalizers({ metadata }: Pod): string[] {
+  const { finalizers } = metadata as { finalizers?: unknown };
+  return Array.isArray(finalizers) ? finalizers.filter((finalizer) => typeof finalizer === 'string').sort() : [];
+}

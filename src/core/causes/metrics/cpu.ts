@@ -1,0 +1,188 @@
+import type { Container, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { hasClientImpact, listClientErrors } from '../../model/dependencies/client-errors.ts';
+import { createFinding, formatObjectRef, type Recommendation, toTarget } from '../../model/finding.ts';
+import { formatMetricChange } from '../../model/metrics/changes.ts';
+import { getDegradation } from '../../model/metrics/degradation.ts';
+import { classifyDegradation, forDegradedWorkload, toMetricEvidence } from '../../model/metrics/degraded-workload.ts';
+import { findDegradedNodes } from '../../model/metrics/node-degradation.ts';
+import { forNode } from '../../model/nodes/node-view.ts';
+import { type ContainerUsage, getContainerUsage } from '../../model/pods/resources.ts';
+import { listAutoscalers } from '../../model/scaling/autoscalers.ts';
+import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import { isHorizontallyScalable } from '../../model/workloads/scaling.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+
+/** Detects degraded workloads whose CPU usage grew much faster than their request rate. */
+export const cpuSaturated: Analyzer & { id: 'workload.cpu-saturated' } = {
+  id: 'workload.cpu-saturated',
+  title: 'CPU usage is much higher than traffic explains',
+  version: 1,
+  failureModes: [26],
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  recommendations: ['workload.restart', 'workload.set-resources'],
+  analyze: forDegradedWorkload((cluster, degraded) => {
+    if (classifyDegradation(cluster, degraded) !== 'cpu') return { is: 'healthy' };
+    const { view, degradation, symptoms } = degraded;
+    return createFinding(cpuSaturated, cluster, {
+      view,
+      confidence: degradation.symptoms.length > 0 ? 0.78 : 0.6,
+      evidence: [
+        ...toMetricEvidence(view, degradation.cpu),
+        ...toMetricEvidence(view, symptoms),
+        ...toMetricEvidence(view, degradation.load === undefined ? [] : [degradation.load]),
+      ],
+      facts: {},
+      recommendations: [
+        {
+          id: 'workload.restart',
+          message: `Restart ${view.name} to stop any runaway or unexpected process`,
+        },
+        { id: 'workload.set-resources', message: `Allocate more CPU to ${view.name} if the usage is legitimate` },
+      ],
+    });
+  }),
+};
+
+/** Detects containers whose CPU limit degrades the workload or its callers. */
+export const cpuThrottled: Analyzer & { id: 'workload.cpu-throttled' } = {
+  id: 'workload.cpu-throttled',
+  title: 'CPU throttling: CPU limit too low',
+  version: 1,
+  failureModes: [26],
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  recommendations: ['workload.set-resources', 'workload.scale'],
+  analyze(cluster, candidate) {
+    const metricsResult = analyzeThrottlingMetrics(cluster, candidate);
+    return metricsResult.is === 'healthy' ? analyzeCurrentUsage(cluster, candidate) : metricsResult;
+  },
+};
+
+const analyzeThrottlingMetrics = forDegradedWorkload((cluster, degraded) => {
+  // Throttling is common and often harmless, so it is reported only if it has an impact.
+  if (classifyDegradation(cluster, degraded) !== 'throttled') return { is: 'healthy' };
+  const { view, degradation, symptoms } = degraded;
+  const limited = view.template.spec.containers.filter((container) => getCpuLimit(container) !== undefined);
+  const throttled =
+    limited.find(({ name }) => name === degradation.throttled[0]?.metric.labels.container) ?? limited[0];
+  if (throttled === undefined) return { is: 'healthy' };
+  const limit = getCpuLimit(throttled) ?? '';
+  return createFinding(cpuThrottled, cluster, {
+    view,
+    container: throttled.name,
+    confidence: degradation.symptoms.length > 0 ? 0.86 : symptoms.length > 0 ? 0.72 : 0.52,
+    evidence: [
+      ...toMetricEvidence(view, degradation.throttled),
+      ...toMetricEvidence(view, symptoms),
+      ...toMetricEvidence(view, degradation.cpu),
+      {
+        from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+        message: `container ${throttled.name}: CPU limit ${limit}`,
+      },
+    ],
+    facts: { container: throttled.name, cpuLimit: limit },
+    recommendations: [
+      {
+        id: 'workload.set-resources',
+        message: `Raise the CPU limit of container ${throttled.name} above ${limit}, or remove the limit if policy allows`,
+      },
+      ...recommendScaleOut(cluster, view),
+    ],
+  });
+});
+
+const AT_LIMIT_RATIO = 0.95;
+/**
+ * Falls back to metrics-server data if there are no time series. Requires all pods at their limit and affected callers.
+ */
+const analyzeCurrentUsage = (cluster: ClusterState, candidate: KubeObject): Verdict =>
+  forWorkload((_, view) => {
+    if (view.problems.length > 0 || cluster.signals('metrics', view.namespace).is === 'found') return { is: 'healthy' };
+    const saturated: { container: Container; usage: ContainerUsage }[] = [];
+    for (const pod of view.pods) {
+      const [atLimit] = pod.spec.containers.flatMap((container) => {
+        const usage = getContainerUsage(cluster, pod, container);
+        return usage !== undefined && (usage.cpuShare ?? 0) >= AT_LIMIT_RATIO ? [{ container, usage }] : [];
+      });
+      // A pod with spare CPU can absorb the load.
+      if (atLimit === undefined) return { is: 'healthy' };
+      saturated.push(atLimit);
+    }
+    const [throttled] = saturated;
+    if (throttled === undefined || !hasClientImpact(cluster, candidate, view)) return { is: 'healthy' };
+    const limit = getCpuLimit(throttled.container) ?? '';
+    return createFinding(cpuThrottled, cluster, {
+      view,
+      container: throttled.container.name,
+      confidence: 0.75,
+      evidence: [
+        ...saturated.slice(0, 2).map(({ usage }) => usage),
+        ...listClientErrors(cluster, candidate)
+          .slice(0, 2)
+          .map(({ signal }) => ({ from: signal.from, message: signal.line })),
+      ].map(({ from, message }) => ({ from, message })),
+      facts: { container: throttled.container.name, cpuLimit: limit },
+      affects: listClientErrors(cluster, candidate).map(({ client }) => toTarget(client)),
+      recommendations: [
+        {
+          id: 'workload.set-resources',
+          message: `Raise the CPU limit of container ${throttled.container.name} above ${limit}`,
+        },
+        ...recommendScaleOut(cluster, view),
+      ],
+    });
+  })(cluster, candidate);
+
+/** Omitted for autoscaled workloads, because the autoscaler would revert the change. */
+const recommendScaleOut = (cluster: ClusterState, view: WorkloadView): Recommendation[] =>
+  isHorizontallyScalable(view.kind, view.template.spec) && listAutoscalers(cluster, view).length === 0
+    ? [{ id: 'workload.scale', message: `Add replicas of ${view.name} to spread the load` }]
+    : [];
+
+const getCpuLimit = ({ resources }: Container): string | undefined =>
+  resources?.limits?.cpu === undefined ? undefined : String(resources.limits.cpu);
+
+const NODE_SATURATION_PERCENT = 90;
+
+/** Detects a node at 90% CPU or more that runs degraded workloads. */
+export const nodeCpuSaturated: Analyzer & { id: 'node.cpu-saturated' } = {
+  id: 'node.cpu-saturated',
+  title: 'Node CPU is saturated',
+  version: 1,
+  failureModes: [],
+  kinds: ['Node'],
+  requiredKinds: ['Node', 'Pod', 'Service'],
+  recommendations: ['pod.evict', 'node.cordon', 'escalate'],
+  analyze: forNode((cluster, { candidate, name }) => {
+    const degradation = findDegradedNodes(cluster).get(name);
+    const saturation = degradation?.cpu.find(({ metric }) => (metric.current ?? 0) >= NODE_SATURATION_PERCENT);
+    if (degradation === undefined || saturation === undefined || degradation.degradedWorkloads.length === 0)
+      return { is: 'healthy' };
+    // A workload whose own CPU usage rose is the root cause.
+    const noisyNeighbors = degradation.degradedWorkloads.filter((view) => getDegradation(cluster, view).cpu.length > 0);
+    return createFinding(nodeCpuSaturated, cluster, {
+      view: candidate,
+      confidence: 0.8,
+      evidence: [
+        { from: `metrics/${name}`, message: formatMetricChange(saturation) },
+        {
+          from: formatObjectRef(candidate),
+          message: `degraded workloads on this node: ${degradation.degradedWorkloads
+            .map((view) => view.name)
+            .slice(0, 4)
+            .join(', ')}`,
+        },
+      ],
+      facts: {},
+      causedBy: noisyNeighbors.map(toTarget),
+      affects: degradation.degradedWorkloads.filter((view) => !noisyNeighbors.includes(view)).map(toTarget),
+      recommendations: [
+        { id: 'pod.evict', message: `Evict pods without CPU requests from ${name}` },
+        { id: 'node.cordon', message: `Cordon ${name} until its CPU usage drops` },
+        { id: 'escalate', message: `If no pod's CPU usage increased, check the host processes on ${name}` },
+      ],
+    });
+  }),
+};

@@ -1,0 +1,56 @@
+import type { ExternalCheck } from '../../../contracts/diagnosis/signals.ts';
+import { createFinding } from '../../model/finding.ts';
+import { forNode, getNodeCondition } from '../../model/nodes/node-view.ts';
+import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
+import type { Analyzer } from '../../model/types.ts';
+
+/** Essential node daemons. */
+const daemons = [
+  { is: 'proxy', pattern: /proxy/i },
+  { is: 'runtime', pattern: /containerd|cri-?o|docker|runtime/i },
+  { is: 'kubelet', pattern: /kubelet/i },
+  { is: 'network plugin', pattern: /cni|calico|cilium|flannel|weave|antrea|aws-node/i },
+] as const;
+
+/** Only kube-proxy is identified by port. A kubelet that posts status is running even if its port is unreachable. */
+const daemonsByPort: Readonly<Record<string, string>> = { 10256: 'kube-proxy', 10249: 'kube-proxy' };
+const getDaemonName = ({ target }: ExternalCheck): string => target.service ?? daemonsByPort[target.port ?? ''] ?? '';
+
+/** Detects a stopped kube-proxy, container runtime, kubelet or network plugin from node checks. */
+export const nodeDaemonStopped: Analyzer & { id: 'node.daemon-stopped' } = {
+  id: 'node.daemon-stopped',
+  title: 'Required node daemon is not running',
+  version: 1,
+  failureModes: [100, 108],
+  kinds: ['Node'],
+  requiredKinds: ['Node', 'Pod'],
+  recommendations: ['escalate', 'node.cordon'],
+  analyze: forNode((cluster, view) => {
+    const checks = listObjectChecks(cluster, view.candidate);
+    const stopped = filterFailingChecks(checks);
+    const daemon = daemons.find(({ pattern }) => stopped.some((check) => pattern.test(getDaemonName(check))));
+    if (daemon === undefined) return { is: 'healthy' };
+    // NotReady nodes are covered by the node analyzers.
+    if (daemon.is !== 'proxy' && getNodeCondition(view, 'Ready')?.status !== 'True') return { is: 'healthy' };
+    const failedChecks = stopped.filter((check) => daemon.pattern.test(getDaemonName(check)));
+    // A host service check fails on every node if the daemon runs as a pod instead.
+    if (isFailingOnAllNodes(cluster, daemon.pattern)) return { is: 'healthy' };
+    const service = (failedChecks[0] && getDaemonName(failedChecks[0])) ?? daemon.is;
+    return createFinding(nodeDaemonStopped, cluster, {
+      view: view.candidate,
+      confidence: 0.88,
+      evidence: failedChecks.slice(0, 3).map(toCheckEvidence),
+      facts: { daemon: daemon.is },
+      recommendations: [
+        { id: 'escalate', message: `Restart ${service} on ${view.name} and check its logs` },
+        { id: 'node.cordon', message: `Cordon ${view.name} until the daemon is running` },
+      ],
+    });
+  }),
+};
+
+function isFailingOnAllNodes(cluster: Parameters<typeof listObjectChecks>[0], pattern: RegExp): boolean {
+  const checks = cluster.signals('checks', undefined);
+  const matching = checks.is === 'found' ? checks.items.filter((check) => pattern.test(getDaemonName(check))) : [];
+  return new Set(matching.map(({ target }) => target.name)).size > 2 && matching.every(({ ok }) => !ok);
+}

@@ -1,0 +1,69 @@
+import type { Service } from '../../../contracts/kubernetes/core.ts';
+import { parseServices } from '../../model/cluster-state/parse.ts';
+import { createFinding, toTarget } from '../../model/finding.ts';
+import { listCallees, listCallers } from '../../model/metrics/call-graph.ts';
+import { listServingWorkloads } from '../../model/metrics/serving-workloads.ts';
+import { selectsWorkload } from '../../model/network/services.ts';
+import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+
+/** Detects a Service that fails DNS, TCP or HTTP checks. */
+export const serviceCheckFailing: Analyzer & { id: 'service.check-failing' } = {
+  id: 'service.check-failing',
+  title: 'Service fails connectivity checks',
+  version: 1,
+  category: 'symptom',
+  failureModes: [],
+  kinds: ['Service'],
+  requiredKinds: ['Service', 'Pod', 'ReplicaSet'],
+  recommendations: ['escalate'],
+  analyze(cluster, candidate) {
+    const failing = filterFailingChecks(listObjectChecks(cluster, candidate));
+    if (failing.length === 0) return { is: 'healthy' };
+    const { namespace, name } = candidate.metadata;
+    const listed = cluster.list('Service', namespace);
+    const services = listed.is === 'found' ? parseServices(listed.objects).valid : [];
+    const service = services.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
+    const backends = listServingWorkloads(cluster, namespace).filter(
+      ({ view }) => service !== undefined && view !== undefined && selectsWorkload(service, view),
+    );
+    const isDnsFailure = failing.every(({ type }) => type === 'dns');
+    if (
+      !isDnsFailure &&
+      backends.some(({ view }) => view !== undefined && hasFailingDependency(cluster, view, services))
+    )
+      return { is: 'healthy' };
+    return createFinding(serviceCheckFailing, cluster, {
+      view: candidate,
+      confidence: 0.55,
+      evidence: failing.slice(0, 4).map(toCheckEvidence),
+      facts: { fails: isDnsFailure ? 'name' : 'address' },
+      causedBy: [
+        ...backends.map(({ object }) => toTarget(object)),
+        ...failing.flatMap(({ from }) => (from?.node === undefined ? [] : [{ kind: 'Node', name: from.node }])),
+      ],
+      recommendations: [
+        {
+          id: 'escalate',
+          message: isDnsFailure
+            ? `Query cluster DNS for ${name}, and check whether other names resolve`
+            : `Compare the ports of ${name} with the ports that its pods listen on, and check NetworkPolicies`,
+        },
+      ],
+    });
+  },
+};
+
+/** Whether a dependency also fails its checks. Mutual dependencies are ignored, because either could be the cause. */
+const hasFailingDependency = (cluster: ClusterState, view: WorkloadView, services: readonly Service[]): boolean =>
+  listCallees(cluster, view).some(
+    (callee) =>
+      'view' in callee &&
+      !listCallers(cluster, view).includes(callee.view) &&
+      services.some(
+        (service) =>
+          selectsWorkload(service, callee.view) &&
+          filterFailingChecks(listObjectChecks(cluster, { ...service, kind: 'Service' })).length > 0,
+      ),
+  );

@@ -1,0 +1,129 @@
+import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import {
+  areCallersUnaffected,
+  buildCallerLogQueries,
+  findCallerErrors,
+  hasUnattributedErrors,
+  unreachableKinds,
+} from '../../model/dependencies/caller-errors.ts';
+import { type Caller, type DependencyEdge, toCallerTargets } from '../../model/dependencies/edges.ts';
+import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
+import { listSelectedWorkloads } from '../../model/network/services.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import {
+  findPreviousAddress,
+  groupByAddress,
+  isCallerUnhealthy,
+  listCallersDefinedIn,
+  recommendAddressChange,
+} from './address-helpers.ts';
+
+interface SuspectAddress {
+  edge: DependencyEdge;
+  service: Service;
+  calls: readonly Caller[];
+}
+
+const findSuspectAddresses = (cluster: ClusterState, definedIn: KubeObject): SuspectAddress[] =>
+  groupByAddress(listCallersDefinedIn(cluster, definedIn)).flatMap(([edge, calls]) => {
+    const { destination } = edge;
+    if (destination.to !== 'service' || destination.port !== 'not served') return [];
+    // A workload's reference to its own Service is an advertised address, not a dependency.
+    const others = calls.filter(({ workload }) => !listBackends(cluster, destination.service).includes(workload));
+    return others.length === 0 ? [] : [{ edge, service: destination.service, calls: others }];
+  });
+
+/** Ignores metrics, because the wrong address could itself be the cause of degraded metrics. */
+const isDown = (cluster: ClusterState, object: KubeObject): boolean => {
+  const viewResult = getWorkloadView(cluster, object);
+  return viewResult.is === 'found' && (viewResult.view.problems.length > 0 || viewResult.view.shortfall !== undefined);
+};
+
+const listBackends = (cluster: ClusterState, service: Service): KubeObject[] =>
+  listSelectedWorkloads(cluster, service).map((workload) => workload.object);
+
+/** Detects a configured address with a port that its Service does not expose. */
+export const addressPortNotServed: Analyzer = {
+  id: 'address.port-not-served',
+  title: 'Configured address uses a port that the Service does not expose',
+  version: 1,
+  failureModes: [105, 92],
+  kinds: [...workloadKinds, 'ConfigMap'],
+  requiredKinds: ['Service', 'Pod', 'ConfigMap'],
+  recommendations: ['workload.set-env', 'configuration.set-value', 'workload.set-command'],
+  followUpQueries: (cluster, candidate) =>
+    buildCallerLogQueries(
+      cluster,
+      findSuspectAddresses(cluster, candidate).flatMap((suspect) => suspect.calls),
+    ),
+  analyze(cluster, candidate) {
+    const assessments = findSuspectAddresses(cluster, candidate)
+      .flatMap((suspect) => {
+        const errors = findCallerErrors(cluster, suspect.calls, unreachableKinds);
+        const previous = suspect.calls.flatMap((caller) => findPreviousAddress(cluster, caller) ?? [])[0];
+        const confidence = computeConfidence(cluster, suspect, errors.length > 0, previous !== undefined);
+        return confidence === undefined ? [] : [{ ...suspect, errors, previous, confidence }];
+      })
+      .sort((a, b) => b.confidence - a.confidence);
+    const [strongest] = assessments;
+    if (strongest === undefined) return { is: 'healthy' };
+    const { edge, service, errors, previous } = strongest;
+    const ports = (service.spec.ports ?? []).map((port) => port.port);
+    const suggested = ports.length === 1 ? ports[0] : undefined;
+    return createFinding(addressPortNotServed, cluster, {
+      view: candidate,
+      ...(edge.container === undefined || candidate.kind === 'ConfigMap' ? {} : { container: edge.container }),
+      confidence: strongest.confidence,
+      evidence: [
+        {
+          from: formatObjectRef(candidate),
+          message: `${edge.location} = ${edge.address.text}: port ${edge.address.port}`,
+        },
+        { from: formatObjectRef(service), message: `exposes port ${ports.join(', ')}` },
+        ...(previous === undefined
+          ? []
+          : [{ from: previous.revision, message: `the last working revision used ${previous.text}` }]),
+        ...errors,
+      ],
+      facts: {
+        location: edge.location,
+        host: edge.address.host,
+        port: edge.address.port ?? 0,
+        ...(suggested === undefined ? {} : { suggested }),
+      },
+      // A backend that is down causes the same errors.
+      causedBy: listBackends(cluster, service)
+        .filter((workload) => isDown(cluster, workload))
+        .map(toTarget),
+      affects: toCallerTargets(strongest.calls.filter((caller) => caller.workload !== candidate)),
+      recommendations: [
+        recommendAddressChange(
+          { ...edge, name: edge.address.portSetting ?? edge.name },
+          `use port ${suggested ?? ports.join(' or ')} of ${service.metadata.name} instead of ${edge.address.port}`,
+        ),
+      ],
+    });
+  },
+};
+
+/** An explicit port in a variable or argument is strong evidence. One in a file may be an example or unused. */
+function computeConfidence(
+  cluster: ClusterState,
+  { edge, calls }: SuspectAddress,
+  hasErrors: boolean,
+  hasChanged: boolean,
+): number | undefined {
+  if (hasErrors) return 0.95;
+  if (hasChanged) return 0.9;
+  const unhealthy = calls.some((caller) => isCallerUnhealthy(cluster, caller));
+  const isFile = edge.container === undefined;
+  if (edge.address.isDefaultPort) return unhealthy && !isFile ? 0.65 : undefined;
+  if (unhealthy) return isFile ? 0.75 : 0.87;
+  const hasFailures = calls.some(({ workload }) => {
+    const viewResult = getWorkloadView(cluster, workload);
+    return viewResult.is === 'found' && hasUnattributedErrors(cluster, viewResult.view);
+  });
+  return hasFailures ? 0.74 : isFile || areCallersUnaffected(cluster, calls) ? undefined : 0.72;
+}

@@ -1,0 +1,67 @@
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
+
+const GRACE_SECONDS = 300;
+
+const getIngressClass = ({ spec, metadata }: KubeObject): string | undefined => {
+  const name = (spec as { ingressClassName?: unknown } | undefined)?.ingressClassName;
+  return typeof name === 'string' && name !== '' ? name : metadata.annotations?.['kubernetes.io/ingress.class'];
+};
+
+/** A load balancer status proves that a controller serves the Ingress, regardless of its class. */
+const hasAddress = ({ status }: KubeObject): boolean => {
+  const ingress = (status as { loadBalancer?: { ingress?: unknown } } | undefined)?.loadBalancer?.ingress;
+  return Array.isArray(ingress) && ingress.length > 0;
+};
+
+/**
+ * Detects an Ingress with a nonexistent class. Ingresses without a class are skipped: any controller may serve them.
+ */
+export const ingressClassMissing: Analyzer = {
+  id: 'ingress.class-missing',
+  title: 'IngressClass does not exist',
+  version: 1,
+  failureModes: [43],
+  kinds: ['Ingress'],
+  requiredKinds: [],
+  recommendations: ['ingress.set-backend'],
+  followUpQueries: (_cluster, candidate) =>
+    getIngressClass(candidate) === undefined || hasAddress(candidate) ? [] : [{ verb: 'list', kind: 'IngressClass' }],
+  analyze(cluster, candidate) {
+    const requested = getIngressClass(candidate);
+    const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS;
+    if (requested === undefined || hasAddress(candidate) || age < GRACE_SECONDS) return { is: 'healthy' };
+    const listResult = cluster.list('IngressClass', undefined);
+    if (listResult.is === 'unknown') return listResult;
+    const names = listResult.objects.map((object) => object.metadata.name);
+    if (names.includes(requested)) return { is: 'healthy' };
+    const similar = findSimilarName(requested, names);
+    const usesAnnotation = (candidate.spec as { ingressClassName?: unknown }).ingressClassName === undefined;
+    // Older controllers accept the annotation without an IngressClass, so report only apparent misspellings.
+    if (usesAnnotation && similar === undefined) return { is: 'healthy' };
+    const suggested = similar ?? (names.length === 1 ? names[0] : undefined);
+    const { name } = candidate.metadata;
+    return createFinding(ingressClassMissing, cluster, {
+      view: candidate,
+      confidence: names.length === 0 ? 0.75 : 0.93,
+      evidence: [
+        { from: formatObjectRef(candidate), message: `uses class ${requested} and has no address` },
+        { from: 'list IngressClass', message: `available classes: ${names.join(', ') || 'none'}` },
+      ],
+      facts: { class: requested, ...(suggested === undefined ? {} : { suggested }) },
+      recommendations: [
+        {
+          id: 'ingress.set-backend',
+          message:
+            suggested === undefined
+              ? `Install the controller for class ${requested}, or use an existing class`
+              : `Set ingressClassName of ${name} to ${suggested}`,
+          ...(suggested === undefined ? {} : { params: { class: suggested } }),
+        },
+      ],
+    });
+  },
+};

@@ -1,0 +1,99 @@
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
+import { getRecentLogSignals } from '../../model/dependencies/caller-errors.ts';
+import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
+import { type Dependency, identifyDependency } from '../../model/dependencies/dependency.ts';
+import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
+import type { PodLogSignal } from '../../model/logs/workload-signals.ts';
+import { getServiceSelector, listWorkloadSummaries } from '../../model/network/services.ts';
+import { allowsExternalEgress, listEgressPolicies } from '../../model/network-policies/egress.ts';
+import type { DestinationPort } from '../../model/network-policies/evaluate.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+
+interface BlockedEgress {
+  workload: KubeObject;
+  signal: PodLogSignal;
+  dependency: Dependency;
+}
+
+/**
+ * Detects timeouts to the API server or an external host that an egress policy blocks. Only a rule with an `ipBlock` or
+ * without peers allows such traffic.
+ */
+export const policyBlocksExternalEgress: Analyzer & { id: 'network-policy.blocks-external-egress' } = {
+  id: 'network-policy.blocks-external-egress',
+  title: 'NetworkPolicy blocks egress to an external address',
+  version: 1,
+  failureModes: [45],
+  kinds: ['NetworkPolicy'],
+  requiredKinds: ['NetworkPolicy', 'Service', 'Pod'],
+  recommendations: ['network-policy.set-peers'],
+  analyze(cluster, candidate) {
+    const blocked = findBlockedEgress(cluster, candidate);
+    const [first] = blocked;
+    if (first === undefined) return { is: 'healthy' };
+    const { workload, signal, dependency } = first;
+    return createFinding(policyBlocksExternalEgress, cluster, {
+      view: candidate,
+      confidence: 0.88,
+      evidence: [
+        {
+          from: formatObjectRef(candidate),
+          message: `no egress rule allows traffic to ${dependency.name}, which is outside the pod network`,
+        },
+        { from: signal.from, message: signal.line },
+      ],
+      facts: { peer: dependency.name, caller: workload.metadata.name },
+      affects: blocked.map((egress) => toTarget(egress.workload)),
+      recommendations: [
+        {
+          id: 'network-policy.set-peers',
+          message: `Allow egress to ${dependency.name} in ${candidate.metadata.name} with an ipBlock rule for port ${listDestinationPorts(first)[0]?.number}`,
+        },
+      ],
+    });
+  },
+};
+
+/** A policy newer than this counts as a recent change. */
+const NEW_POLICY_SECONDS = 24 * 3600;
+/** If several policies restrict a pod, only the newest is reported. */
+function findBlockedEgress(cluster: ClusterState, { metadata }: KubeObject): BlockedEgress[] {
+  return listWorkloadSummaries(cluster, metadata.namespace).flatMap(({ object, hasReplicas }): BlockedEgress[] => {
+    const viewResult = hasReplicas ? getWorkloadView(cluster, object) : undefined;
+    const [pod] = viewResult?.is === 'found' ? viewResult.view.pods : [];
+    if (viewResult?.is !== 'found' || pod === undefined) return [];
+    const policies = listEgressPolicies(cluster, pod);
+    const newest = [...policies].sort((a, b) =>
+      compareStrings(b.metadata.creationTimestamp ?? '', a.metadata.creationTimestamp ?? ''),
+    )[0];
+    if (newest?.metadata.name !== metadata.name) return [];
+    const age = ageSeconds(metadata.creationTimestamp, cluster.at) ?? NEW_POLICY_SECONDS;
+    const isAffected = viewResult.view.problems.length > 0 || hasClientImpact(cluster, object, viewResult.view);
+    // Blocking nonessential traffic, such as vendor telemetry, is often intentional.
+    if (!isAffected && age >= NEW_POLICY_SECONDS) return [];
+    const blocked = getRecentLogSignals(cluster, viewResult.view, ['timed-out'])
+      .map((signal) => ({ workload: object, signal, dependency: identifyDependency(cluster, object, signal) }))
+      .find(
+        (egress) =>
+          isOutsidePodNetwork(egress.dependency) &&
+          !allowsExternalEgress(policies, listDestinationPorts(egress), getIpAddress(egress.signal)),
+      );
+    return blocked === undefined ? [] : [blocked];
+  });
+}
+
+/** A Service without a selector forwards to manually managed addresses, often on a different port. */
+const isOutsidePodNetwork = ({ scope, service }: Dependency): boolean =>
+  scope === 'outside' || (service !== undefined && getServiceSelector(service).length === 0);
+
+function listDestinationPorts({ signal, dependency }: BlockedEgress): DestinationPort[] {
+  const calledPort = signal.port ?? dependency.edge?.address.port ?? 443;
+  const targets = (dependency.service?.spec.ports ?? []).map(({ port, targetPort }) => Number(targetPort ?? port));
+  return [...new Set([calledPort, ...targets])].map((number) => ({ number, name: undefined, protocol: 'TCP' }));
+}
+
+const getIpAddress = ({ host }: PodLogSignal): string | undefined =>
+  /^[\d.]{7,15}$/.test(host ?? '') ? host : undefined;

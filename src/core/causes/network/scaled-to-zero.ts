@@ -1,0 +1,131 @@
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import { isBlueGreenStandby } from '../../model/dependencies/blue-green.ts';
+import {
+  areCallersUnaffected,
+  buildCallerLogQueries,
+  findCallerErrors,
+} from '../../model/dependencies/caller-errors.ts';
+import { type Caller, toCallerTargets } from '../../model/dependencies/edges.ts';
+import { describeCallers, findServiceCallers, LOG_LOCATION } from '../../model/dependencies/inferred-edges.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { getServicesByName } from '../../model/network/resolve.ts';
+import { listRoutesToService } from '../../model/network/routes.ts';
+import { isMultiClusterService, listServicePods, matchesServiceSelector } from '../../model/network/services.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import { toCheckEvidence } from '../../model/probes/checks.ts';
+import { listFailingIngressChecks } from '../../model/probes/route-checks.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { findScaleToZeroEvent, isScaledDownOnSchedule } from '../../model/workloads/scaling.ts';
+
+/**
+ * Detects a workload that is scaled to zero while in use. Scaling to zero is often intentional, so this requires a
+ * running caller, or a route together with a recent scale-down or a failed check.
+ */
+export const scaledToZero: Analyzer = {
+  id: 'workload.scaled-to-zero',
+  title: 'Workload is scaled to zero but still has clients',
+  version: 1,
+  failureModes: [95],
+  kinds: ['Deployment', 'StatefulSet'],
+  requiredKinds: ['Service', 'Pod', 'Event'],
+  recommendations: ['workload.scale'],
+  followUpQueries: (cluster, candidate) =>
+    buildCallerLogQueries(cluster, findServiceInUse(cluster, candidate)?.callers ?? []),
+  analyze(cluster, candidate) {
+    const usage = findServiceInUse(cluster, candidate);
+    if (usage === undefined || isScaledByKeda(cluster, candidate)) return { is: 'healthy' };
+    const { service, callers, routes } = usage;
+    const event = findScaleToZeroEvent(cluster, candidate);
+    const errors = [
+      ...findCallerErrors(cluster, callers),
+      ...listFailingIngressChecks(cluster, service).slice(0, 1).map(toCheckEvidence),
+    ];
+    const hasRecentEvidence = event !== undefined || errors.length > 0;
+    if (callers.length === 0 && (routes.length === 0 || !hasRecentEvidence)) return { is: 'healthy' };
+    if (callers.length + errors.length === 0 && isBulkScaleDown(cluster, candidate, event?.last))
+      return { is: 'healthy' };
+    if (errors.length === 0 && (isScaledDownOnSchedule(candidate) || isMultiClusterService(service)))
+      return { is: 'healthy' };
+    if (callers.length + errors.length === 0 && isBlueGreenStandby(cluster, candidate)) return { is: 'healthy' };
+    // The scale-down is older than the event retention period and no caller is affected.
+    if (event === undefined && errors.length === 0 && areCallersUnaffected(cluster, callers)) return { is: 'healthy' };
+    const previousReplicas = /from (\d{1,5})\b/.exec(event?.message ?? '')?.[1];
+    const replicas = Math.max(1, Number(previousReplicas ?? 1));
+    // Without an address in the log, the errors may be about another server of the same kind.
+    const isInferred =
+      callers.length > 0 &&
+      callers.every(({ edge }) => edge.location === LOG_LOCATION && edge.address.port === undefined);
+    return createFinding(scaledToZero, cluster, {
+      view: candidate,
+      confidence:
+        errors.length > 0 && !isInferred ? 0.94 : callers.length === 0 ? 0.7 : event === undefined ? 0.78 : 0.88,
+      evidence: [
+        {
+          from: formatObjectRef(candidate),
+          message: `spec.replicas 0; Service ${service.metadata.name} has no other pods`,
+        },
+        ...(event === undefined ? [] : [{ from: event.from, message: event.message.slice(0, 300) }]),
+        ...describeCallers(callers),
+        ...routes
+          .slice(0, 1)
+          .map((route) => ({ from: formatObjectRef(route), message: 'routes requests to the Service' })),
+        ...errors,
+      ],
+      facts: { service: service.metadata.name },
+      affects: toCallerTargets(callers),
+      recommendations: [
+        {
+          id: 'workload.scale',
+          message: `Scale ${candidate.metadata.name} back to ${previousReplicas === undefined ? 'its previous replica count' : `${replicas}`}`,
+          params: { replicas },
+        },
+      ],
+    });
+  },
+};
+
+function findServiceInUse(
+  cluster: ClusterState,
+  candidate: KubeObject,
+): { service: Service; callers: readonly Caller[]; routes: readonly KubeObject[] } | undefined {
+  const parsed = normalizeWorkload(candidate);
+  if ('reason' in parsed || parsed.value.spec.replicas !== 0 || candidate.metadata.deletionTimestamp) return undefined;
+  const labels = parsed.value.spec.template.metadata?.labels ?? {};
+  for (const service of getServicesByName(cluster, candidate.metadata.namespace)?.values() ?? []) {
+    if (!matchesServiceSelector(service, { labels })) continue;
+    const selectedPods = listServicePods(cluster, service);
+    if (selectedPods.is === 'unknown' || selectedPods.pods.length > 0) continue;
+    const usage = {
+      service,
+      callers: findServiceCallers(cluster, service),
+      routes: listRoutesToService(cluster, service),
+    };
+    if (usage.callers.length + usage.routes.length > 0) return usage;
+  }
+  return undefined;
+}
+
+const BULK_SCALE_WINDOW_SECONDS = 300;
+/** Several workloads scaled down together indicate an intentional shutdown, such as a nightly schedule. */
+function isBulkScaleDown(cluster: ClusterState, candidate: KubeObject, scaledAt: Instant | undefined): boolean {
+  const listResult = cluster.list('Deployment', candidate.metadata.namespace);
+  if (scaledAt === undefined || listResult.is === 'unknown') return false;
+  return listResult.objects.some((other) => {
+    if (other === candidate || (other.spec as { replicas?: unknown } | undefined)?.replicas !== 0) return false;
+    const offsetSeconds = ageSeconds(findScaleToZeroEvent(cluster, other)?.last, scaledAt);
+    return offsetSeconds !== undefined && Math.abs(offsetSeconds) <= BULK_SCALE_WINDOW_SECONDS;
+  });
+}
+
+/** KEDA scales idle workloads to zero. It is detected by an HPA that a ScaledObject owns. */
+function isScaledByKeda(cluster: ClusterState, { metadata }: KubeObject): boolean {
+  const listResult = cluster.list('HorizontalPodAutoscaler', metadata.namespace);
+  if (listResult.is === 'unknown') return false;
+  return listResult.objects.some(
+    (autoscaler) =>
+      (autoscaler.spec as { scaleTargetRef?: { name?: unknown } } | undefined)?.scaleTargetRef?.name ===
+        metadata.name && (autoscaler.metadata.ownerReferences ?? []).some((owner) => owner.kind === 'ScaledObject'),
+  );
+}

@@ -1,0 +1,88 @@
+import type { Pod, Service } from '../../../contracts/kubernetes/core.ts';
+import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { getServiceSelector, listSelectedWorkloads, type WorkloadSummary } from '../../model/network/services.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { forService, listDeclaredPorts } from './service-helpers.ts';
+
+/** Ignores tags and digests so that versions of one application compare equal. */
+const listImageRepositories = ({ template }: WorkloadSummary): string[] =>
+  template.spec.containers.map((container) =>
+    (container.image ?? '').replace(/@.{0,200}$/, '').replace(/:[\w.-]{1,128}$/, ''),
+  );
+
+const servesPort = ({ template }: WorkloadSummary, service: Service): boolean => {
+  const declared = listDeclaredPorts({ spec: template.spec } as Pod);
+  return (service.spec.ports ?? []).some((port) => {
+    const target = port.targetPort ?? port.port;
+    return declared.some((candidate) => candidate.name === target || candidate.number === Number(target));
+  });
+};
+
+/** Finds a selected workload that runs a different application and exposes none of the Service's target ports. */
+function findUnrelatedWorkload(
+  cluster: ClusterState,
+  service: Service,
+): { intended: WorkloadSummary; unrelated: WorkloadSummary } | undefined {
+  const selected = listSelectedWorkloads(cluster, service).filter(
+    (workload) => workload.hasReplicas && !['Job', 'CronJob'].includes(workload.object.kind),
+  );
+  const intended = selected.find((workload) => servesPort(workload, service));
+  // A named target port excludes pods that do not declare it.
+  const hasNumericTarget = (service.spec.ports ?? []).some((port) =>
+    Number.isInteger(Number(port.targetPort ?? port.port)),
+  );
+  if (intended === undefined || !hasNumericTarget) return undefined;
+  const unrelated = selected.find(
+    (workload) =>
+      !servesPort(workload, service) &&
+      // If it declares no ports, require the Service name to identify the intended workload.
+      (listDeclaredPorts({ spec: workload.template.spec } as Pod).length > 0 ||
+        intended.object.metadata.name === service.metadata.name) &&
+      !listImageRepositories(workload).some((image) => listImageRepositories(intended).includes(image)),
+  );
+  return unrelated === undefined ? undefined : { intended, unrelated };
+}
+
+/** Detects a Service that sends part of its traffic to an unrelated application. */
+export const selectorTooBroad: Analyzer = {
+  id: 'service.selector-too-broad',
+  title: 'Service selector also matches an unrelated workload',
+  version: 1,
+  failureModes: [37, 39],
+  kinds: ['Service'],
+  requiredKinds: ['Pod', 'Service', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
+  recommendations: ['service.set-selector'],
+  analyze: forService((cluster, service) => {
+    // Headless Services are used for discovery and do not balance traffic.
+    if (getServiceSelector(service).length === 0 || (service.spec as { clusterIP?: unknown }).clusterIP === 'None')
+      return { is: 'healthy' };
+    const mixed = findUnrelatedWorkload(cluster, service);
+    if (mixed === undefined) return { is: 'healthy' };
+    const { intended, unrelated } = mixed;
+    const [key, value] =
+      Object.entries(intended.labels).find(([item, labelValue]) => unrelated.labels[item] !== labelValue) ?? [];
+    const label = key === undefined ? 'a label unique to the intended pods' : `${key}=${value}`;
+    return createFinding(selectorTooBroad, cluster, {
+      view: service,
+      confidence: findServiceCallers(cluster, service).length > 0 ? 0.85 : 0.7,
+      evidence: [
+        {
+          from: formatObjectRef(service),
+          message: `selector ${getServiceSelector(service)
+            .map((item) => item.join('='))
+            .join(',')}`,
+        },
+        { from: formatObjectRef(intended.object), message: 'exposes the target port' },
+        {
+          from: formatObjectRef(unrelated.object),
+          message: 'is also selected, but runs a different image and exposes none of the target ports',
+        },
+      ],
+      facts: { intended: intended.object.metadata.name, unrelated: unrelated.object.metadata.name },
+      recommendations: [
+        { id: 'service.set-selector', message: `Add ${label} to the selector of ${service.metadata.name}` },
+      ],
+    });
+  }),
+};

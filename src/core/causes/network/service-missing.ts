@@ -1,0 +1,115 @@
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import {
+  areCallersUnaffected,
+  buildCallerLogQueries,
+  findCallerErrors,
+} from '../../model/dependencies/caller-errors.ts';
+import {
+  type Caller,
+  GOVERNING_SERVICE_LOCATION,
+  listCallersOfMissingService,
+  toCallerTargets,
+} from '../../model/dependencies/edges.ts';
+import {
+  describeCallers,
+  findTracedCallers,
+  listLoggedCallersOfMissingServices,
+  TRACE_LOCATION,
+} from '../../model/dependencies/inferred-edges.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { getServicesByName } from '../../model/network/resolve.ts';
+import { listWorkloadSummaries, matchesServiceSelector, type WorkloadSummary } from '../../model/network/services.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { listDeclaredPorts } from './service-helpers.ts';
+
+function findCallers(cluster: ClusterState, { metadata: { namespace, name } }: KubeObject): readonly Caller[] {
+  if (getServicesByName(cluster, namespace)?.has(name) !== false) return [];
+  const configured = listCallersOfMissingService(cluster, namespace, name);
+  if (configured.length > 0) return configured;
+  const traced = findTracedCallers(cluster, namespace, name);
+  if (traced.length > 0) return traced;
+  return listLoggedCallersOfMissingServices(cluster, namespace).filter(
+    ({ edge: { destination } }) =>
+      destination.to === 'missing' && destination.name === name && destination.namespace === namespace,
+  );
+}
+
+/** Finds the likely backend: a workload with the same name and no Service, or a StatefulSet with this `serviceName`. */
+function findOrphanedWorkload(cluster: ClusterState, { metadata }: KubeObject): WorkloadSummary | undefined {
+  const services = [...(getServicesByName(cluster, metadata.namespace)?.values() ?? [])];
+  return listWorkloadSummaries(cluster, metadata.namespace).find(
+    (workload) =>
+      workload.hasReplicas &&
+      ((workload.object.spec as { serviceName?: unknown } | undefined)?.serviceName === metadata.name ||
+        (workload.object.metadata.name === metadata.name &&
+          !services.some((service) => matchesServiceSelector(service, workload)))),
+  );
+}
+
+/**
+ * Detects a Service that should exist, because its workload is still running or several callers use its name. A single
+ * caller without such evidence is reported as having a wrong address instead.
+ */
+export const serviceMissing: Analyzer = {
+  id: 'service.missing',
+  title: 'Service has clients but does not exist',
+  version: 1,
+  failureModes: [110, 41, 4, 54, 107],
+  kinds: ['Service'],
+  requiredKinds: ['Service', 'Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
+  recommendations: ['reference.create'],
+  followUpQueries(cluster, candidate) {
+    const callers = findCallers(cluster, candidate);
+    if (callers.length === 0) return [];
+    return buildCallerLogQueries(
+      cluster,
+      callers,
+      findOrphanedWorkload(cluster, candidate) === undefined ? 'unlikely' : 'likely',
+    );
+  },
+  analyze(cluster, candidate) {
+    const callers = findCallers(cluster, candidate);
+    if (callers.length === 0) return { is: 'healthy' };
+    const errors = findCallerErrors(cluster, callers);
+    const orphan = findOrphanedWorkload(cluster, candidate);
+    // A workload's reference to its own name does not show that the Service is used.
+    const others = callers.filter(
+      ({ workload, edge }) => workload !== orphan?.object && edge.location !== GOVERNING_SERVICE_LOCATION,
+    );
+    if (errors.length === 0 && (others.length === 0 || areCallersUnaffected(cluster, others))) return { is: 'healthy' };
+    const viewResult = orphan === undefined ? undefined : getWorkloadView(cluster, orphan.object);
+    // If the workload is unhealthy, report the Service only when callers log errors.
+    const isHealthy = viewResult?.is === 'found' && viewResult.view.problems.length === 0;
+    const sources = new Set(callers.map((caller) => caller.edge.definedIn));
+    // A name from traces worked in the past, so it is not a configuration typo.
+    const isNameConfirmed =
+      orphan !== undefined || sources.size > 1 || callers.every(({ edge }) => edge.location === TRACE_LOCATION);
+    if (errors.length === 0 ? !isHealthy : !isNameConfirmed) return { is: 'healthy' };
+    const { name, namespace = '' } = candidate.metadata;
+    const calledPorts = [...new Set(callers.flatMap(({ edge }) => edge.address.port ?? []))].sort((a, b) => a - b);
+    const [pod] = viewResult?.is === 'found' ? viewResult.view.pods : [];
+    const containerPorts = pod === undefined ? [] : listDeclaredPorts(pod).map((port) => port.number);
+    const target = containerPorts.length === 0 ? '' : `, targetPort ${containerPorts.join(' or ')}`;
+    return createFinding(serviceMissing, cluster, {
+      view: candidate,
+      confidence: (orphan === undefined ? 0.82 : 0.87) + (errors.length > 0 ? 0.07 : 0),
+      evidence: [
+        { from: formatObjectRef(candidate), message: 'does not exist' },
+        ...(orphan === undefined
+          ? []
+          : [{ from: formatObjectRef(orphan.object), message: 'is running but has no Service with this name' }]),
+        ...describeCallers(callers),
+        ...errors,
+      ],
+      facts: { workload: orphan?.object.metadata.name ?? null },
+      recommendations: [
+        {
+          id: 'reference.create',
+          message: `Create Service ${name} in namespace ${namespace}: port ${calledPorts.join(', ') || 'as its callers expect'}${target}`,
+        },
+      ],
+      affects: toCallerTargets(callers),
+    });
+  },
+};

@@ -1,0 +1,64 @@
+import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { createFinding, type Evidence } from '../../model/finding.ts';
+import { listPodsOnNode } from '../../model/nodes/node-pods.ts';
+import { forNode } from '../../model/nodes/node-view.ts';
+import { buildLogQueries, isActivePod } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+
+/** Errors returned for a log request when the API server does not trust the kubelet. */
+const certificateError =
+  /x509: |tls: (?:failed to verify|internal error)|certificate (?:has expired|signed by unknown)/i;
+
+/** A new node's certificate signing request may still be waiting for approval. */
+const JOINING_SECONDS = 300;
+
+/**
+ * Detects a kubelet serving certificate that the API server rejects. Pods keep running, but logs, exec, port-forward
+ * and metrics fail. `kubectl cluster-info dump` writes the error in place of the log.
+ */
+export const kubeletCertificateInvalid: Analyzer & { id: 'node.kubelet-certificate-invalid' } = {
+  id: 'node.kubelet-certificate-invalid',
+  title: 'Kubelet certificate is expired or untrusted',
+  version: 1,
+  failureModes: [89],
+  kinds: ['Node'],
+  requiredKinds: ['Node', 'Pod'],
+  recommendations: ['secret.rotate', 'escalate'],
+  analyze: forNode((cluster, view) => {
+    if ((view.age ?? JOINING_SECONDS) < JOINING_SECONDS) return { is: 'healthy' };
+    const nodePods = listPodsOnNode(cluster, view.name);
+    if (nodePods.is === 'unknown') return { is: 'healthy' };
+    const [error] = nodePods.pods
+      .filter((pod) => cluster.hasLogQuery(pod.metadata) && isActivePod(pod))
+      .flatMap((pod) => findCertificateErrors(cluster, pod));
+    if (error === undefined) return { is: 'healthy' };
+    return createFinding(kubeletCertificateInvalid, cluster, {
+      view: view.candidate,
+      confidence: 0.85,
+      evidence: [error],
+      facts: {},
+      recommendations: [
+        {
+          id: 'secret.rotate',
+          message: `Renew the kubelet serving certificate on ${view.name}: approve its pending request (kubectl get csr), or restart the kubelet`,
+        },
+      ],
+    });
+  }),
+};
+
+function findCertificateErrors(cluster: ClusterState, pod: Pod): Evidence[] {
+  return buildLogQueries(pod, true).flatMap((query) => {
+    const log = cluster.logs(query);
+    const text =
+      log.is === 'unknown'
+        ? log.reason
+        : log.is === 'found' && log.text.startsWith('Request log error:')
+          ? log.text
+          : '';
+    return certificateError.test(text.slice(0, 1000))
+      ? [{ from: formatQuery({ verb: 'logs', ...query }), message: text.slice(0, 300) }]
+      : [];
+  });
+}

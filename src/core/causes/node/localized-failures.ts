@@ -1,0 +1,118 @@
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { getPodOwner } from '../../model/nodes/node-pods.ts';
+import { forNode } from '../../model/nodes/node-view.ts';
+import { findPodProblem, type PodProblem } from '../../model/pods/health.ts';
+import { isActivePod, isReady } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { getNotReadyReason } from './readiness.ts';
+
+interface ReplicaGroup {
+  owner: Target;
+  /** One pod problem for each node that has an unhealthy replica. */
+  unhealthy: Map<string, PodProblem>;
+  healthyOn: Set<string>;
+}
+interface FailureIndex {
+  /** Per node: the number of groups that also run elsewhere, and the groups that fail only on this node. */
+  groups: Map<string, { total: number; localized: ReplicaGroup[] }>;
+}
+
+/** With at least this many failing workloads, a smaller share of the node's workloads is sufficient. */
+const MANY_WORKLOADS = 3;
+
+/** Detects a Ready node on which several workloads fail while their replicas on other nodes are healthy. */
+export const localizedPodFailures: Analyzer & { id: 'node.localized-pod-failures' } = {
+  id: 'node.localized-pod-failures',
+  title: 'Pods fail on this node but are healthy on other nodes',
+  version: 1,
+  category: 'symptom',
+  failureModes: [55, 103],
+  kinds: ['Node'],
+  requiredKinds: ['Node', 'Pod'],
+  recommendations: ['node.cordon', 'escalate'],
+  analyze: forNode((cluster, view) => {
+    const nodeGroups = getFailureIndex(cluster)?.groups.get(view.name);
+    if (nodeGroups === undefined || nodeGroups.localized.length < 2) return { is: 'healthy' };
+    const { total, localized } = nodeGroups;
+    if (localized.length / total < (localized.length >= MANY_WORKLOADS ? 0.3 : 0.5)) return { is: 'healthy' };
+    // NotReady nodes are covered by more specific analyzers.
+    if (getNotReadyReason(view.node, cluster.at) !== undefined) return { is: 'healthy' };
+    const problems = localized.flatMap((group) => group.unhealthy.get(view.name) ?? []);
+    return createFinding(localizedPodFailures, cluster, {
+      view: view.candidate,
+      confidence: Math.min(0.82, 0.6 + 0.05 * localized.length),
+      evidence: [
+        {
+          from: formatObjectRef(view.candidate),
+          message: `${localized.length} of ${total} workloads fail on this node and are healthy on other nodes`,
+        },
+        ...problems.slice(0, 3).map(({ pod, message }) => ({ from: formatPodRef(pod), message })),
+      ],
+      facts: {},
+      affects: localized.map(({ owner }) => owner),
+      recommendations: [
+        {
+          id: 'node.cordon',
+          message: `Cordon ${view.name}, then delete the unhealthy pods so that they are rescheduled`,
+        },
+        {
+          id: 'escalate',
+          message: `Compare ${view.name} with the other nodes: network, disk, clock, kernel and container runtime`,
+        },
+      ],
+    });
+  }),
+};
+
+const indexCache = new WeakMap<readonly Pod[], FailureIndex>();
+function getFailureIndex(cluster: ClusterState): FailureIndex | undefined {
+  const listed = cluster.list('Pod', undefined);
+  if (listed.is === 'unknown') return undefined;
+  const pods = parsePods(listed.objects).valid;
+  let index = indexCache.get(pods);
+  if (index === undefined) {
+    index = buildFailureIndex(pods, cluster);
+    indexCache.set(pods, index);
+  }
+  return index;
+}
+
+function buildFailureIndex(pods: readonly Pod[], cluster: ClusterState): FailureIndex {
+  const byOwner = new Map<string, ReplicaGroup>();
+  for (const pod of pods) {
+    const node = pod.spec.nodeName;
+    const controller = pod.metadata.ownerReferences?.[0];
+    if (
+      node === undefined ||
+      controller === undefined ||
+      controller.kind === 'Node' ||
+      controller.kind === 'Job' ||
+      !isActivePod(pod)
+    )
+      continue;
+    // Group by direct owner, because pods of different revisions are not comparable.
+    const key = controller.uid ?? `${pod.metadata.namespace ?? ''}/${controller.kind}/${controller.name}`;
+    const group = byOwner.get(key) ?? { owner: getPodOwner(pod), unhealthy: new Map(), healthyOn: new Set() };
+    byOwner.set(key, group);
+    const problem = isReady(pod) ? undefined : findPodProblem(pod, cluster.at);
+    if (problem !== undefined && !/ConfigError:/.test(problem.message)) group.unhealthy.set(node, problem);
+    else if (isReady(pod)) group.healthyOn.add(node);
+  }
+  const groups: FailureIndex['groups'] = new Map();
+  for (const group of byOwner.values()) {
+    const nodes = new Set([...group.unhealthy.keys(), ...group.healthyOn]);
+    // A comparison needs at least two nodes.
+    if (nodes.size < 2) continue;
+    for (const node of nodes) {
+      const nodeGroups = groups.get(node) ?? { total: 0, localized: [] };
+      groups.set(node, nodeGroups);
+      nodeGroups.total += 1;
+      if (group.unhealthy.size === 1 && group.unhealthy.has(node) && !group.healthyOn.has(node))
+        nodeGroups.localized.push(group);
+    }
+  }
+  return { groups };
+}

@@ -1,0 +1,160 @@
+import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { listKnownEvents } from '../../model/cluster-state/events.ts';
+import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { formatCondition } from '../../model/format.ts';
+import { findForkFailures } from '../../model/nodes/fork-failures.ts';
+import { describeNodePods, listPodsOnNode } from '../../model/nodes/node-pods.ts';
+import { forNode, getNodeCondition, type NodeView } from '../../model/nodes/node-view.ts';
+import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { hasFailed } from '../../model/workloads/ownership.ts';
+
+interface PressureRule {
+  id: string;
+  title: string;
+  modes: readonly number[];
+  condition: 'MemoryPressure' | 'DiskPressure' | 'PIDPressure';
+  /** Matches the status message of a pod that was evicted for this resource. */
+  resource: RegExp;
+  /** Matches the kubelet's node events, formatted as `reason: message`. */
+  events: RegExp;
+  /** Finds supporting evidence in application logs. */
+  findLogEvidence?(cluster: ClusterState, node: string): Evidence[];
+  recommendations: readonly { id: RecommendedActionId; message: (node: string) => string }[];
+}
+
+const rules: readonly PressureRule[] = [
+  {
+    id: 'node.memory-pressure',
+    title: 'MemoryPressure: node is low on memory',
+    modes: [57],
+    condition: 'MemoryPressure',
+    resource: /low on resource: memory|MemoryPressure/,
+    events: /^EvictionThresholdMet: .{0,60}memory/i,
+    recommendations: [
+      { id: 'node.cordon', message: (node) => `Cordon ${node} while it is low on memory` },
+      {
+        id: 'pod.evict',
+        message: (node) =>
+          `Evict the pods on ${node} that use more memory than they request, and correct their requests`,
+      },
+    ],
+  },
+  {
+    id: 'node.disk-pressure',
+    title: 'DiskPressure: node is low on disk space',
+    modes: [58],
+    condition: 'DiskPressure',
+    resource: /low on resource: (?:ephemeral-storage|inodes|nodefs|imagefs)|DiskPressure/,
+    // ImageGCFailed also occurs during kubelet startup, so it counts only if space had to be freed.
+    events:
+      /^(?:EvictionThresholdMet: .{0,60}(?:storage|inodes|nodefs|imagefs)|FreeDiskSpaceFailed|ImageGCFailed: .{0,200}wanted to free)/i,
+    recommendations: [
+      {
+        id: 'escalate',
+        message: (node) => `Free disk space on ${node} (unused images, logs, ephemeral storage), or enlarge the disk`,
+      },
+      { id: 'node.cordon', message: (node) => `Cordon ${node} until disk space is available` },
+    ],
+  },
+  {
+    id: 'node.pid-pressure',
+    title: 'PIDPressure: node is low on process IDs',
+    modes: [59],
+    condition: 'PIDPressure',
+    resource: /low on resource: pids|PIDPressure/,
+    events: /^EvictionThresholdMet: .{0,60}pids/i,
+    findLogEvidence: findForkFailures,
+    recommendations: [
+      {
+        id: 'workload.restart',
+        message: (node) => `Find the pod on ${node} that leaks processes, restart it and fix the leak`,
+      },
+    ],
+  },
+];
+
+/** Recent events count too, because the condition can alternate between True and False as pods are evicted. */
+const RECENT_SECONDS = 900;
+
+/** A single eviction is not enough evidence. */
+const MIN_EVICTIONS = 2;
+
+/** Detects node-pressure conditions, with one analyzer each for memory, disk and process IDs. */
+export const pressureAnalyzers: readonly Analyzer[] = rules.map((pressure) => {
+  const { id, title, modes } = pressure;
+  const analyzer: Analyzer = {
+    id,
+    title,
+    version: 1,
+    failureModes: modes,
+    kinds: ['Node'],
+    requiredKinds: ['Node', 'Pod', 'Event'],
+    recommendations: pressure.recommendations.map((remediation) => remediation.id),
+    analyze: forNode((cluster, view) => {
+      const condition = getNodeCondition(view, pressure.condition);
+      const warnings = [
+        ...findPressureEvents(cluster, view, pressure),
+        ...(pressure.findLogEvidence?.(cluster, view.name) ?? []),
+      ];
+      const isActive = condition?.status === 'True';
+      const evicted = listEvictedPods(cluster, view, pressure);
+      const recentlyEvicted = evicted.filter(
+        (pod) => (getEvictionAge(pod, cluster) ?? RECENT_SECONDS) < RECENT_SECONDS,
+      );
+      if (!isActive && warnings.length === 0 && recentlyEvicted.length < MIN_EVICTIONS) return { is: 'healthy' };
+      const conditionEvidence: Evidence[] = isActive
+        ? [{ from: formatObjectRef(view.candidate), message: formatCondition(condition) }]
+        : [];
+      return createFinding(analyzer, cluster, {
+        view: view.candidate,
+        confidence: isActive ? 0.95 : 0.7,
+        evidence: [
+          ...conditionEvidence,
+          ...warnings,
+          ...toEvictionEvidence(isActive ? evicted : recentlyEvicted),
+          ...describeNodePods(cluster, view.name),
+        ],
+        facts: {},
+        recommendations: pressure.recommendations.map((remediation) => ({
+          id: remediation.id,
+          message: remediation.message(view.name),
+        })),
+      });
+    }),
+  };
+  return analyzer;
+});
+
+function findPressureEvents(cluster: ClusterState, view: NodeView, { events }: PressureRule): Evidence[] {
+  return listKnownEvents(cluster, view.candidate)
+    .filter(
+      ({ reason, message, last }) =>
+        events.test(`${reason}: ${message}`) && (ageSeconds(last, cluster.at) ?? RECENT_SECONDS) < RECENT_SECONDS,
+    )
+    .slice(-2)
+    .map(({ from, reason, message }) => ({ from, message: `${reason}: ${message.slice(0, 300)}` }));
+}
+
+function listEvictedPods(cluster: ClusterState, { name }: NodeView, { resource }: PressureRule): Pod[] {
+  const nodePods = listPodsOnNode(cluster, name);
+  if (nodePods.is === 'unknown') return [];
+  return nodePods.unready.filter(
+    (pod) => hasFailed(pod) && pod.status?.reason === 'Evicted' && resource.test(pod.status.message ?? ''),
+  );
+}
+
+/** Falls back to the pod's age, because older kubelets do not record the eviction time. */
+const getEvictionAge = ({ metadata, status }: Pod, cluster: ClusterState): number | undefined =>
+  ageSeconds(
+    findCondition(status?.conditions, 'DisruptionTarget')?.lastTransitionTime ?? metadata.creationTimestamp,
+    cluster.at,
+  );
+
+function toEvictionEvidence(evicted: readonly Pod[]): Evidence[] {
+  const first = evicted[0];
+  if (first === undefined) return [];
+  const more = evicted.length > 1 ? ` (and ${evicted.length - 1} more pods)` : '';
+  return [{ from: formatPodRef(first), message: `evicted: ${(first.status?.message ?? '').slice(0, 200)}${more}` }];
+}

@@ -1,0 +1,80 @@
+import { Node } from '../../../contracts/kubernetes/cluster.ts';
+import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { createListParser } from '../../model/cluster-state/parse.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+
+const readNodes = createListParser(Node);
+
+/**
+ * Detects a DaemonSet whose previous revision matched nodes but whose current one does not. Matching no node is
+ * otherwise normal, for example for GPU drivers or Windows agents.
+ */
+export const matchesNoNode: Analyzer & { id: 'daemonset.matches-no-node' } = {
+  id: 'daemonset.matches-no-node',
+  title: 'DaemonSet nodeSelector no longer matches any node',
+  version: 1,
+  failureModes: [32, 56],
+  kinds: ['DaemonSet'],
+  requiredKinds: ['Node'],
+  recommendations: ['workload.set-scheduling', 'workload.roll-back'],
+  followUpQueries: (_, candidate) =>
+    hasNoNode(candidate.status) && (candidate.metadata.generation ?? 1) > 1
+      ? [
+          {
+            verb: 'list',
+            kind: 'ControllerRevision',
+            ...(candidate.metadata.namespace === undefined ? {} : { namespace: candidate.metadata.namespace }),
+          },
+        ]
+      : [],
+  analyze: forWorkload((cluster, view) => {
+    const currentSelector = getNodeSelector(view.template);
+    const previous = view.earlier[0];
+    if (!hasNoNode(view.object.status) || previous === undefined || currentSelector.length === 0)
+      return { is: 'healthy' };
+    if (currentSelector.some((pair) => DISABLING_SELECTOR.test(pair.join('=')))) return { is: 'healthy' };
+    const listed = cluster.list('Node', undefined);
+    const nodes = listed.is === 'found' ? readNodes(listed.objects).valid : [];
+    const countMatchingNodes = (selector: readonly [string, unknown][]) =>
+      nodes.filter(({ metadata }) => selector.every(([key, value]) => metadata.labels?.[key] === value)).length;
+    const previousCount = countMatchingNodes(getNodeSelector(previous.template));
+    if (countMatchingNodes(currentSelector) > 0 || previousCount === 0) return { is: 'healthy' };
+    const text = currentSelector
+      .map(([key, value]) => `${key}=${value}`)
+      .sort()
+      .join(',');
+    return createFinding(matchesNoNode, cluster, {
+      view,
+      confidence: 0.9,
+      evidence: [
+        {
+          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          message: `nodeSelector ${text} matches none of ${nodes.length} nodes`,
+        },
+        {
+          from: previous.from,
+          message: `revision ${previous.number} matched ${previousCount} nodes`,
+        },
+      ],
+      facts: { nodeSelector: text },
+      recommendations: [
+        { id: 'workload.set-scheduling', message: 'Restore the previous nodeSelector, or label the intended nodes' },
+        {
+          id: 'workload.roll-back',
+          message: `Or roll back to revision ${previous.number}`,
+          params: { revision: previous.number },
+        },
+      ],
+    });
+  }),
+};
+
+/** A DaemonSet cannot be scaled to zero, so operators disable it with a selector that intentionally matches nothing. */
+const DISABLING_SELECTOR =
+  /non-?exist|no-?such|does-?not|disabled?\b|=(?:none|nowhere|never|off)$|^(?:none|nowhere|never|off)=|scale.{0,12}zero|paused/i;
+const hasNoNode = (status: unknown): boolean =>
+  (status as { desiredNumberScheduled?: unknown } | null | undefined)?.desiredNumberScheduled === 0;
+const getNodeSelector = ({ spec }: PodTemplate): [string, unknown][] =>
+  Object.entries((spec as { nodeSelector?: Record<string, unknown> | null }).nodeSelector ?? {});

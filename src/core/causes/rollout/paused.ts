@@ -1,0 +1,50 @@
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { forWorkload } from '../../model/workloads/workload-view.ts';
+
+/** Controllers such as Kruise Rollouts keep a Deployment paused and manage its pods directly. */
+const isManagedByRolloutController = ({ metadata }: KubeObject): boolean =>
+  Object.keys(metadata.annotations ?? {}).some((key) => /^(?:.{0,100}\.)?rollouts?\./.test(key));
+
+/** A short pause to inspect the first new pods is normal. */
+const PAUSE_GRACE_SECONDS = 300;
+
+/** Detects a Deployment that was left paused before all pods were updated. */
+export const rolloutPaused: Analyzer & { id: 'rollout.paused' } = {
+  id: 'rollout.paused',
+  title: 'DeploymentPaused: rollout is paused with pending changes',
+  version: 1,
+  failureModes: [51],
+  kinds: ['Deployment'],
+  requiredKinds: ['Deployment'],
+  recommendations: ['rollout.resume', 'workload.roll-back'],
+  analyze: forWorkload((cluster, view) => {
+    const { spec, status } = view.object;
+    if (spec.paused !== true || isManagedByRolloutController(view.object)) return { is: 'healthy' };
+    // `updatedReplicas` reveals a pending change without comparing templates.
+    const updated = status?.updatedReplicas ?? 0;
+    const desired = spec.replicas ?? 1;
+    if (updated >= desired) return { is: 'healthy' };
+    const progress = findCondition(status?.conditions, 'Progressing');
+    const age = ageSeconds(progress?.lastUpdateTime ?? progress?.lastTransitionTime, cluster.at);
+    if (age !== undefined && age < PAUSE_GRACE_SECONDS) return { is: 'healthy' };
+    const isDegraded = view.problems.length > 0 || view.shortfall !== undefined;
+    return createFinding(rolloutPaused, cluster, {
+      view,
+      confidence: (isDegraded ? 0.85 : 0.75) + (progress?.reason === 'DeploymentPaused' ? 0.05 : 0),
+      evidence: [
+        {
+          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          message: `spec.paused is true, ${updated} of ${desired} pods run the newest template`,
+        },
+      ],
+      facts: {},
+      recommendations: [
+        { id: 'rollout.resume', message: 'Resume the rollout' },
+        { id: 'workload.roll-back', message: 'Or roll back the pending change if the pause was intentional' },
+      ],
+    });
+  }),
+};

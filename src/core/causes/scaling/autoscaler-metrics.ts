@@ -1,0 +1,139 @@
+import type { Autoscaler } from '../../../contracts/kubernetes/workloads.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
+import { listAutoscalers, readAutoscaler } from '../../model/scaling/autoscalers.ts';
+import { classifyMetricError, inferMetricsApi, listMetricSources } from '../../model/scaling/metric-sources.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+
+/** New pods have no metrics for a minute or two. */
+const METRICS_GRACE_SECONDS = 180;
+
+/** Detects a HorizontalPodAutoscaler that is inactive because it cannot get metrics. */
+export const autoscalerNoMetrics: Analyzer & { id: 'autoscaler.no-metrics' } = {
+  id: 'autoscaler.no-metrics',
+  title: 'HPA cannot get metrics',
+  version: 1,
+  failureModes: [77],
+  kinds: ['HorizontalPodAutoscaler'],
+  requiredKinds: ['APIService', 'Service'],
+  recommendations: ['escalate', 'autoscaler.update'],
+  analyze(cluster, candidate) {
+    const autoscaler = readAutoscaler(candidate);
+    const active = findCondition(autoscaler?.status?.conditions, 'ScalingActive');
+    // ScalingDisabled means that the target was deliberately scaled to zero.
+    if (autoscaler === undefined || active?.status !== 'False' || active.reason === 'ScalingDisabled')
+      return { is: 'healthy' };
+    if ((ageSeconds(active.lastTransitionTime, cluster.at) ?? METRICS_GRACE_SECONDS) < METRICS_GRACE_SECONDS)
+      return { is: 'healthy' };
+    const message = active.message ?? '';
+    const errorType = classifyMetricError(message);
+    const api = inferMetricsApi(`${active.reason} ${message}`);
+    const { kind, name } = autoscaler.spec.scaleTargetRef;
+    return createFinding(autoscalerNoMetrics, cluster, {
+      view: candidate,
+      confidence: errorType === undefined ? 0.75 : 0.9,
+      evidence: [
+        {
+          from: formatObjectRef(candidate),
+          message: `ScalingActive=False ${active.reason ?? ''}: ${message.slice(0, 500)}`,
+        },
+      ],
+      facts: { reason: active.reason ?? '', errorType: errorType ?? 'unknown' },
+      recommendations: [
+        errorType === 'source-unavailable'
+          ? { id: 'escalate', message: `Restore the backend of ${api}: kubectl get apiservice ${api}` }
+          : {
+              id: 'escalate',
+              message: `Check that the pods of ${kind.toLowerCase()}/${name} are ready and have resource requests`,
+            },
+        { id: 'autoscaler.update', message: 'Until metrics are available, set minReplicas high enough for the load' },
+      ],
+      causedBy:
+        errorType === 'source-unavailable'
+          ? listMetricProviders(cluster, api, autoscaler)
+          : [getScaleTarget(autoscaler)],
+    });
+  },
+};
+
+const getScaleTarget = ({
+  metadata: { namespace },
+  spec: {
+    scaleTargetRef: { kind, name },
+  },
+}: Autoscaler): Target => ({
+  kind,
+  name,
+  ...(namespace === undefined ? {} : { namespace }),
+});
+const listMetricProviders = (cluster: ClusterState, api: string, autoscaler: Autoscaler): Target[] => [
+  ...listMetricSources(
+    cluster,
+    api,
+    getScaleTarget(autoscaler),
+    findCondition(autoscaler.status?.conditions, 'ScalingActive')?.message ?? '',
+  ),
+  ...(api === 'v1beta1.metrics.k8s.io'
+    ? [{ kind: 'Deployment', namespace: 'kube-system', name: 'metrics-server' }]
+    : []),
+];
+
+/** Detects containers that lack the resource request needed by a HorizontalPodAutoscaler utilization target. */
+export const requestsMissing: Analyzer & { id: 'workload.requests-missing' } = {
+  id: 'workload.requests-missing',
+  title: 'FailedGetResourceMetric: HPA target has no resource requests',
+  version: 1,
+  failureModes: [77],
+  kinds: longRunningKinds,
+  requiredKinds: ['HorizontalPodAutoscaler'],
+  recommendations: ['workload.set-resources'],
+  analyze: forWorkload((cluster, view) => {
+    for (const autoscaler of listAutoscalers(cluster, view)) {
+      const active = findCondition(autoscaler.status?.conditions, 'ScalingActive');
+      if (active?.status !== 'False' || active.reason === 'ScalingDisabled') continue;
+      const missing = findMissingRequests(view, autoscaler);
+      const [first] = missing;
+      if (first === undefined) continue;
+      return createFinding(requestsMissing, cluster, {
+        view,
+        container: first.container,
+        confidence: /missing request/i.test(active.message ?? '') ? 0.95 : 0.8,
+        evidence: [
+          {
+            from: formatObjectRef(autoscaler),
+            message: `ScalingActive=False ${active.reason ?? ''}: ${(active.message ?? '').slice(0, 400)}`,
+          },
+          ...missing.map(({ container, resource }) => ({
+            from: formatObjectRef({ ...view.object, kind: view.kind }),
+            message: `container ${container} has no ${resource} request`,
+          })),
+        ],
+        facts: { missing: missing.map(({ container, resource }) => `${container}: ${resource}`) },
+        recommendations: [
+          {
+            id: 'workload.set-resources',
+            message: `Set a ${first.resource} request on ${missing.map((request) => request.container).join(', ')}, based on typical usage`,
+          },
+        ],
+      });
+    }
+    return { is: 'healthy' };
+  }),
+};
+
+/** Prefers a pod to the template, because a LimitRange may add defaults. A missing request defaults to the limit. */
+function findMissingRequests(view: WorkloadView, { spec: { metrics = [] } }: Autoscaler) {
+  const containers = view.pods[0]?.spec.containers ?? view.template.spec.containers;
+  return metrics.flatMap(({ resource, containerResource }) => {
+    const metric = resource ?? containerResource;
+    const name = metric?.name;
+    if (name === undefined || metric?.target?.type !== 'Utilization') return [];
+    return containers
+      .filter((container) => containerResource === undefined || container.name === containerResource.container)
+      .filter(({ resources }) => (resources?.requests?.[name] ?? resources?.limits?.[name]) === undefined)
+      .map((container) => ({ container: container.name, resource: name }));
+  });
+}

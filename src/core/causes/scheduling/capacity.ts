@@ -1,0 +1,130 @@
+import type { Quantity } from '../../../contracts/kubernetes/quantity.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { formatObjectRef, toTarget } from '../../model/finding.ts';
+import { formatResourceQuantity } from '../../model/format.ts';
+import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
+import { getPodRequests, parseResourceAmounts } from '../../model/scheduling/node-resources.ts';
+import { findLargestPendingWorkload } from '../../model/scheduling/pending-demand.ts';
+import { findPreemption } from '../../model/scheduling/preemption.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { findOperators, isWorkloadDown } from '../../model/workloads/operators.ts';
+import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+import { createSchedulingAnalyzer } from './create-analyzer.ts';
+
+const listDownNodeAutoscalers = (cluster: ClusterState): Target[] =>
+  findOperators(cluster, 'nodes')
+    .filter((workload) => isWorkloadDown(cluster, workload))
+    .map(toTarget);
+
+/** More nodes do not help a DaemonSet, whose pods are each bound to one node. */
+const suggestCapacity = ({ kind }: WorkloadView, advice: string): string =>
+  kind === 'DaemonSet' ? 'Move other pods off the full node, or give the DaemonSet a higher priority class' : advice;
+
+/** Detects pods that are unschedulable because nodes lack resources, pod slots or volume attachments. */
+export const capacityAnalyzers: readonly Analyzer[] = [
+  createSchedulingAnalyzer({
+    id: 'pod.requests-exceed-nodes',
+    title: 'FailedScheduling: requests exceed the capacity of every node',
+    modes: [29],
+    blocker: 'exceeds-allocatable',
+    recommendations: ['workload.set-resources', 'escalate'],
+    explain({ shortage }, { clusterState: cluster, view }) {
+      const { resource, requested, allocatable } = shortage;
+      const [request, largest] = [
+        formatResourceQuantity(resource, requested),
+        formatResourceQuantity(resource, allocatable),
+      ];
+      const container = findOversizedContainer(view, resource, allocatable);
+      const availability =
+        allocatable === 0n ? 'no node provides this resource' : `the largest node has ${largest} allocatable`;
+      return {
+        facts: { resource, request },
+        ...(container === undefined ? {} : { container }),
+        ...(allocatable === 0n && { causedBy: findControllersForKey(cluster, resource) }),
+        lines: [{ from: formatObjectRef(view.object), message: `requests ${request} ${resource}: ${availability}` }],
+        recommendations: [
+          allocatable === 0n
+            ? {
+                id: 'workload.set-resources',
+                message: `Correct the resource name ${resource} to one that the nodes advertise, or remove the request`,
+              }
+            : {
+                id: 'workload.set-resources',
+                message: `Lower the ${resource} request to match actual usage, well below ${largest}`,
+                params: { resource, below: largest },
+              },
+          { id: 'escalate', message: `Or add a node with at least ${request} ${resource}` },
+        ],
+      };
+    },
+  }),
+  createSchedulingAnalyzer({
+    id: 'pod.insufficient-resources',
+    title: 'FailedScheduling: insufficient free resources on eligible nodes',
+    modes: [30],
+    blocker: 'insufficient-resources',
+    recommendations: ['escalate', 'workload.set-resources', 'workload.scale'],
+    explain({ shortage }, { clusterState: cluster, view, unschedulable }) {
+      // Preempted workloads are reported as `pod.preempted`.
+      if (findPreemption(cluster, view)) return undefined;
+      const { resource = 'resources', free } = shortage;
+      const largest = findLargestPendingWorkload(cluster);
+      const isLargest = largest?.name === view.name && largest.namespace === view.namespace;
+      const requested = getPodRequests(unschedulable.pod).get(resource);
+      const request = requested === undefined ? null : formatResourceQuantity(resource, requested);
+      const room =
+        free === undefined ? '' : `: no eligible node has more than ${formatResourceQuantity(resource, free)} free`;
+      return {
+        facts: { resource, request },
+        causedBy: [...listDownNodeAutoscalers(cluster), ...(largest === undefined || isLargest ? [] : [largest])],
+        groupKey: resource,
+        lines:
+          request === null
+            ? []
+            : [{ from: formatObjectRef(view.object), message: `requests ${request} ${resource}${room}` }],
+        recommendations: [
+          { id: 'escalate', message: suggestCapacity(view, 'Add nodes, or scale down less important workloads') },
+          { id: 'workload.set-resources', message: `Or lower the ${resource} request to match actual usage` },
+          { id: 'workload.scale', message: 'Or reduce the replica count' },
+        ],
+      };
+    },
+  }),
+  createSchedulingAnalyzer({
+    id: 'pod.node-pod-limit-reached',
+    title: 'FailedScheduling: nodes have reached their pod limit',
+    modes: [30],
+    blocker: 'pod-limit',
+    recommendations: ['escalate', 'workload.scale'],
+    explain: (_, { clusterState: cluster, view }) => ({
+      facts: { resource: 'pods' },
+      causedBy: listDownNodeAutoscalers(cluster),
+      groupKey: 'pods',
+      lines: [],
+      recommendations: [
+        { id: 'escalate', message: suggestCapacity(view, 'Add nodes, or raise maxPods in the kubelet configuration') },
+        { id: 'workload.scale', message: 'Or reduce the replica count' },
+      ],
+    }),
+  }),
+  createSchedulingAnalyzer({
+    id: 'pod.node-volume-limit-reached',
+    title: 'FailedScheduling: nodes have reached their volume attachment limit',
+    modes: [30],
+    blocker: 'attachments',
+    recommendations: ['escalate', 'workload.scale'],
+    explain: () => ({
+      facts: { resource: 'volume-attachments' },
+      groupKey: 'attachments',
+      lines: [],
+      recommendations: [{ id: 'escalate', message: 'Add nodes, or use an instance type that can attach more volumes' }],
+    }),
+  }),
+];
+
+/** Finds a container whose request alone exceeds the allocatable amount. Undefined if only the pod total does. */
+const findOversizedContainer = (view: WorkloadView, resource: string, allocatable: Quantity): string | undefined =>
+  [...view.template.spec.containers, ...(view.template.spec.initContainers ?? [])].find(
+    ({ resources }) =>
+      (parseResourceAmounts({ ...resources?.limits, ...resources?.requests }).get(resource) ?? 0n) > allocatable,
+  )?.name;

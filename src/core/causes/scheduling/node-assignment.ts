@@ -1,0 +1,113 @@
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { ageSeconds, isReady } from '../../model/pods/pod-state.ts';
+import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload, getWorkloadView } from '../../model/workloads/workload-view.ts';
+
+/**
+ * Detects a `spec.nodeName` that refers to a missing node. Such pods bypass the scheduler and are garbage collected
+ * within a minute, so the template is checked instead of the pods.
+ */
+export const nodeNameUnknown: Analyzer & { id: 'pod.node-name-unknown' } = {
+  id: 'pod.node-name-unknown',
+  title: 'spec.nodeName refers to a node that does not exist',
+  version: 1,
+  failureModes: [32],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet'],
+  recommendations: ['workload.set-scheduling'],
+  followUpQueries(cluster, candidate) {
+    const result = getWorkloadView(cluster, candidate);
+    const nodeName = result.is === 'found' && result.view.template.spec.nodeName;
+    return nodeName ? [{ verb: 'list', kind: 'Node' }] : [];
+  },
+  analyze: forWorkload((cluster, view) => {
+    const { nodeName } = view.template.spec;
+    if (!nodeName || view.pods.some(isReady)) return { is: 'healthy' };
+    // A standalone pod gets `nodeName` from the scheduler and keeps it after the node is deleted.
+    if (view.kind === 'Pod' && view.pods.some((pod) => pod.status?.phase !== 'Pending')) return { is: 'healthy' };
+    const nodes = cluster.list('Node', undefined);
+    if (nodes.is === 'unknown') return nodes;
+    const names = nodes.objects.map((node) => node.metadata.name);
+    // An empty list means that nodes were not collected.
+    if (names.length === 0 || names.includes(nodeName)) return { is: 'healthy' };
+    const suggestion = findSimilarName(nodeName, names);
+    return createFinding(nodeNameUnknown, cluster, {
+      view,
+      confidence: 0.95,
+      evidence: [
+        { from: formatObjectRef(view.object), message: `spec.nodeName is ${nodeName}, and there is no such node` },
+      ],
+      facts: { nodeName },
+      recommendations: [
+        {
+          id: 'workload.set-scheduling',
+          message: `Remove nodeName and let the scheduler choose${suggestion === undefined ? '' : `, or set it to ${suggestion}`}`,
+        },
+      ],
+      pods: view.pods,
+    });
+  }),
+};
+
+/** A single rejection can be caused by a brief resource shortage. */
+const MIN_REJECTIONS = 2;
+const RECENT_SECONDS = 900;
+/** Pod status reasons set by kubelet admission. */
+const rejectionReason =
+  /^(?:OutOf[a-z-]{2,40}|NodeAffinity|NodePorts|UnexpectedAdmissionError|TopologyAffinityError|SMTAlignmentError|SysctlForbidden|AppArmor|PodOSSelectorNodeLabelDoesNotMatch|PodOSNotSupported)$/;
+
+/** Detects pods that repeatedly fail kubelet admission, typically because `spec.nodeName` bypasses the scheduler. */
+export const rejectedByKubelet: Analyzer & { id: 'pod.rejected-by-kubelet' } = {
+  id: 'pod.rejected-by-kubelet',
+  title: 'Kubelet rejects the pods assigned to its node',
+  version: 1,
+  failureModes: [29, 32],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet'],
+  recommendations: ['workload.set-scheduling', 'workload.set-resources', 'escalate'],
+  analyze: forWorkload((cluster, view) => {
+    const rejected = view.failedPods.filter((pod) => {
+      const age = ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? RECENT_SECONDS;
+      return rejectionReason.test(pod.status?.reason ?? '') && age < RECENT_SECONDS;
+    });
+    const last = rejected.reduce<Pod | undefined>((newest, pod) => (isNewer(pod, newest) ? pod : newest), undefined);
+    if (last === undefined || rejected.length < MIN_REJECTIONS || view.pods.some(isReady)) return { is: 'healthy' };
+    const { nodeName } = view.template.spec;
+    const reason = last.status?.reason ?? '';
+    const node = last.spec.nodeName ?? 'the node';
+    const device = /\b[a-z][\w.-]{1,200}\.[a-z]{2,20}\/[\w.-]{1,63}/.exec(last.status?.message ?? '')?.[0] ?? '';
+    return createFinding(rejectedByKubelet, cluster, {
+      view,
+      confidence: nodeName === undefined ? 0.78 : 0.93,
+      evidence: [
+        {
+          from: formatPodRef(last),
+          message: `${rejected.length} pods rejected by ${node}, ${reason}: ${(last.status?.message ?? '').slice(0, 300)}`,
+        },
+        ...(nodeName === undefined
+          ? []
+          : [{ from: formatObjectRef(view.object), message: `spec.nodeName assigns all pods to ${nodeName}` }]),
+      ],
+      facts: { reason, ...(nodeName === undefined ? {} : { nodeName }) },
+      recommendations: [
+        nodeName === undefined
+          ? { id: 'escalate', message: `Check that ${node} has the devices and resources that it advertises` }
+          : {
+              id: 'workload.set-scheduling',
+              message: 'Remove nodeName so that the scheduler can select a suitable node',
+            },
+      ],
+      ...(nodeName === undefined
+        ? { causedBy: [{ kind: 'Node', name: node }, ...findControllersForKey(cluster, device)] }
+        : {}),
+      pods: rejected,
+    });
+  }),
+};
+
+const isNewer = (pod: Pod, other: Pod | undefined): boolean =>
+  other === undefined || (pod.metadata.creationTimestamp ?? '') > (other.metadata.creationTimestamp ?? '');

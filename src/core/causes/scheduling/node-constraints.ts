@@ -1,0 +1,173 @@
+import type { PodAffinityTerm } from '../../../contracts/kubernetes/scheduling.ts';
+import type { PersistentVolume } from '../../../contracts/kubernetes/storage.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { formatObjectRef, type Recommendation } from '../../model/finding.ts';
+import {
+  formatNodeConstraints,
+  formatRequirement,
+  getPodConstraints,
+  type UnmetNodeConstraint,
+} from '../../model/scheduling/constraints.ts';
+import { getTopLevelOwner } from '../../model/scheduling/pending-demand.ts';
+import { getRequiredTerms, listAffinityPeers } from '../../model/scheduling/pod-affinity.ts';
+import { formatTaint } from '../../model/scheduling/taints.ts';
+import { listPvcReferences } from '../../model/storage/pvcs.ts';
+import type { Analyzer } from '../../model/types.ts';
+import { createSchedulingAnalyzer } from './create-analyzer.ts';
+
+/** Detects pods whose node selector, affinity, tolerations or volume topology match no node. */
+export const nodeConstraintAnalyzers: readonly Analyzer[] = [
+  createSchedulingAnalyzer({
+    id: 'pod.node-selector-matches-nothing',
+    title: 'FailedScheduling: no node matches the node selector or affinity',
+    modes: [32],
+    blocker: 'node-affinity',
+    recommendations: ['workload.set-scheduling', 'escalate'],
+    explain({ unmet }, { view, unschedulable }) {
+      const { where, requirement, availableValues } = unmet;
+      const required =
+        requirement === undefined
+          ? formatNodeConstraints(getPodConstraints(unschedulable.pod) ?? {})
+          : formatRequirement(requirement);
+      const existingValues =
+        availableValues.length === 0
+          ? 'no eligible node has that label'
+          : `nodes have ${availableValues.slice(0, 8).join(', ')}`;
+      const detail = requirement === undefined ? '' : `: ${existingValues}`;
+      return {
+        facts: { where, required },
+        lines: [{ from: formatObjectRef(view.object), message: `${where} requires ${required}${detail}` }],
+        recommendations: recommendSelectorFix(unmet, required),
+      };
+    },
+  }),
+  createSchedulingAnalyzer({
+    id: 'pod.taint-not-tolerated',
+    title: 'FailedScheduling: all eligible nodes have an untolerated taint',
+    modes: [31],
+    blocker: 'taint',
+    recommendations: ['workload.set-scheduling', 'escalate'],
+    explain({ taint }, { view }) {
+      if (taint === undefined) {
+        const message = 'Compare the tolerations with the taints in `kubectl describe nodes`, and add the missing one';
+        return { facts: {}, lines: [], recommendations: [{ id: 'workload.set-scheduling', message }] };
+      }
+      const text = formatTaint(taint);
+      const similarToleration = (
+        view.template.spec.tolerations as { key?: unknown; value?: unknown }[] | undefined
+      )?.find((toleration) => toleration?.key === taint.key);
+      const message =
+        similarToleration === undefined
+          ? `has no toleration for ${text}`
+          : `has a toleration for ${taint.key} that does not match the taint ${text}`;
+      return {
+        facts: { taint: text },
+        ...(similarToleration === undefined && { groupKey: text }),
+        lines: [{ from: formatObjectRef(view.object), message }],
+        recommendations: [
+          {
+            id: 'workload.set-scheduling',
+            message: `${similarToleration === undefined ? 'Add' : 'Correct'} the toleration for ${text} if the workload should run on these nodes`,
+            params: { taint: text },
+          },
+          { id: 'escalate', message: `Or remove the taint ${taint.key} from the nodes if it is unintended` },
+        ],
+      };
+    },
+  }),
+  createSchedulingAnalyzer({
+    id: 'pod.affinity-matches-no-pod',
+    title: 'FailedScheduling: required pod affinity matches no pods',
+    modes: [33],
+    blocker: 'pod-affinity',
+    recommendations: ['workload.set-scheduling'],
+    explain(_, { clusterState: cluster, view, unschedulable }) {
+      const pendingPeers = listAffinityPeers(cluster, unschedulable.pod).filter(({ spec }) => !spec.nodeName);
+      const required = getRequiredTerms(getPodConstraints(unschedulable.pod), 'podAffinity')
+        .map(formatAffinityTerm)
+        .join('; ');
+      return {
+        facts: { rule: 'podAffinity', required },
+        causedBy: pendingPeers.map((peer) => getTopLevelOwner(cluster, peer)),
+        lines: [{ from: formatObjectRef(view.object), message: `podAffinity requires a pod with ${required}` }],
+        recommendations: [
+          {
+            id: 'workload.set-scheduling',
+            message: 'Correct the selector, namespace or topology key of the podAffinity, or make it preferred',
+          },
+        ],
+      };
+    },
+  }),
+  createSchedulingAnalyzer({
+    id: 'pod.volume-node-affinity-conflict',
+    title: 'FailedScheduling: volume node affinity conflict',
+    modes: [34],
+    blocker: 'volume',
+    recommendations: ['workload.set-scheduling', 'escalate'],
+    explain({ volume }, { unschedulable }) {
+      if (volume === undefined) {
+        const claims = listPvcReferences(unschedulable.pod).map(({ claim }) => claim);
+        const message = `Provide a node in the zone of the volume behind PVC ${claims.join(', ')}. Do not delete the volume`;
+        return { facts: { claims }, lines: [], recommendations: [{ id: 'escalate', message }] };
+      }
+      const { name } = volume.metadata;
+      const where = formatVolumeTopology(volume);
+      return {
+        facts: { volume: name },
+        lines: [
+          {
+            from: formatObjectRef(volume),
+            message: `is accessible only from nodes with ${where}, and the pod cannot run on any of them`,
+          },
+        ],
+        recommendations: [
+          {
+            id: 'workload.set-scheduling',
+            message: `Allow the pod to run on nodes that can access volume ${name}: ${where}`,
+          },
+          { id: 'escalate', message: `Or add a node that can access the volume. Do not delete the volume` },
+        ],
+      };
+    },
+  }),
+];
+
+function formatAffinityTerm({ labelSelector, topologyKey }: PodAffinityTerm): string {
+  const labels = Object.entries(labelSelector?.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
+  const expressions = (labelSelector?.matchExpressions ?? []).map(formatRequirement);
+  return `${[...labels, ...expressions].join(', ')} in the same ${topologyKey}`;
+}
+
+/** Formats a volume's node affinity, or its zone label if it has none. */
+function formatVolumeTopology({ spec, metadata }: PersistentVolume): string {
+  const terms = spec.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  const requirements = terms.map((term) => (term.matchExpressions ?? []).map(formatRequirement).join(' and '));
+  return (
+    requirements.filter(Boolean).join(' or ') ||
+    `zone ${metadata.labels?.['topology.kubernetes.io/zone'] ?? 'matching the volume'}`
+  );
+}
+
+function recommendSelectorFix(
+  { where, requirement, availableValues }: UnmetNodeConstraint,
+  required: string,
+): Recommendation[] {
+  const requiredValue = requirement?.operator === 'In' ? requirement.values?.[0] : undefined;
+  const suggestion =
+    requiredValue === undefined
+      ? undefined
+      : (findSimilarName(requiredValue, availableValues) ?? getOnlyValue(availableValues));
+  const key = requirement?.key ?? '';
+  const change: Recommendation =
+    suggestion === undefined
+      ? { id: 'workload.set-scheduling', message: `Correct or remove ${required} in the ${where}` }
+      : {
+          id: 'workload.set-scheduling',
+          message: `Use ${key}=${suggestion} instead, which matches existing nodes`,
+          params: { key, value: suggestion },
+        };
+  return [change, { id: 'escalate', message: `Or add or label a node to match ${required}` }];
+}
+
+const getOnlyValue = (values: readonly string[]): string | undefined => (values.length === 1 ? values[0] : undefined);

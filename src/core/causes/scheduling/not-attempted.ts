@@ -1,0 +1,113 @@
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { findCondition } from '../../model/pods/pod-state.ts';
+import { getPodConstraints } from '../../model/scheduling/constraints.ts';
+import { findUnschedulablePod } from '../../model/scheduling/unschedulable.ts';
+import { isAwaitingVolumeBinding } from '../../model/storage/pvcs.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+
+/** Detects pods with a scheduling gate that its controller has not removed. */
+export const schedulingGated: Analyzer & { id: 'pod.scheduling-gated' } = {
+  id: 'pod.scheduling-gated',
+  title: 'SchedulingGated: scheduling gate has not been removed',
+  version: 1,
+  failureModes: [35],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet'],
+  recommendations: ['escalate'],
+  analyze: forWorkload((cluster, view) => {
+    const gated = view.problems.filter(
+      ({ pod }) => findCondition(pod.status?.conditions, 'PodScheduled')?.reason === 'SchedulingGated',
+    );
+    const [first] = gated;
+    if (first === undefined) return { is: 'healthy' };
+    const gates = (getPodConstraints(first.pod)?.schedulingGates ?? []).map((gate) => gate.name).sort();
+    const gateNames = gates.join(', ') || 'a gate';
+    return createFinding(schedulingGated, cluster, {
+      view,
+      confidence: 0.9,
+      evidence: [{ from: formatPodRef(first.pod), message: `will not be scheduled until ${gateNames} is removed` }],
+      facts: { gates },
+      recommendations: [
+        { id: 'escalate', message: `Check the controller that is responsible for removing ${gateNames}` },
+      ],
+      pods: gated.map((problem) => problem.pod),
+    });
+  }),
+};
+
+const DEFAULT_SCHEDULER = 'default-scheduler';
+const getSchedulerName = ({ spec }: Pick<Pod, 'spec'>): string =>
+  typeof spec.schedulerName === 'string' && spec.schedulerName !== '' ? spec.schedulerName : DEFAULT_SCHEDULER;
+
+/** Finds a pod that has been pending for minutes without a PodScheduled condition. */
+const findUnprocessedPod = (cluster: ClusterState, view: WorkloadView): Pod | undefined =>
+  view.problems.find(
+    ({ pod, symptom }) =>
+      symptom === 'pending' &&
+      pod.spec.nodeName === undefined &&
+      findCondition(pod.status?.conditions, 'PodScheduled') === undefined &&
+      findUnschedulablePod(cluster, view) === undefined &&
+      !isAwaitingVolumeBinding(cluster, pod),
+  )?.pod;
+
+/** Detects pods that no scheduler has processed, because it is down or `schedulerName` is wrong. */
+export const schedulerUnresponsive: Analyzer & { id: 'pod.scheduler-unresponsive' } = {
+  id: 'pod.scheduler-unresponsive',
+  title: 'Pending: no scheduler is processing the pods',
+  version: 1,
+  failureModes: [98],
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet'],
+  recommendations: ['workload.set-scheduling', 'escalate'],
+  followUpQueries(cluster, candidate) {
+    const result = getWorkloadView(cluster, candidate);
+    return result.is === 'found' && findUnprocessedPod(cluster, result.view) !== undefined
+      ? [{ verb: 'list', kind: 'Pod' }]
+      : [];
+  },
+  analyze: forWorkload((cluster, view) => {
+    const pod = findUnprocessedPod(cluster, view);
+    if (pod === undefined) return { is: 'healthy' };
+    const scheduler = getSchedulerName(pod);
+    const isCustom = scheduler !== DEFAULT_SCHEDULER;
+    return createFinding(schedulerUnresponsive, cluster, {
+      view,
+      // An outage of the default scheduler is better explained by a finding on the scheduler itself.
+      confidence: isCustom ? 0.9 : 0.72,
+      evidence: [
+        { from: formatPodRef(pod), message: `is pending, and ${scheduler} has not attempted to schedule it` },
+        ...(isCustom ? [{ from: formatObjectRef(view.object), message: `has schedulerName ${scheduler}` }] : []),
+      ],
+      facts: { scheduler },
+      recommendations: [
+        ...(isCustom
+          ? [{ id: 'workload.set-scheduling', message: `Correct schedulerName ${scheduler}, or remove it` } as const]
+          : []),
+        { id: 'escalate', message: `Check that ${scheduler} is running and holds its leader election Lease` },
+      ],
+      causedBy: listSchedulerObjects(cluster, scheduler),
+      groupKey: scheduler,
+      pods: [pod],
+    });
+  }),
+};
+
+/** Lists the scheduler's pods, Lease and Deployment, matched by name. */
+function listSchedulerObjects(cluster: ClusterState, scheduler: string): Target[] {
+  const name = scheduler === DEFAULT_SCHEDULER ? 'kube-scheduler' : scheduler;
+  const listed = cluster.list('Pod', undefined);
+  const pods = listed.is === 'unknown' ? [] : parsePods(listed.objects).valid;
+  const schedulerPods = pods.filter((pod) => pod.metadata.name === name || pod.metadata.name.startsWith(`${name}-`));
+  return [
+    ...schedulerPods.map(
+      ({ metadata }): Target => ({ kind: 'Pod', namespace: metadata.namespace ?? '', name: metadata.name }),
+    ),
+    { kind: 'Lease', namespace: 'kube-system', name },
+    { kind: 'Deployment', namespace: 'kube-system', name },
+  ];
+}

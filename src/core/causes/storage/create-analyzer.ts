@@ -1,0 +1,116 @@
+import type { Json } from '../../../contracts/common/json.ts';
+import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { PersistentVolumeClaim } from '../../../contracts/kubernetes/storage.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { createFinding, type Evidence, formatObjectRef, type Recommendation } from '../../model/finding.ts';
+import { type BindingFailure, findBindingFailure } from '../../model/storage/binding-failures.ts';
+import { findVolumeClaimTemplate, getPvcsByName } from '../../model/storage/pvcs.ts';
+import { readPvcs } from '../../model/storage/volumes.ts';
+import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+
+type FailureOfType<K extends BindingFailure['is']> = Extract<BindingFailure, { is: K }>;
+interface BindingExplanation {
+  message: string;
+  facts: Record<string, Json>;
+  lines?: readonly Evidence[];
+  recommendations: readonly Recommendation[];
+  /** Objects whose findings would explain this one. */
+  causedBy?: readonly Target[];
+  /** Groups the findings of PVCs that have the same cause. */
+  groupKey?: string;
+}
+interface BindingRule<K extends BindingFailure['is']> {
+  id: `pvc.${string}`;
+  title: string;
+  modes: readonly number[];
+  failure: K;
+  /** Report the StatefulSet instead of the PVC if the PVC comes from a volume claim template. */
+  appliesToTemplate?: true;
+  confidence: number;
+  recommendations: readonly RecommendedActionId[];
+  explain(failure: FailureOfType<K>, pvc: PersistentVolumeClaim, cluster: ClusterState): BindingExplanation;
+}
+
+/** Creates an analyzer for one kind of binding failure of PVCs and StatefulSet volume claim templates. */
+export function createBindingAnalyzer<K extends BindingFailure['is']>(rule: BindingRule<K>): Analyzer {
+  const analyzer: Analyzer = {
+    id: rule.id,
+    title: rule.title,
+    version: 1,
+    failureModes: rule.modes,
+    kinds: rule.appliesToTemplate ? ['PersistentVolumeClaim', 'StatefulSet'] : ['PersistentVolumeClaim'],
+    requiredKinds: ['PersistentVolumeClaim', 'Event'],
+    recommendations: rule.recommendations,
+    followUpQueries: (_, candidate) =>
+      isPending(candidate)
+        ? [
+            { verb: 'list', kind: 'PersistentVolume' },
+            { verb: 'list', kind: 'StorageClass' },
+          ]
+        : [],
+    analyze(cluster, candidate) {
+      for (const pvc of listCandidatePvcs(cluster, candidate)) {
+        const failure = findBindingFailureCached(cluster, pvc);
+        if (failure?.is === 'unknown') return failure;
+        if (failure === undefined || !isFailureOfType(failure, rule.failure)) continue;
+        const template = rule.appliesToTemplate === undefined ? undefined : findVolumeClaimTemplate(cluster, pvc);
+        // Report each failure once, on either the StatefulSet or the PVC.
+        if ((template === undefined) === (candidate.kind === 'StatefulSet')) continue;
+        const { message, lines = [], ...details } = rule.explain(failure, pvc, cluster);
+        return createFinding(analyzer, cluster, {
+          view: candidate,
+          confidence: rule.confidence,
+          evidence: [{ from: formatObjectRef(pvc), message }, ...lines],
+          ...details,
+        });
+      }
+      return { is: 'healthy' };
+    },
+  };
+  return analyzer;
+}
+
+const isFailureOfType = <K extends BindingFailure['is']>(failure: BindingFailure, is: K): failure is FailureOfType<K> =>
+  failure.is === is;
+const isPending = ({ status }: KubeObject): boolean => (status as { phase?: unknown } | undefined)?.phase === 'Pending';
+
+const failureCache = new WeakMap<
+  ClusterState,
+  Map<PersistentVolumeClaim, BindingFailure | UnknownResult | undefined>
+>();
+/** Shares the result between all binding analyzers. */
+function findBindingFailureCached(
+  cluster: ClusterState,
+  pvc: PersistentVolumeClaim,
+): BindingFailure | UnknownResult | undefined {
+  const failures =
+    failureCache.get(cluster) ?? new Map<PersistentVolumeClaim, BindingFailure | UnknownResult | undefined>();
+  failureCache.set(cluster, failures);
+  if (!failures.has(pvc)) failures.set(pvc, findBindingFailure(cluster, pvc));
+  return failures.get(pvc);
+}
+
+const singletonLists = new WeakMap<KubeObject, readonly KubeObject[]>();
+
+/** Returns the candidate itself or, for a StatefulSet, the PVCs of its desired replicas. */
+function listCandidatePvcs(cluster: ClusterState, candidate: KubeObject): readonly PersistentVolumeClaim[] {
+  if (candidate.kind !== 'StatefulSet') {
+    const list = singletonLists.get(candidate) ?? [candidate];
+    singletonLists.set(candidate, list);
+    return readPvcs(list).valid;
+  }
+  const { replicas = 1, volumeClaimTemplates } = (candidate.spec ?? {}) as {
+    replicas?: unknown;
+    volumeClaimTemplates?: unknown;
+  };
+  if (!Array.isArray(volumeClaimTemplates) || typeof replicas !== 'number') return [];
+  const listed = getPvcsByName(cluster, candidate.metadata.namespace);
+  if (listed.is === 'unknown') return [];
+  return volumeClaimTemplates.flatMap((template: { metadata?: { name?: unknown } } | null) =>
+    Array.from({ length: Math.min(replicas, MAX_REPLICAS) }, (_, ordinal) =>
+      listed.claims.get(`${template?.metadata?.name}-${candidate.metadata.name}-${ordinal}`),
+    ).filter((pvc) => pvc !== undefined),
+  );
+}
+const MAX_REPLICAS = 1000;

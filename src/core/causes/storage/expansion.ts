@@ -1,0 +1,89 @@
+import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import type { PersistentVolumeClaim } from '../../../contracts/kubernetes/storage.ts';
+import { listKnownEvents, toEventEvidence } from '../../model/cluster-state/events.ts';
+import { createFinding, type Evidence, formatObjectRef, type Recommendation } from '../../model/finding.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import { isPvcInUse } from '../../model/storage/binding-failures.ts';
+import { readPvcs } from '../../model/storage/volumes.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+
+/** An online file system resize normally takes less than a minute. */
+const RESIZE_TIMEOUT_SECONDS = 600;
+const failureReason = /^(?:VolumeResizeFailed|FileSystemResizeFailed)$/;
+const successReason = /^(?:VolumeResizeSuccessful|FileSystemResizeSuccessful)$/;
+
+interface ResizeBlocker {
+  by: 'restart' | 'storage';
+  line: Evidence;
+}
+
+/** Detects a PVC whose expansion failed or is waiting for a pod restart. */
+export const expansionIncomplete: Analyzer & { id: 'pvc.expansion-incomplete' } = {
+  id: 'pvc.expansion-incomplete',
+  title: 'Volume expansion did not complete',
+  version: 1,
+  failureModes: [74],
+  kinds: ['PersistentVolumeClaim'],
+  requiredKinds: ['PersistentVolumeClaim', 'Pod', 'Event'],
+  recommendations: ['workload.restart', 'escalate'],
+  analyze(cluster, candidate) {
+    const { status } = candidate as { status?: { phase?: unknown } };
+    if (status?.phase !== 'Bound') return { is: 'healthy' };
+    const [pvc] = readPvcs([candidate]).valid;
+    const blocker = pvc === undefined || !isExpansionRequested(pvc) ? undefined : findResizeBlocker(cluster, pvc);
+    if (pvc === undefined || blocker === undefined) return { is: 'healthy' };
+    const [requested, capacity] = [pvc.spec.resources?.requests?.storage, pvc.status?.capacity?.storage];
+    const recommendation: Recommendation =
+      blocker.by === 'restart'
+        ? {
+            id: 'workload.restart',
+            message: 'Restart the pod that uses the PVC: the file system is resized only when it is remounted',
+          }
+        : { id: 'escalate', message: 'Contact the storage administrator with the driver error shown in the evidence' };
+    return createFinding(expansionIncomplete, cluster, {
+      view: candidate,
+      confidence: 0.88,
+      evidence: [{ from: formatObjectRef(candidate), message: `requests ${requested}, has ${capacity}` }, blocker.line],
+      facts: { requested: String(requested), by: blocker.by },
+      recommendations: [recommendation],
+    });
+  },
+};
+
+function isExpansionRequested({ spec, status }: PersistentVolumeClaim): boolean {
+  const [requested, capacity] = [
+    parseQuantity(spec.resources?.requests?.storage),
+    parseQuantity(status?.capacity?.storage),
+  ];
+  return requested !== undefined && capacity !== undefined && requested > capacity;
+}
+
+function findResizeBlocker(cluster: ClusterState, pvc: PersistentVolumeClaim): ResizeBlocker | undefined {
+  const conditions = (pvc.status?.conditions ?? []).filter((condition) => condition.status === 'True');
+  const resizeError = conditions.find(({ type }) => /ResizeError$/.test(type));
+  if (resizeError !== undefined)
+    return {
+      by: 'storage',
+      line: { from: formatObjectRef(pvc), message: `${resizeError.type}: ${resizeError.message ?? ''}`.slice(0, 400) },
+    };
+  const last = listKnownEvents(cluster, pvc).findLast(
+    ({ reason }) => failureReason.test(reason) || successReason.test(reason),
+  );
+  if (last !== undefined && failureReason.test(last.reason))
+    return {
+      by: 'storage',
+      line: toEventEvidence(last),
+    };
+  const pending = conditions.find(({ type }) => type === 'FileSystemResizePending');
+  // An unused volume is resized when it is next mounted.
+  if (
+    pending === undefined ||
+    !isPvcInUse(cluster, pvc) ||
+    (ageSeconds(pending.lastTransitionTime, cluster.at) ?? 0) < RESIZE_TIMEOUT_SECONDS
+  )
+    return undefined;
+  return {
+    by: 'restart',
+    line: { from: formatObjectRef(pvc), message: `${pending.type}: ${pending.message ?? ''}`.slice(0, 300) },
+  };
+}

@@ -1,0 +1,124 @@
+import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { createFinding, formatObjectRef, type Recommendation } from '../../model/finding.ts';
+import type { MetricName } from '../../model/metrics/definitions.ts';
+import { getPvcMetrics } from '../../model/metrics/lookup.ts';
+import type { Metric } from '../../model/metrics/metric.ts';
+import { findDiskFullEvidence } from '../../model/storage/disk-full.ts';
+import { getStorageClassName, listStorageClasses, readPvcs } from '../../model/storage/volumes.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+
+/** At this usage, the next write may fail. */
+const FULL_PERCENT = 97;
+/** Many volumes are stable at this usage, so it is reported only while it grows. */
+const HIGH_PERCENT = 85;
+const FORECAST_SECONDS = 4 * 24 * 3600;
+/** Growth of fewer percentage points is normal fluctuation. */
+const MIN_GROWTH_POINTS = 3;
+
+interface UsageRule {
+  id: `pvc.${string}`;
+  title: string;
+  modes: readonly number[];
+  metric: MetricName;
+  recommendations: readonly RecommendedActionId[];
+  recommend(cluster: ClusterState, candidate: KubeObject): Recommendation[];
+}
+
+const rules: readonly UsageRule[] = [
+  {
+    id: 'pvc.filling-up',
+    title: 'Volume is full, or will be within days',
+    modes: [74],
+    metric: 'volume_used_percent',
+    recommendations: ['pvc.expand', 'escalate'],
+    recommend: (cluster, candidate) => [
+      ...(isExpandable(cluster, candidate) === false
+        ? []
+        : [{ id: 'pvc.expand', message: `Expand PVC ${candidate.metadata.name}. This cannot be undone` } as const]),
+      { id: 'escalate', message: 'Or delete or move data that is no longer needed' },
+    ],
+  },
+  {
+    id: 'pvc.inodes-exhausted',
+    title: 'Volume is out of inodes, or will be within days',
+    modes: [75],
+    metric: 'volume_inodes_used_percent',
+    recommendations: ['escalate'],
+    recommend: () => [
+      {
+        id: 'escalate',
+        message: 'Delete unneeded small files. Expanding the volume adds inodes only with some drivers',
+      },
+    ],
+  },
+];
+
+/** Detects PVCs that are out of space or inodes, or will be within four days. */
+export const volumeUsageAnalyzers: readonly Analyzer[] = rules.map((rule) => {
+  const analyzer: Analyzer = {
+    id: rule.id,
+    title: rule.title,
+    version: 1,
+    failureModes: rule.modes,
+    kinds: ['PersistentVolumeClaim'],
+    requiredKinds: ['PersistentVolumeClaim'],
+    recommendations: rule.recommendations,
+    analyze(cluster, candidate) {
+      const { namespace, name } = candidate.metadata;
+      const metric = getPvcMetrics(cluster, namespace, name).find((series) => series.name === rule.metric);
+      const used = metric?.current;
+      const logEvidence =
+        rule.metric === 'volume_used_percent' ? findDiskFullEvidence(cluster, namespace, name) : undefined;
+      if (logEvidence !== undefined && (used === undefined || used >= HIGH_PERCENT))
+        return createFinding(analyzer, cluster, {
+          view: candidate,
+          confidence: 0.92,
+          evidence: [
+            logEvidence,
+            {
+              from: formatObjectRef(candidate),
+              message:
+                used === undefined ? 'is mounted by the pod that logged the error' : `${Math.floor(used)} % used`,
+            },
+          ],
+          facts: {},
+          recommendations: rule.recommend(cluster, candidate),
+        });
+      if (metric === undefined || used === undefined || used < HIGH_PERCENT) return { is: 'healthy' };
+      const remainingSeconds = estimateSecondsUntilFull(metric, used);
+      if (used < FULL_PERCENT && (remainingSeconds === undefined || remainingSeconds > FORECAST_SECONDS))
+        return { is: 'healthy' };
+      const forecast =
+        remainingSeconds === undefined || used >= FULL_PERCENT
+          ? ''
+          : `, full in ${formatDuration(remainingSeconds)} at the current rate`;
+      return createFinding(analyzer, cluster, {
+        view: candidate,
+        confidence: used >= FULL_PERCENT ? 0.92 : 0.8,
+        evidence: [{ from: formatObjectRef(candidate), message: `${Math.floor(used)} % used${forecast}` }],
+        facts: {},
+        recommendations: rule.recommend(cluster, candidate),
+      });
+    },
+  };
+  return analyzer;
+});
+
+/** Extrapolates the samples linearly. Returns undefined if usage is not growing. */
+function estimateSecondsUntilFull({ samples }: Metric, used: number): number | undefined {
+  const [first, last] = [samples[0], samples.at(-1)];
+  if (first === undefined || last === undefined || last[1] - first[1] < MIN_GROWTH_POINTS) return undefined;
+  return ((100 - used) * (last[0] - first[0])) / (last[1] - first[1]);
+}
+const formatDuration = (seconds: number): string =>
+  seconds < 2 * 24 * 3600 ? `${Math.max(1, Math.round(seconds / 3600))} h` : `${Math.round(seconds / 86_400)} days`;
+
+/** Returns undefined if StorageClasses cannot be listed. */
+function isExpandable(cluster: ClusterState, candidate: KubeObject): boolean | undefined {
+  const [pvc] = readPvcs([candidate]).valid;
+  const listed = listStorageClasses(cluster);
+  if (pvc === undefined || listed.is === 'unknown') return undefined;
+  const name = getStorageClassName(pvc);
+  return listed.classes.find((storageClass) => storageClass.metadata.name === name)?.allowVolumeExpansion === true;
+}

@@ -1,0 +1,85 @@
+import type { GuardRequest, GuardResult, GuardSettings } from '../../contracts/config/guard.ts';
+import { createProgramChecker, type Language, type NestedChecks } from './programs.ts';
+import { checkAwk, checkMongo, checkSed } from './scripts.ts';
+import { checkShell } from './shell.ts';
+import { checkSql, loadSqlParser } from './sql.ts';
+import { pickStrictest, refuse, review } from './verdict.ts';
+import { unknownText } from './words.ts';
+
+const maxLength = 8192;
+const maxArguments = 256;
+/** Bounds the work for one request, in characters checked. Calls and slow SQL grammars have a fixed cost too. */
+const budget = 100_000;
+const callCost = 200;
+const slowGrammarCost = 5000;
+const tooComplex = refuse('too-complex', 'The command is too long or too complex to check. Split it.');
+
+const languages = new Map<string, Language>([
+  ...['bash', 'sh', 'dash', 'posix', 'shell'].map((name) => [name, 'shell'] as const),
+  ...['postgres', 'postgresql', 'psql'].map((name) => [name, 'postgres'] as const),
+  ...['mysql', 'mariadb'].map((name) => [name, 'mysql'] as const),
+  ...['sql', 'odbc', 'mssql', 'sqlite'].map((name) => [name, 'sql'] as const),
+]);
+
+const sqlStart =
+  /^\s*(--\s|\/\*|(select|table|with|show|explain|describe|insert|update|delete|drop|truncate\s+table|alter|create|grant|revoke|copy|begin)[\s;])/i;
+
+/** Control characters and invisible formatting, which make a command look different to its reviewer. */
+const hiddenCharacter = /[^\P{Cc}\t\n\r]|\r(?!\n)|\p{Cf}/u;
+
+/** Implements `loadCommandGuard`. */
+export async function createChecker(settings: GuardSettings): Promise<(request: GuardRequest) => GuardResult> {
+  await loadSqlParser();
+  const checkProgram = createProgramChecker(settings);
+
+  return ({ command, shell }) => {
+    if (command.length > maxLength) return tooComplex;
+    if (command.trim() === '') return review('syntax', 'The command is empty.');
+    if (hiddenCharacter.test(command)) return refuse('hidden-code', 'The command contains invisible characters.');
+    const nested = createNestedChecks(checkProgram, settings);
+    const language = languages.get(shell?.toLowerCase() ?? (sqlStart.test(command) ? 'sql' : 'shell'));
+    if (language) return nested.code(language, command);
+    return pickStrictest([
+      review('unknown-shell', `The guard has no grammar for ${shell}.`),
+      nested.code('shell', command),
+    ]);
+  };
+}
+
+function createNestedChecks(
+  checkProgram: ReturnType<typeof createProgramChecker>,
+  settings: GuardSettings,
+): NestedChecks {
+  let remaining = budget;
+  const nested: NestedChecks = {
+    invocation(invocation) {
+      remaining -= invocation.words.reduce((sum, word) => sum + word.length, callCost);
+      return remaining < 0 || invocation.words.length > maxArguments ? tooComplex : checkProgram(invocation, nested);
+    },
+    code(language, source) {
+      remaining -= source.length + (language === 'mysql' || language === 'sql' ? slowGrammarCost : 0);
+      return remaining < 0 ? tooComplex : checkCode(language, source, nested, settings);
+    },
+  };
+  return nested;
+}
+
+function checkCode(language: Language, source: string, nested: NestedChecks, settings: GuardSettings): GuardResult {
+  if (source.length > maxLength) return tooComplex;
+  if (source.includes(unknownText)) {
+    const reason = 'The code is produced at run time, so it cannot be checked.';
+    return language === 'shell' ? refuse('hidden-code', reason) : review('dynamic', reason);
+  }
+  switch (language) {
+    case 'shell':
+      return checkShell(source, nested.invocation);
+    case 'sed':
+      return checkSed(source);
+    case 'awk':
+      return checkAwk(source);
+    case 'mongodb':
+      return checkMongo(source);
+    default:
+      return checkSql(source, language, settings);
+  }
+}

@@ -1,0 +1,147 @@
+import type { ProgramRule } from '../../../contracts/config/guard.ts';
+
+/** Tells a command group from a verb, so that in `instances detach-disk list`, `list` is taken as a name. */
+const gcloudGroup = [
+  '*s|compute|container|sql|run|app|iam|logging|monitoring|storage|pubsub|billing|auth|config|scheduler|spanner',
+  'managed|unmanaged|project-info|docker|ssl|os-login',
+].join('|');
+
+/** Cloud and infrastructure tools. */
+export const cloudRules: ProgramRule[] = [
+  {
+    names: 'aws',
+    metadataOnly: true,
+    valueOptions: '--region --profile --output --query --attribute',
+    flags: '--no-cli-pager --no-paginate',
+    allow: [
+      '* describe-*|list-*|get-*|batch-get-*|head-*|lookup-*|search-*|filter-*|simulate-*|validate-*|wait|help',
+      's3 ls',
+      'rds download-db-log-file-portion',
+      'route53 test-dns-answer',
+      'configure list-profiles',
+      'logs tail|start-query',
+      'dynamodb query|scan',
+      'configure list',
+    ],
+    review: [
+      '--endpoint-url|--cli-input-json|--cli-input-yaml|--debug|--outfile',
+      '* get-object|get-object-torrent|get-export|get-sdk|get-job-output|get-media',
+      '* get-configuration|get-latest-configuration|get-hosted-configuration-version|get-thing-shadow|get-snapshot-block',
+      '* get-clip|get-package-version-asset|get-introspection-schema|get-raw-message-content',
+      '!cloudwatch|cloudformation|ce ... file://*|fileb://*',
+    ],
+    credentials: [
+      '* *secret-value|*password|*password-data|*token*|*credentials*',
+      '* get-login|*access-details|describe-user-pool-client|get-connection|get-connections|describe-vpn-connections',
+      // These responses contain a key or a password, although their names do not say so.
+      'appsync list-api-keys',
+      'location describe-key',
+      'ivs *get-stream-key',
+      'gamelift get-*-access',
+      'cognito-idp describe-identity-provider|get-identity-provider-by-identifier',
+      'ec2 get-vpn-connection-device-sample-configuration|get-launch-template-data',
+      'directconnect describe-virtual-interfaces|describe-router-configuration',
+      'wafv2 list-api-keys|get-decrypted-api-key',
+      '--with-decryption|--include-values',
+      '--attribute=userData',
+      '... file*://*/*|file*://.*',
+      '--query=*Environment|*Environment.*',
+    ],
+    refuse: [
+      '* delete-*|batch-delete-*|terminate-*|purge-*',
+      '* schedule-key-deletion|disable-key|stop-logging|close-account|leave-organization',
+      's3 rm|rb',
+      's3 sync --delete',
+    ],
+  },
+  {
+    names: 'az',
+    metadataOnly: true,
+    valueOptions: '-g --resource-group -n --name -o --output --query --subscription',
+    allow: [
+      'version',
+      'graph query',
+      'acr check-health',
+      'network watcher test-ip-flow|test-connectivity',
+      '* list|list-*|show|show-*|get-*|exists|logs',
+      '* * list|list-*|show|show-*|get-*|exists|query|tail',
+      '* * * list|list-*|show|show-*',
+      '* * * * list|show',
+    ],
+    review: ['... set|create|update|invoke|ssh|start|stop|restart|run|exec|login|build'],
+    credentials: [
+      '... keys|*-keys|*-key|*credential*|*token*|*connection-string*|appsettings|*publishing-profiles|*-secrets',
+      '... secret show',
+      '--show-values',
+    ],
+    refuse: ['... delete|delete-*|purge'],
+  },
+  {
+    names: 'gcloud',
+    metadataOnly: true,
+    valueOptions: '--project --zone --region --format --filter',
+    flags: '-q --quiet',
+    allow: [
+      'info|version',
+      'builds log',
+      'asset search-all-*',
+      'app logs tail',
+      'logging tail',
+      '* list|describe|read|ls|du|get-*|get',
+      `* ${gcloudGroup} list|list-*|describe|read|get-*`,
+      `* ${gcloudGroup} ${gcloudGroup} list|list-*|describe|read|get-*`,
+      `* ${gcloudGroup} ${gcloudGroup} ${gcloudGroup} list|describe`,
+    ],
+    review: [
+      '... create|update|patch|set|set-*|add-*|remove-*|ssh|scp|start|stop|restart|reset*|resize',
+      '... suspend|deploy|enable|disable|call|execute|publish|upgrade|failover|import|restore|cancel|pause|cp|mv',
+      '... create-*|update-*|delete-*|recreate-*|abandon-*|start-*|stop-*|suspend-*|resume-*|enable-*|disable-*|apply-*|clear-*',
+      '--log-http|--flags-file',
+    ],
+    credentials: ['... get-credentials|print-*|access|get-key-string|get-auth-string', 'auth describe'],
+    refuse: ['... delete|destroy|rm|purge'],
+  },
+  {
+    names: 'gsutil bq',
+    flags: '-m',
+    allow: ['ls|du|stat|show|version', 'iam|acl|lifecycle|versioning get'],
+    refuse: ['rm|rb', 'rsync -d'],
+  },
+  {
+    names: 'terraform tofu',
+    singleDashOptions: true,
+    allow: ['version|validate|graph', 'providers $', 'state|workspace list', 'workspace show', 'fmt -check'],
+    credentials: ['show|output', 'state pull|show'],
+    refuse: ['destroy', 'apply -destroy', 'state rm|push', 'workspace delete'],
+  },
+  {
+    names: 'vault',
+    singleDashOptions: true,
+    allow: ['status|version', 'secrets|auth|audit|policy list', 'operator raft list-peers'],
+    credentials: ['read', 'kv get'],
+    refuse: ['... delete|destroy|disable|seal'],
+  },
+  {
+    names: 'consul nomad',
+    singleDashOptions: true,
+    allow: [
+      'members|info|status|version|catalog',
+      'job|node|alloc|server status|logs|members',
+      'operator raft list-peers',
+    ],
+    refuse: ['... delete|purge'],
+  },
+  {
+    names: 'ceph',
+    allow: [
+      '-s $',
+      'status|df|versions $',
+      'health $',
+      'health detail',
+      'osd|pg|mon tree|df|stat|dump|dump_stuck|perf',
+      'fs|orch|crash|osd status|ls|ps',
+      'osd pool ls|stats|get',
+    ],
+    refuse: ['... rm|delete|purge|destroy'],
+  },
+];

@@ -1,0 +1,106 @@
+import { sanitizeLine } from '../../contracts/common/text.ts';
+import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { getAnalyzersForKind, isSymptom } from '../causes/registry.ts';
+import { isUncollected } from '../model/cluster-state/uncollected.ts';
+import { formatObjectRef } from '../model/finding.ts';
+import type { Analyzer, ClusterState, Verdict } from '../model/types.ts';
+import { isWorkloadKind } from '../model/workloads/kinds.ts';
+import { getWorkloadView, type WorkloadView } from '../model/workloads/workload-view.ts';
+import { withControllerReports } from './controller-reports.ts';
+import { withPodContext } from './pod-context.ts';
+
+type FindingVerdict = Extract<Verdict, { is: 'finding' }>;
+
+/** The combined output of all analyzers for one candidate, healthy or not. */
+export interface CandidateReport {
+  candidate: KubeObject;
+  /** Set if the candidate is a workload that should be running. */
+  view: WorkloadView | undefined;
+  analyses: AnalysisResult[];
+  /** The fallback finding of an unhealthy workload, reported if nothing else explains it. */
+  fallback?: AnalysisResult;
+  /** The possible upstream causes of each result. */
+  causedBy: ReadonlyMap<AnalysisResult, readonly Target[]>;
+  /** The objects that each result explicitly lists as affected. */
+  affects: ReadonlyMap<AnalysisResult, readonly Target[]>;
+  /** The key that groups each result with the same result on other objects. */
+  groupKeys: ReadonlyMap<AnalysisResult, string>;
+  /** The causes that have no known impact. */
+  latentCauses?: readonly string[];
+  evidenceGaps: EvidenceGap[];
+}
+
+/**
+ * Runs analyzers on one candidate.
+ *
+ * @param analyzers - Defaults to all analyzers for the candidate's kind.
+ */
+export function analyzeCandidate(
+  cluster: ClusterState,
+  candidate: KubeObject,
+  analyzers = getAnalyzersForKind(candidate.kind),
+): CandidateReport {
+  const result = isWorkloadKind(candidate.kind) ? getWorkloadView(cluster, candidate) : undefined;
+  const view = result?.is === 'found' ? result.view : undefined;
+  const analyses: AnalysisResult[] = [];
+  const causedBy = new Map<AnalysisResult, readonly Target[]>();
+  const affects = new Map<AnalysisResult, readonly Target[]>();
+  const groupKeys = new Map<AnalysisResult, string>();
+  const latentCauses: string[] = [];
+  const gaps: EvidenceGap[] = [];
+  const fallbacks: FindingVerdict[] = [];
+  function link(verdict: FindingVerdict): AnalysisResult {
+    const reported = withControllerReports(cluster, verdict.analysis, view);
+    const analysis = view === undefined ? reported : withPodContext(cluster, reported, view);
+    if (verdict.isLatent) latentCauses.push(analysis.cause.id);
+    if (verdict.causedBy !== undefined) causedBy.set(analysis, verdict.causedBy);
+    if (verdict.affects !== undefined) affects.set(analysis, verdict.affects);
+    if (verdict.groupKey !== undefined) groupKeys.set(analysis, verdict.groupKey);
+    return analysis;
+  }
+  for (const analyzer of analyzers) {
+    const verdict = runAnalyzer(analyzer, cluster, candidate);
+    if (verdict.is === 'unknown') gaps.push({ source: verdict.source, reason: verdict.reason });
+    if (verdict.is !== 'finding') continue;
+    if (analyzer.category === 'unknown') fallbacks.push(verdict);
+    else analyses.push(link(verdict));
+  }
+  const [best] = fallbacks.sort((a, b) => b.analysis.confidence - a.analysis.confidence);
+  const fallback = best !== undefined && analyses.length === 0 ? link(best) : best?.analysis;
+  return {
+    candidate,
+    view,
+    analyses,
+    ...(fallback && { fallback }),
+    causedBy,
+    affects,
+    groupKeys,
+    latentCauses,
+    evidenceGaps: filterRelevantGaps(gaps, analyses, view),
+  };
+}
+
+/** Uncollected evidence counts as a gap only if the workload is unhealthy and no cause was found. */
+function filterRelevantGaps(
+  gaps: readonly EvidenceGap[],
+  analyses: readonly AnalysisResult[],
+  view: WorkloadView | undefined,
+): EvidenceGap[] {
+  const isUnhealthy = view !== undefined && (view.problems.length > 0 || view.shortfall !== undefined);
+  return gaps.filter(({ reason }) => !isUncollected(reason) || (isUnhealthy && analyses.every(isSymptom)));
+}
+
+/**
+ * Runs one analyzer. An exception becomes an `unknown` verdict, so that a failing analyzer neither aborts the diagnosis
+ * nor makes the object appear healthy.
+ */
+export function runAnalyzer(analyzer: Analyzer, cluster: ClusterState, candidate: KubeObject): Verdict {
+  try {
+    return analyzer.analyze(cluster, candidate);
+  } catch (error) {
+    const message = sanitizeLine(error instanceof Error ? error.message : String(error)).slice(0, 200);
+    return { is: 'unknown', source: `${analyzer.id} of ${formatObjectRef(candidate)}`, reason: `failed: ${message}` };
+  }
+}

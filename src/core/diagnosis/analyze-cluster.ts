@@ -1,0 +1,106 @@
+import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import type { AnalysisResult, EvidenceGap, StartingWorkload } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { customResourceAnalyzers } from '../causes/controllers/custom-resources.ts';
+import { analyzedKinds } from '../causes/registry.ts';
+import { compareStrings, createClusterState } from '../model/cluster-state/cluster-state.ts';
+import { indexCustomResources } from '../model/controllers/custom-resources.ts';
+import { toObjectKey, toTargetKey } from '../model/format.ts';
+import type { ClusterState } from '../model/types.ts';
+import { analyzeCandidate, type CandidateReport } from './analyze-candidate.ts';
+import { findCandidates } from './candidates.ts';
+import { rankFindings } from './rank/rank.ts';
+import { createScopeFilter, getScopeNamespace, type Scope } from './scope.ts';
+import { describeStarting } from './starting.ts';
+
+/** Keeps a stored diagnosis small while a whole cluster restarts. */
+const MAX_STARTING = 50;
+
+/** The ranked results and evidence gaps of a cluster analysis. */
+export interface ClusterAnalysis {
+  /** In rank order. */
+  analyses: AnalysisResult[];
+  /** For each result, the affected workloads that have no cause of their own. */
+  affected: ReadonlyMap<AnalysisResult, readonly Target[]>;
+  /** For each result, the objects that rely on its object, even if they appear healthy. */
+  dependents?: ReadonlyMap<AnalysisResult, readonly Target[]>;
+  /** The results that an object which could not be read might explain. */
+  incomplete?: ReadonlySet<AnalysisResult>;
+  evidenceGaps: EvidenceGap[];
+  /** Unavailable ones first. */
+  starting?: StartingWorkload[];
+}
+
+/** Analyzes every candidate, ranks the results, and keeps those whose object or affected objects are in scope. */
+export function analyzeCluster(record: ClusterStateRecord, scope: Scope): ClusterAnalysis {
+  const cluster = createClusterState(record);
+  const { candidates, evidenceGaps: gaps } = findCandidates(cluster, scope, analyzedKinds);
+  gaps.push(...listCustomResourceGaps(record));
+  const reports = candidates.map((candidate) => analyzeCandidate(cluster, candidate));
+  for (const report of analyzeCustomResources(cluster, scope, reports)) reports.push(report);
+  const ranked = rankFindings(cluster, reports);
+  const filter = createScopeFilter(cluster, scope, reports);
+  const analyses = ranked.analyses.filter(
+    (analysis) =>
+      filter.has(analysis.object) || (ranked.affected.get(analysis) ?? []).some((target) => filter.has(target)),
+  );
+  const candidateGaps = reports.filter((item) => filter.hasReport(item)).flatMap((item) => item.evidenceGaps);
+  const unexplained = ranked.unexplained
+    .filter((item) => filter.has(item.object))
+    .map(({ object: _, ...item }) => item);
+  const allGaps = [...gaps.filter((item) => filter.hasGap(item)), ...filter.missing, ...candidateGaps, ...unexplained];
+  const reported = new Set(
+    analyses.flatMap((item) => [item.object, ...(ranked.affected.get(item) ?? [])]).map(toTargetKey),
+  );
+  const starting = reports
+    .flatMap((report) => describeStarting(report, cluster.at) ?? [])
+    .filter(({ object }) => filter.has(object) && !reported.has(toTargetKey(object)))
+    .sort((a, b) => Number(b.unavailable) - Number(a.unavailable));
+  const incomplete = findIncomplete(cluster, reports, analyses);
+  return {
+    starting: starting.slice(0, MAX_STARTING),
+    analyses,
+    incomplete,
+    affected: ranked.affected,
+    dependents: ranked.dependents,
+    evidenceGaps: deduplicateGaps(allGaps),
+  };
+}
+
+function findIncomplete(
+  cluster: ClusterState,
+  reports: readonly CandidateReport[],
+  analyses: readonly AnalysisResult[],
+): Set<AnalysisResult> {
+  const toKey = ({ cause, object }: AnalysisResult) => `${cause.id} ${toTargetKey(object)}`;
+  const isUnreadable = ({ kind, namespace }: Target) =>
+    analyzedKinds.some((known) => known === kind && cluster.list(known, namespace).is === 'unknown');
+  const suspects = reports.flatMap(({ causedBy }) => [...causedBy]);
+  const keys = new Set(suspects.filter(([, targets]) => targets.some(isUnreadable)).map(([result]) => toKey(result)));
+  return new Set(analyses.filter((analysis) => keys.has(toKey(analysis))));
+}
+
+/** Skips resources that are already reported as workloads, whose findings include their conditions. */
+function analyzeCustomResources(
+  cluster: ClusterState,
+  scope: Scope,
+  reports: readonly CandidateReport[],
+): CandidateReport[] {
+  const failing = reports.filter(({ analyses, fallback }) => analyses.length > 0 || fallback !== undefined);
+  const reported = new Set(failing.map(({ candidate }) => toObjectKey(candidate)));
+  return [...indexCustomResources(cluster, getScopeNamespace(scope))]
+    .filter(([key]) => !reported.has(key))
+    .map(([, resource]) => analyzeCandidate(cluster, resource, customResourceAnalyzers));
+}
+
+function listCustomResourceGaps({ reads }: ClusterStateRecord): EvidenceGap[] {
+  const result = reads.find(({ query }) => query.verb === 'custom-resources')?.result;
+  if (result?.is === 'objects') return result.unreadable ?? [];
+  if (result?.is !== 'unknown' || result.reason.startsWith('not served')) return [];
+  return [{ source: 'custom resources', reason: result.reason }];
+}
+
+function deduplicateGaps(gaps: readonly EvidenceGap[]): EvidenceGap[] {
+  const byKey = new Map(gaps.map((gap) => [`${gap.source}\n${gap.reason}`, gap]));
+  return [...byKey.values()].sort((a, b) => compareStrings(a.source, b.source) || compareStrings(a.reason, b.reason));
+}

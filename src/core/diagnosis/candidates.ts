@@ -1,0 +1,79 @@
+import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { type Kind, type KubeObject, kinds } from '../../contracts/kubernetes/core.ts';
+import { parsePods, parseReplicaSets } from '../model/cluster-state/parse.ts';
+import { isUncollected } from '../model/cluster-state/uncollected.ts';
+import { listMissingServices } from '../model/dependencies/inferred-edges.ts';
+import type { ClusterState } from '../model/types.ts';
+import { listCustomWorkloads } from '../model/workloads/custom-workloads.ts';
+import { inferWorkloads } from '../model/workloads/inferred-workloads.ts';
+import { filterTopLevel, longRunningKinds, workloadKinds } from '../model/workloads/kinds.ts';
+import { normalizeWorkload } from '../model/workloads/normalize.ts';
+import { findOrphanedWorkloads } from '../model/workloads/orphaned-workloads.ts';
+import { workloadSelectsPod } from '../model/workloads/ownership.ts';
+import { getScopeNamespace, type Scope } from './scope.ts';
+
+/**
+ * Finds the objects to analyze: all top-level workloads plus the objects of `additionalKinds`.
+ *
+ * @returns The candidates, and a gap for each list or object that could not be read.
+ */
+export function findCandidates(
+  cluster: ClusterState,
+  scope: Scope,
+  additionalKinds: readonly Kind[],
+): { candidates: KubeObject[]; evidenceGaps: EvidenceGap[] } {
+  const namespace = getScopeNamespace(scope);
+  const candidates: KubeObject[] = [];
+  const gaps: EvidenceGap[] = [];
+  const pods = cluster.list('Pod', namespace);
+  if (pods.is === 'unknown') gaps.push({ source: pods.source, reason: pods.reason });
+  const parsed = pods.is === 'unknown' ? { valid: [], invalid: [] } : parsePods(pods.objects);
+  for (const kind of new Set<Kind>([...workloadKinds, ...additionalKinds])) {
+    const listed = cluster.list(kind, namespace);
+    if (listed.is === 'found') {
+      candidates.push(...filterTopLevel(listed.objects));
+    } else {
+      candidates.push(...inferWorkloads(cluster, kind, namespace));
+      if (isReportableGap(kind, listed.reason, namespace)) gaps.push({ source: listed.source, reason: listed.reason });
+    }
+  }
+  candidates.push(...listCustomWorkloads(cluster, namespace));
+  const replicaSets = cluster.list('ReplicaSet', namespace);
+  const unparsable = [
+    ...parsed.invalid,
+    ...(replicaSets.is === 'found' ? parseReplicaSets(replicaSets.objects).invalid : []),
+  ];
+  for (const { object, reason } of unparsable) {
+    const source = `${object.kind.toLowerCase()}/${object.metadata.namespace ?? ''}/${object.metadata.name}`;
+    gaps.push({ source, reason });
+  }
+  // A Service that is referenced but does not exist is also a candidate, because the fix is to create it.
+  if (additionalKinds.includes('Service')) candidates.push(...listMissingServices(cluster, namespace));
+  const reachable = excludeAdoptedPods(candidates);
+  return { candidates: [...reachable, ...findOrphanedWorkloads(cluster, namespace, reachable)], evidenceGaps: gaps };
+}
+
+/**
+ * Drops ownerless pods that match a workload's selector. A controller would adopt them, so the snapshot must have
+ * omitted the owner reference.
+ */
+function excludeAdoptedPods(candidates: readonly KubeObject[]): KubeObject[] {
+  const workloads = candidates
+    .filter((candidate) => longRunningKinds.some((kind) => kind === candidate.kind))
+    .flatMap((candidate) => {
+      const parsed = normalizeWorkload(candidate);
+      return 'value' in parsed ? [parsed.value] : [];
+    });
+  return candidates.filter(
+    (candidate) =>
+      candidate.kind !== 'Pod' ||
+      !workloads.some(
+        (workload) =>
+          workload.metadata.namespace === candidate.metadata.namespace && workloadSelectsPod(workload, candidate),
+      ),
+  );
+}
+
+/** Ignores cluster-scoped kinds in a namespaced diagnosis, because the user often lacks permission to list them. */
+const isReportableGap = (kind: Kind, reason: string, namespace: string | undefined): boolean =>
+  kind === 'Deployment' || (!isUncollected(reason) && (namespace === undefined || kinds[kind].namespaced));

@@ -1,0 +1,130 @@
+import * as z from 'zod';
+import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
+import { type EvidenceQuery, formatQuery, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { ObservedChange } from '../../../contracts/diagnosis/signals.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+
+/** Source: Kubernetes API, ManagedFieldsEntry v1 of meta/v1. */
+const ManagedFieldsEntry = z.looseObject({
+  manager: z.string().optional(),
+  time: z.string().optional(),
+  subresource: z.string().optional(),
+  fieldsV1: z.record(z.string(), z.unknown()).optional(),
+});
+type Fields = Record<string, unknown>;
+
+/** Older changes are unlikely to have caused the incident. */
+const RECENT_SECONDS = 24 * 3600;
+/** Writes this soon after creation count as part of the creation. */
+const CREATION_WINDOW_SECONDS = 5;
+/** A manager that owns more fields probably applied the whole object, so its fields do not show what changed. */
+const MAX_FIELDS = 12;
+const MAX_DEPTH = 16;
+
+/** Kinds that controllers update continuously. */
+const CONTROLLER_MANAGED_KINDS = new Set([
+  ...[
+    'Pod',
+    'ReplicaSet',
+    'ControllerRevision',
+    'Event',
+    'EndpointSlice',
+    'Lease',
+    'Node',
+    'PodMetrics',
+    'NodeMetrics',
+  ],
+  ...['Job', 'PersistentVolume'],
+]);
+const CONFIGURATION_FIELDS = new Set([
+  'spec',
+  'data',
+  'binaryData',
+  'stringData',
+  'rules',
+  'webhooks',
+  'subjects',
+  'roleRef',
+  'value',
+]);
+
+/**
+ * Extracts the past day's changes from an object's `managedFields`: one per field manager, at the time of its last
+ * write.
+ */
+export function extractChanges(object: KubeObject, now: Instant): ObservedChange[] {
+  const { managedFields, namespace, name, creationTimestamp } = object.metadata;
+  if (!Array.isArray(managedFields) || CONTROLLER_MANAGED_KINDS.has(object.kind)) return [];
+  const createdAt = parseInstant(creationTimestamp);
+  return managedFields.flatMap((entry): ObservedChange[] => {
+    const parsed = ManagedFieldsEntry.safeParse(entry);
+    const at = parseInstant(parsed.data?.time);
+    if (!parsed.success || at === undefined || parsed.data.subresource === 'status') return [];
+    if (secondsBetween(at, now) > RECENT_SECONDS) return [];
+    const fields = listFieldPaths(parsed.data.fieldsV1 ?? {}).filter((path) =>
+      CONFIGURATION_FIELDS.has(path.split(/[.[]/)[0] ?? ''),
+    );
+    if (fields.length === 0) return [];
+    const isNew = createdAt !== undefined && secondsBetween(createdAt, at) <= CREATION_WINDOW_SECONDS;
+    const by = parsed.data.manager?.slice(0, 128);
+    return [
+      {
+        at,
+        ...(by !== undefined && { by }),
+        object: { kind: object.kind, name, ...(namespace !== undefined && { namespace }) },
+        message: isNew ? 'created' : 'changed',
+        ...(!isNew && fields.length <= MAX_FIELDS && { fields }),
+      },
+    ];
+  });
+}
+
+/** Lists leaf paths. For example, `f:containers` > `k:{"name":"app"}` > `f:image` becomes `containers[app].image`. */
+function listFieldPaths(fields: Fields, prefix = '', depth = 0): string[] {
+  if (depth > MAX_DEPTH) return [];
+  const paths: string[] = [];
+  for (const [key, inner] of Object.entries(fields)) {
+    const segment = toPathSegment(key);
+    if (segment === undefined) continue;
+    const path = segment.startsWith('[') || prefix === '' ? `${prefix}${segment}` : `${prefix}.${segment}`;
+    const childPaths =
+      typeof inner === 'object' && inner !== null ? listFieldPaths(inner as Fields, path, depth + 1) : [];
+    paths.push(...(childPaths.length > 0 ? childPaths : [path]));
+    if (paths.length > MAX_FIELDS) return paths.slice(0, MAX_FIELDS + 1);
+  }
+  return paths;
+}
+
+function toPathSegment(key: string): string | undefined {
+  const value = key.slice(2, 202);
+  if (key.startsWith('f:')) return value;
+  const match = /^k:\{"[\w-]{1,60}":("?)([^"{}]{1,200})\1[,}]/.exec(key.slice(0, 400));
+  return match === null ? undefined : `[${match[2]}]`;
+}
+
+/** A platform-wide release can produce far more changes than are useful. */
+const MAX_CHANGES = 500;
+
+/** Merges changes extracted from objects with those from a signal source, keeping the newest. */
+export function mergeChanges(
+  reads: readonly RecordedQuery[],
+  extracted: readonly ObservedChange[],
+  namespace: string | undefined,
+): RecordedQuery[] {
+  if (extracted.length === 0) return [...reads];
+  const query: EvidenceQuery = { verb: 'signals', of: 'changes', ...(namespace !== undefined && { namespace }) };
+  const existing = reads.find((read) => formatQuery(read.query) === formatQuery(query));
+  const previous = existing?.result;
+  const reported = previous?.is === 'changes' ? previous.items : [];
+  const incomplete =
+    previous?.is === 'changes' ? previous.incomplete : previous?.is === 'unknown' ? previous.reason : undefined;
+  const items = [...reported, ...extracted]
+    .map((change) => ({ change, key: `${change.at} ${JSON.stringify(change)}` }))
+    .sort((a, b) => (a.key < b.key ? 1 : a.key > b.key ? -1 : 0))
+    .map(({ change }) => change)
+    .slice(0, MAX_CHANGES);
+  return [
+    ...reads.filter((read) => read !== existing),
+    { query, result: { is: 'changes', items, ...(incomplete !== undefined && { incomplete }) } },
+  ];
+}

@@ -1,0 +1,127 @@
+import {
+  type ClusterStateRecord,
+  type EvidenceQuery,
+  formatQuery,
+  type RecordedQuery,
+} from '../../../contracts/diagnosis/cluster-state.ts';
+import { type ObservedChange, SignalType } from '../../../contracts/diagnosis/signals.ts';
+import { type Kind, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
+import { analyzers } from '../../causes/registry.ts';
+import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
+import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import type { LogQuery } from '../../model/types.ts';
+import { verificationKinds, workloadKinds } from '../../model/workloads/kinds.ts';
+import type { Cluster } from '../../ports.ts';
+import { getScopeNamespace, type Scope } from '../scope.ts';
+import { mergeChanges } from './changes.ts';
+import { planFollowUpQueries } from './follow-up-queries.ts';
+import { createLogQueryResolver, type QueryContext, runQueries } from './run-queries.ts';
+
+export type { Scope } from '../scope.ts';
+
+/** These lists take the longest, so they are started first. */
+const LARGEST_KINDS: readonly Kind[] = ['Event', 'Pod'];
+const largestFirst = (query: EvidenceQuery): number =>
+  query.verb === 'list' && LARGEST_KINDS.includes(query.kind) ? 0 : 1;
+
+type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & {
+  cluster: QueryContext['cluster'] & Pick<Cluster, 'toClusterTime'>;
+  source: string;
+  scope: Scope;
+  /** Corrects for local clock skew. For read-only use: remediation compares evidence with its own local timestamps. */
+  useClusterClock?: true;
+  /** Leaves out the change history of the signal source, which is slow to read and rate-limited on AWS. */
+  skipChangeHistory?: true;
+};
+
+/**
+ * Collects the evidence for all analyzers: lists and signals first, then follow-up queries up to the configured limits.
+ *
+ * @returns A sanitized record with `reads` in request order. Failed reads are recorded as `unknown`.
+ */
+export async function collectClusterState(options: CollectOptions): Promise<ClusterStateRecord> {
+  const { source, scope, settings } = options;
+  const namespace = getScopeNamespace(scope);
+  // Sorted so that the record does not depend on the order of the analyzer registry.
+  const kinds = [
+    ...new Set<Kind>([
+      ...workloadKinds,
+      ...verificationKinds,
+      ...analyzers.flatMap((analyzer) => [...analyzer.kinds, ...analyzer.requiredKinds]),
+    ]),
+  ].sort();
+  const queries = [
+    ...kinds.map(
+      (kind): EvidenceQuery => ({
+        verb: 'list',
+        kind,
+        ...(namespace !== undefined && kindInfo[kind].namespaced && { namespace }),
+      }),
+    ),
+    ...getSignalQueries(options, namespace),
+  ];
+  if (options.cluster.listCustomResources)
+    queries.push({ verb: 'custom-resources', ...(namespace !== undefined && { namespace }) });
+  const changes: ObservedChange[] = [];
+  const redactor = createEvidenceRedactor(await options.cluster.getRedactionKey?.());
+  const results = await runQueries({ ...options, redactor, onChange: (change) => changes.push(change) }, queries, {
+    priority: largestFirst,
+  });
+  const reads = mergeChanges([...results, ...getUnlistedNamespaceGaps(options, kinds)], changes, namespace);
+  const at = (options.useClusterClock ? options.cluster.toClusterTime?.(options.at) : undefined) ?? options.at;
+  const record = (): ClusterStateRecord => ({ schema: 'mendgate.cluster-state/1', source, at, reads: [...reads] });
+  const completed = new Set(queries.map(formatQuery));
+  // A snapshot stores current and previous logs in separate files, which may differ.
+  const resolveEquivalent = options.cluster.hasLocalLogs
+    ? (query: EvidenceQuery) => query
+    : createLogQueryResolver(reads);
+  let budget = settings.maxFollowUpQueries;
+  for (let round = 0; round < settings.maxRounds && budget > 0; round += 1) {
+    const next = planFollowUpQueries(createClusterState(record()), scope, options.cluster.hasLocalLogs)
+      .filter((query) => !completed.has(formatQuery(query)))
+      .slice(0, budget);
+    if (next.length === 0) break;
+    for (const query of next) completed.add(formatQuery(query));
+    budget -= next.length;
+    reads.push(...(await runQueries({ ...options, redactor, at }, next, { resolveEquivalent })));
+  }
+  return record();
+}
+
+/**
+ * Records the namespaces missing from a snapshot's cluster-wide lists, which would otherwise appear empty. A namespaced
+ * query already fails.
+ */
+function getUnlistedNamespaceGaps({ cluster, scope }: CollectOptions, kinds: readonly Kind[]): RecordedQuery[] {
+  if (getScopeNamespace(scope) !== undefined) return [];
+  return (cluster.missingLists ?? [])
+    .filter(({ kind }) => kinds.includes(kind))
+    .map(({ kind, namespace, reason }) => ({
+      query: { verb: 'list', kind, namespace },
+      result: { is: 'unknown', reason },
+    }));
+}
+
+/** Returns no queries if the cluster has no signal source. */
+function getSignalQueries(
+  { cluster, skipChangeHistory }: CollectOptions,
+  namespace: string | undefined,
+): EvidenceQuery[] {
+  if (cluster.signals === undefined) return [];
+  return SignalType.options
+    .filter((of) => of !== 'changes' || !skipChangeHistory)
+    .map((of) => ({ verb: 'signals', of, ...(namespace !== undefined && { namespace }) }));
+}
+
+/**
+ * Lists the logs that a diagnosis of this cluster reads. A snapshot must include them to produce the same result as the
+ * live cluster.
+ */
+export async function listRequiredLogs(options: Parameters<typeof collectClusterState>[0]): Promise<LogQuery[]> {
+  const { reads } = await collectClusterState(options);
+  return reads.flatMap(({ query }) => {
+    if (query.verb !== 'logs') return [];
+    const { namespace, pod, container, previous } = query;
+    return [{ namespace, pod, container, previous }];
+  });
+}

@@ -1,0 +1,143 @@
+import { type EvidenceQuery, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { analyzedKinds, getAnalyzersForKind } from '../../causes/registry.ts';
+import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
+import { sampleDataStoreClients } from '../../model/dependencies/data-stores.ts';
+import { getDependencyEdges } from '../../model/dependencies/edges.ts';
+import { extractLogSignals } from '../../model/logs/extract.ts';
+import { buildLogQueries } from '../../model/pods/pod-state.ts';
+import type { Analyzer, ClusterState } from '../../model/types.ts';
+import { isWorkloadKind } from '../../model/workloads/kinds.ts';
+import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { findCandidates } from '../candidates.ts';
+import type { Scope } from '../scope.ts';
+
+/** The number of unhealthy pods per workload whose logs are read. Replicas usually fail in the same way. */
+const MAX_UNHEALTHY_PODS = 3;
+/**
+ * Requests can fail while every pod is ready, so logs of healthy workloads are read too. Up to this many logs are all
+ * read; larger clusters are sampled.
+ */
+const FULL_SCAN_LOG_LIMIT = 150;
+const HEALTHY_LOG_SAMPLE_SIZE = 40;
+
+/**
+ * Plans the next collection round: analyzer queries first, then logs of unhealthy workloads, then logs of healthy ones.
+ *
+ * @param hasLocalLogs - Set if logs are cheap to read, as in a snapshot. Disables sampling.
+ * @returns Unique queries in a deterministic order.
+ */
+export function planFollowUpQueries(cluster: ClusterState, scope: Scope, hasLocalLogs?: true): EvidenceQuery[] {
+  const { candidates } = findCandidates(cluster, scope, analyzedKinds);
+  const queries = new Map<string, EvidenceQuery>();
+  const add = (batch: readonly EvidenceQuery[]) => {
+    for (const query of batch) if (!queries.has(formatQuery(query))) queries.set(formatQuery(query), query);
+  };
+  const prioritized = candidates.filter((object) => object.metadata.name === scope.object?.name);
+  for (const candidate of [...prioritized, ...candidates]) {
+    for (const analyzer of getAnalyzersForKind(candidate.kind)) add(getAnalyzerQueries(analyzer, cluster, candidate));
+  }
+  for (const candidate of candidates) add(getUnhealthyPodLogQueries(cluster, candidate));
+  for (const candidate of candidates) add(getPlanningQueries(cluster, candidate));
+  const workloads = candidates.filter((object) => isWorkloadKind(object.kind));
+  const unhealthy = workloads.filter((object) => isUnhealthy(cluster, object));
+  const healthy = workloads.filter((object) => !isUnhealthy(cluster, object));
+  const samplePods = selectSamplePods(cluster, workloads);
+  for (const candidate of unhealthy) add(getCurrentLogQueries(samplePods.get(candidate)));
+  if (hasLocalLogs) for (const candidate of healthy) add(getCurrentLogQueries(samplePods.get(candidate)));
+  else if (scope.object === undefined) {
+    const suspected = healthy.filter((object) => {
+      const view = findView(cluster, object);
+      return view !== undefined && hasClientImpact(cluster, object, view);
+    });
+    const prioritized = new Set([
+      ...suspected,
+      ...sampleDataStoreClients(cluster, healthy),
+      ...sortByDependencyCount(cluster, healthy),
+    ]);
+    const logs = [...prioritized].flatMap((object) => getCurrentLogQueries(samplePods.get(object)));
+    add(logs.length <= FULL_SCAN_LOG_LIMIT ? logs : logs.slice(0, HEALTHY_LOG_SAMPLE_SIZE));
+  }
+  for (const [candidate, samplePod] of samplePods)
+    add(getCurrentLogQueries(findConfirmationPod(cluster, candidate, samplePod)));
+  return [...queries.values()];
+}
+
+/** If the sampled log ends with an error, picks a second pod to confirm it. A single error is inconclusive. */
+function findConfirmationPod(cluster: ClusterState, candidate: KubeObject, samplePod: Pod): Pod | undefined {
+  const endsWithError = buildLogQueries(samplePod, true).some((query) => {
+    const log = cluster.hasLogQuery(samplePod.metadata) ? cluster.logs(query) : undefined;
+    return (
+      log?.is === 'found' && extractLogSignals(log.text, cluster.at).some(({ finalLevel }) => finalLevel === 'error')
+    );
+  });
+  const view = endsWithError ? findView(cluster, candidate) : undefined;
+  return view && listHealthyPods(view).find((pod) => pod !== samplePod);
+}
+
+/** Workloads with more dependencies are more likely to log a failure elsewhere in the cluster. */
+const sortByDependencyCount = (cluster: ClusterState, workloads: readonly KubeObject[]): KubeObject[] =>
+  workloads
+    .map((workload) => ({ workload, dependencyCount: getDependencyEdges(cluster, workload).length }))
+    .sort((a, b) => b.dependencyCount - a.dependencyCount)
+    .map(({ workload }) => workload);
+
+/** Ignores exceptions. An analyzer that throws here also throws during analysis, where it is reported. */
+function getAnalyzerQueries(analyzer: Analyzer, cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {
+  try {
+    return analyzer.followUpQueries?.(cluster, candidate) ?? [];
+  } catch {
+    return [];
+  }
+}
+
+/** Evidence that only a fix needs: the Rollout to patch, and the logs of init containers that may have run a migration. */
+function getPlanningQueries(cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {
+  const { kind, metadata } = candidate;
+  const rollouts: EvidenceQuery[] = kind === 'Rollout' ? [{ verb: 'list', kind, namespace: metadata.namespace }] : [];
+  const pod = findView(cluster, candidate)?.problems[0]?.pod;
+  if (pod?.spec.initContainers === undefined) return rollouts;
+  const names = pod.spec.initContainers.map(({ name }) => name);
+  const logs = buildLogQueries(pod, true).filter(({ container }) => names.includes(container));
+  return [...rollouts, ...logs.map((query): EvidenceQuery => ({ verb: 'logs', ...query }))];
+}
+
+function getUnhealthyPodLogQueries(cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {
+  return (findView(cluster, candidate)?.problems ?? [])
+    .slice(0, MAX_UNHEALTHY_PODS)
+    .flatMap(({ pod }) => buildLogQueries(pod))
+    .map((query) => ({ verb: 'logs', ...query }));
+}
+
+/**
+ * Selects one healthy pod per workload, spread across nodes so that node-specific failures are detected. Depends only
+ * on lists, so every round selects the same pods.
+ */
+function selectSamplePods(cluster: ClusterState, workloads: readonly KubeObject[]): ReadonlyMap<KubeObject, Pod> {
+  const samplesPerNode = new Map<string, number>();
+  const countSamples = ({ spec }: Pod): number => samplesPerNode.get(spec.nodeName ?? '') ?? 0;
+  const samplePods = new Map<KubeObject, Pod>();
+  for (const workload of workloads) {
+    const view = findView(cluster, workload);
+    const [first, ...rest] = view === undefined ? [] : listHealthyPods(view);
+    if (first === undefined) continue;
+    const pod = rest.reduce((best, other) => (countSamples(other) < countSamples(best) ? other : best), first);
+    samplePods.set(workload, pod);
+    samplesPerNode.set(pod.spec.nodeName ?? '', countSamples(pod) + 1);
+  }
+  return samplePods;
+}
+
+/** A healthy pod's log is a baseline: errors that it also contains do not explain the unhealthy pods. */
+const getCurrentLogQueries = (pod: Pod | undefined): EvidenceQuery[] =>
+  pod === undefined
+    ? []
+    : buildLogQueries(pod, true).flatMap((query) => (query.previous ? [] : [{ verb: 'logs', ...query }]));
+
+const isUnhealthy = (cluster: ClusterState, candidate: KubeObject): boolean =>
+  (findView(cluster, candidate)?.problems.length ?? 0) > 0;
+
+function findView(cluster: ClusterState, candidate: KubeObject): WorkloadView | undefined {
+  const result = isWorkloadKind(candidate.kind) ? getWorkloadView(cluster, candidate) : undefined;
+  return result?.is === 'found' ? result.view : undefined;
+}

@@ -1,0 +1,19 @@
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { ObjectStore } from '../../ports.ts';
+
+/**
+ * Loads a collected cluster state from the object store by its hash.
+ *
+ * @throws MendgateError `NotFound` if the object does not exist.
+ */
+export async function loadClusterState(objects: Pick<ObjectStore, 'get'>, sha256: string): Promise<ClusterStateRecord> {
+  const bytes = await objects.get(sha256);
+  if (bytes === undefined)
+    throw new MendgateError(
+      'NotFound',
+      `evidence ${sha256} was not found in the object store`,
+      'Run the investigation again to collect new evidence.',
+    );
+  return ClusterStateRecord.parse(JSON.parse(new TextDecoder().decode(bytes)));
+}

@@ -1,0 +1,191 @@
+import pMap from 'p-map';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { DiagnosisSettings } from '../../../contracts/config/settings.ts';
+import {
+  type EvidenceQuery,
+  formatQuery,
+  type QueryResult,
+  type RecordedQuery,
+} from '../../../contracts/diagnosis/cluster-state.ts';
+import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { ObservedChange } from '../../../contracts/diagnosis/signals.ts';
+import { highVolumeKinds, type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
+import { redactText } from '../../common/redaction.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { listContainers } from '../../model/pods/pod-state.ts';
+import type { Cluster, EvidenceRedactor } from '../../ports.ts';
+import { extractChanges } from './changes.ts';
+import { correctPodTimes } from './pod-times.ts';
+import { sanitizeLog, sanitizeObject, sanitizeSignals } from './sanitize.ts';
+
+/** Converts an error to an evidence gap reason: a stable prefix, followed by the redacted message where useful. */
+export function toGapReason(error: unknown): string {
+  const message = redactText(error instanceof Error ? error.message : String(error)).slice(0, 200);
+  // Snapshots and the demo cluster use these messages for data they do not have.
+  const uncollected = /\bnot (in the snapshot|simulated)\b/.exec(message);
+  if (uncollected !== null) return uncollected[0];
+  if (!(error instanceof MendgateError)) return `failed: ${message}`;
+  // The API server does not serve this kind, which is normal for optional API groups.
+  if (error.extra.status === 404) return `not served: ${message}`;
+  switch (error.code) {
+    case 'Forbidden':
+      return 'forbidden';
+    case 'Unauthorized':
+      return 'unauthorized';
+    case 'NotFound':
+    case 'Unsupported':
+      return `not served: ${message}`;
+    default:
+      return `${error.code.toLowerCase()}: ${message}`;
+  }
+}
+
+const CONCURRENCY = 8;
+const SIGNAL_BUDGET = { calls: 60, bytes: 32_000_000, seconds: 15 };
+
+/** The cluster, time and settings used to run queries. */
+export interface QueryContext {
+  cluster: Pick<
+    Cluster,
+    'list' | 'listCustomResources' | 'get' | 'logs' | 'signals' | 'hasLocalLogs' | 'missingLists' | 'getRedactionKey'
+  >;
+  /** Shared by related queries, so that a password in a pod's environment is also recognized in its log. */
+  redactor: EvidenceRedactor;
+  at: Instant;
+  settings: DiagnosisSettings;
+  /** Called for each recent change found in the managed fields of listed objects. */
+  onChange?: (change: ObservedChange) => void;
+}
+
+interface RunQueriesOptions {
+  priority?: (query: EvidenceQuery) => number;
+  /** Maps a query to one with the same result, so that both share a request. */
+  resolveEquivalent?: (query: EvidenceQuery) => EvidenceQuery;
+}
+
+/**
+ * Runs queries with limited concurrency to avoid overloading a degraded API server.
+ *
+ * @returns Sanitized results in query order. A failed query yields `unknown` instead of throwing.
+ */
+export async function runQueries(
+  context: QueryContext,
+  queries: readonly EvidenceQuery[],
+  { priority = () => 0, resolveEquivalent = (query) => query }: RunQueriesOptions,
+): Promise<RecordedQuery[]> {
+  const results = new Array<QueryResult>(queries.length);
+  const queue = [...queries.entries()].sort(([, a], [, b]) => priority(a) - priority(b));
+  const cached = new Map<string, Promise<QueryResult>>();
+  await pMap(
+    queue,
+    async ([index, query]) => {
+      const source = resolveEquivalent(query);
+      const pending = cached.get(formatQuery(source)) ?? runQuery(context, source);
+      cached.set(formatQuery(source), pending);
+      results[index] = await pending;
+    },
+    { concurrency: CONCURRENCY },
+  );
+  return queries.flatMap((query, index) => {
+    const result = results[index];
+    return result === undefined ? [] : [{ query, result: context.redactor.repeats(result) }];
+  });
+}
+
+/**
+ * Runs a query outside of a collection. It first reads the pods and ConfigMaps that are in scope, so that their secrets
+ * are recognized where the result repeats them.
+ */
+export async function runSingleQuery(
+  options: Omit<QueryContext, 'redactor'>,
+  query: EvidenceQuery,
+): Promise<QueryResult> {
+  const context = { ...options, redactor: createEvidenceRedactor(await options.cluster.getRedactionKey?.()) };
+  const { namespace } = query;
+  if (namespace !== undefined)
+    for (const kind of ['Pod', 'ConfigMap'] as const) await runQuery(context, { verb: 'list', kind, namespace });
+  return context.redactor.repeats(await runQuery(context, query));
+}
+
+async function runQuery(
+  { cluster, settings, at, onChange, redactor }: QueryContext,
+  query: EvidenceQuery,
+): Promise<QueryResult> {
+  const sanitize = (object: KubeObject) =>
+    sanitizeObject(correctPodTimes(object, at), settings.ignoredAnnotations, redactor);
+  try {
+    switch (query.verb) {
+      case 'list': {
+        const objects = await cluster.list(query.kind, query.namespace, {
+          omitManagedFields: highVolumeKinds.has(query.kind),
+        });
+        // Extract changes before sanitizing removes `managedFields`.
+        if (onChange !== undefined) for (const object of objects) extractChanges(object, at).forEach(onChange);
+        return { is: 'objects', objects: objects.map(sanitize) };
+      }
+      case 'custom-resources': {
+        const unreadable: EvidenceGap[] = [];
+        const objects = await cluster.listCustomResources?.(query.namespace, (source, error) => {
+          unreadable.push({ source, reason: toGapReason(error) });
+        });
+        return { is: 'objects', objects: (objects ?? []).map(sanitize), ...(unreadable.length > 0 && { unreadable }) };
+      }
+      case 'get': {
+        const object = await cluster.get({ kind: query.kind, namespace: query.namespace, name: query.name });
+        return object === undefined ? { is: 'absent' } : { is: 'object', object: sanitize(object) };
+      }
+      case 'logs': {
+        const { namespace, pod, container, previous } = query;
+        const text = await cluster.logs({ namespace, pod, container, previous, lines: settings.logLines });
+        return text === undefined
+          ? { is: 'absent' }
+          : { is: 'text', text: sanitizeLog(text, settings.logLines, redactor) };
+      }
+      case 'signals': {
+        const { of, namespace } = query;
+        const budget = settings.signals ?? SIGNAL_BUDGET;
+        let incomplete: string | undefined;
+        const onIncomplete = (error: Error) => {
+          incomplete = toGapReason(error);
+        };
+        const items = await cluster.signals?.read(of, {
+          ...(namespace !== undefined && { namespace }),
+          at,
+          budget,
+          onIncomplete,
+        });
+        if (items === undefined) return { is: 'absent' };
+        const result = sanitizeSignals(of, items, redactor);
+        return result.is === 'changes' && incomplete !== undefined ? { ...result, incomplete } : result;
+      }
+    }
+  } catch (error) {
+    // The object may have been deleted since it was listed. That is not an evidence gap.
+    if (query.verb !== 'list' && error instanceof MendgateError && error.code === 'NotFound') return { is: 'absent' };
+    return { is: 'unknown', reason: toGapReason(error) };
+  }
+}
+
+/**
+ * Creates a function that maps a waiting container's current log query to its previous log query. The kubelet returns
+ * the last terminated instance's log for both, so one request is enough.
+ *
+ * @see `validateContainerLogStatus` in kubernetes/pkg/kubelet.
+ */
+export function createLogQueryResolver(reads: readonly RecordedQuery[]): (query: EvidenceQuery) => EvidenceQuery {
+  const waiting = new Set<string>();
+  const toKey = (...names: readonly string[]): string => names.join('/');
+  for (const { query, result } of reads) {
+    if (query.verb !== 'list' || query.kind !== 'Pod' || result.is !== 'objects') continue;
+    for (const pod of parsePods(result.objects).valid)
+      for (const { spec, status } of listContainers(pod))
+        if (status.state?.waiting && status.lastState?.terminated)
+          waiting.add(toKey(pod.metadata.namespace ?? '', pod.metadata.name, spec.name));
+  }
+  return (query) =>
+    query.verb === 'logs' && !query.previous && waiting.has(toKey(query.namespace, query.pod, query.container))
+      ? { ...query, previous: true }
+      : query;
+}

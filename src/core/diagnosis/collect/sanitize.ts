@@ -1,0 +1,54 @@
+import { type ChildMapper, mapChildren, omitField } from '../../../contracts/common/json.ts';
+import type { QueryResult } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { SignalItem, SignalType } from '../../../contracts/diagnosis/signals.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
+import type { EvidenceRedactor } from '../../ports.ts';
+
+const MAX_LINE_LENGTH = 2000;
+/** Limits storage per log. The end is kept because it is the most relevant part. */
+const MAX_LOG_LENGTH = 65_536;
+/** ConfigMaps can contain whole dashboards or certificate bundles. Settings are usually short or near the start. */
+const MAX_CONFIG_VALUE_LENGTH = 32_768;
+
+/** Returns the last lines of a log with ANSI colors and control characters removed and credentials redacted. */
+export function sanitizeLog(text: string, maxLines: number, redactor = createEvidenceRedactor()): string {
+  const cut = (log: string, factor: number): string =>
+    log
+      .split('\n')
+      .slice(-factor * maxLines - (log.endsWith('\n') ? 1 : 0))
+      .map((line) => line.slice(0, factor * MAX_LINE_LENGTH))
+      .join('\n')
+      .slice(-factor * MAX_LOG_LENGTH);
+  // More is redacted than kept, because a cut could separate a secret from what identifies it.
+  return cut(redactor.text(cut(text, 2)), 1);
+}
+
+/** Prepares an object for storage by removing managed fields and ignored annotations and redacting secrets. */
+export function sanitizeObject(
+  object: KubeObject,
+  ignoredAnnotations: readonly string[],
+  redactor = createEvidenceRedactor(),
+): KubeObject {
+  const trim: ChildMapper = (value, key) => {
+    if (key === 'managedFields') return omitField;
+    if (key === 'annotations')
+      return mapChildren(value, (text, name) =>
+        ignoredAnnotations.some((prefix) => name.startsWith(prefix)) ? omitField : text,
+      );
+    if (key === 'data')
+      return mapChildren(value, (text) => (typeof text === 'string' ? text.slice(0, MAX_CONFIG_VALUE_LENGTH) : text));
+    return key === 'status' || key === 'containers' ? value : mapChildren(value, trim);
+  };
+  return redactor.json(mapChildren(object, trim) as KubeObject);
+}
+
+/** Redacts signals for storage. The messages of checks and changes can quote application output. */
+export function sanitizeSignals<S extends SignalType>(
+  type: S,
+  items: readonly SignalItem<S>[],
+  redactor: EvidenceRedactor,
+): QueryResult {
+  // The items match the signal type, so the cast is safe. Metrics are numerous and contain no free text.
+  return { is: type, items: type === 'metrics' ? items : redactor.json(items) } as unknown as QueryResult;
+}

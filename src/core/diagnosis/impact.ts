@@ -1,0 +1,147 @@
+import { chunk } from 'simple-statistics';
+import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import type { DependencyGraph, MetricChart } from '../../contracts/diagnosis/impact.ts';
+import { parseQuantity, quantityToNumber } from '../../contracts/kubernetes/quantity.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { listCallersOfMissingService, listConfigMapCallers, toCallerTargets } from '../model/dependencies/edges.ts';
+import { findServiceCallers } from '../model/dependencies/inferred-edges.ts';
+import { toTarget } from '../model/finding.ts';
+import { toTargetKey } from '../model/format.ts';
+import { detectMetricChange, formatMetricChange } from '../model/metrics/changes.ts';
+import { metricDefinitions } from '../model/metrics/definitions.ts';
+import { getNodeMetrics, getPvcMetrics, getWorkloadMetrics } from '../model/metrics/lookup.ts';
+import type { Metric } from '../model/metrics/metric.ts';
+import { getServicesByName } from '../model/network/resolve.ts';
+import { listRoutesToService } from '../model/network/routes.ts';
+import { listWorkloadSummaries, matchesServiceSelector } from '../model/network/services.ts';
+import type { ClusterState } from '../model/types.ts';
+import { getWorkloadView } from '../model/workloads/workload-view.ts';
+
+const MAX_NODES = 20;
+const MAX_SERIES = 4;
+const MAX_SAMPLES = 60;
+
+/** Builds the dependency graph and the metric chart of a finding. Each is omitted if it would be empty. */
+export function describeImpact(
+  cluster: ClusterState,
+  analysis: AnalysisResult,
+  affected: readonly Target[],
+): { graph?: DependencyGraph; chart?: MetricChart } {
+  const graph = buildGraph(cluster, toTarget({ namespace: undefined, ...analysis.object }), affected);
+  const chart = buildChart(cluster, analysis);
+  return { ...(graph.edges.length > 0 && { graph }), ...(chart && { chart }) };
+}
+
+/** Walks from the cause to its callers, and further only through affected workloads. */
+function buildGraph(cluster: ClusterState, cause: Target, affected: readonly Target[]): DependencyGraph {
+  const affectedKeys = new Set(affected.map(toTargetKey));
+  const nodes: DependencyGraph['nodes'] = [{ object: cause, role: 'cause' }];
+  const edges: DependencyGraph['edges'] = [];
+  const seen = new Set([toTargetKey(cause)]);
+  const add = (from: number, object: Target): void => {
+    const key = toTargetKey(object);
+    if (!seen.has(key) && nodes.length < MAX_NODES) {
+      edges.push({ from, to: nodes.length });
+      nodes.push({ object, role: affectedKeys.has(key) ? 'affected' : 'dependent' });
+    }
+    seen.add(key);
+  };
+  for (const [index, { object, role }] of nodes.entries()) {
+    if (role === 'dependent' && object.kind !== 'Service') continue;
+    for (const dependent of listDependents(cluster, object)) add(index, dependent);
+  }
+  for (const object of affected) add(0, object);
+  return { nodes, edges, omitted: seen.size - nodes.length };
+}
+
+const findWorkload = (cluster: ClusterState, { kind, namespace, name }: Target) =>
+  listWorkloadSummaries(cluster, namespace).find(({ object }) => object.kind === kind && object.metadata.name === name);
+
+function listDependents(cluster: ClusterState, target: Target): Target[] {
+  const { kind, namespace, name } = target;
+  if (kind === 'ConfigMap') {
+    const result = cluster.get({ kind, namespace, name });
+    return result.is === 'found' ? toCallerTargets(listConfigMapCallers(cluster, result.object)) : [];
+  }
+  const services = getServicesByName(cluster, namespace);
+  if (kind === 'Service') {
+    const service = services?.get(name);
+    if (service === undefined) return toCallerTargets(listCallersOfMissingService(cluster, namespace, name));
+    return [
+      ...toCallerTargets(findServiceCallers(cluster, service)),
+      ...listRoutesToService(cluster, service).map(toTarget),
+    ];
+  }
+  const workload = findWorkload(cluster, target);
+  return [...(services?.values() ?? [])]
+    .filter((service) => workload && matchesServiceSelector(service, workload))
+    .map(toTarget);
+}
+
+function listMetrics(cluster: ClusterState, target: Target): readonly Metric[] {
+  if (target.kind === 'Node') return getNodeMetrics(cluster, target.name);
+  if (target.kind === 'PersistentVolumeClaim') return getPvcMetrics(cluster, target.namespace, target.name);
+  const workload = findWorkload(cluster, target);
+  const result = workload && getWorkloadView(cluster, workload.object);
+  return result?.is === 'found' ? getWorkloadMetrics(cluster, result.view) : [];
+}
+
+/** Selects the metric that the evidence quotes first, or else one for the resource that the cause is about. */
+function selectMetric(metrics: readonly Metric[], { evidence, cause, object }: AnalysisResult): Metric | undefined {
+  const changes = metrics.flatMap((metric) => detectMetricChange(metric) ?? []);
+  const [quoted] = evidence.flatMap(({ message }) =>
+    changes.filter((change) => message.includes(formatMetricChange(change))),
+  );
+  const resource = object.kind === 'PersistentVolumeClaim' ? 'volume' : /memory|cpu|connections/.exec(cause.id)?.[0];
+  return quoted?.metric ?? metrics.find(({ name }) => resource !== undefined && name.startsWith(resource));
+}
+
+/** Keyed by the last word of a metric's name. */
+const units: Readonly<Record<string, string>> = {
+  bytes: 'MiB',
+  percent: '%',
+  milliseconds: 'ms',
+  seconds: 's',
+  second: 'per second',
+  cores: 'cores',
+};
+
+function buildChart(cluster: ClusterState, analysis: AnalysisResult): MetricChart | undefined {
+  const { container } = analysis.object;
+  const metrics = listMetrics(cluster, analysis.object).filter(
+    ({ samples, labels }) =>
+      samples.length > 1 && (container === undefined || (labels.container ?? container) === container),
+  );
+  const metric = selectMetric(metrics, analysis);
+  if (metric === undefined) return undefined;
+  const unit = units[metric.name.split('_').at(-1) ?? ''] ?? 'count';
+  const scale = unit === 'MiB' ? 2 ** 20 : 1;
+  const peers = metrics.filter((other) => other !== metric && other.name === metric.name);
+  const reference = findReference(metric, analysis);
+  return {
+    title: metricDefinitions[metric.name].label,
+    unit,
+    series: [metric, ...peers].slice(0, MAX_SERIES).map((item) => ({
+      name: (item.labels.pod ?? item.labels.service ?? analysis.object.name).slice(0, 253),
+      samples: downsample(item).map(([at, value]) => [at, value / scale]),
+    })),
+    ...(reference && { reference: { ...reference, value: reference.value / scale } }),
+  };
+}
+
+function findReference(
+  { name, baseline, baselineSource }: Metric,
+  { facts }: AnalysisResult,
+): MetricChart['reference'] {
+  const limit = name === 'memory_bytes' ? parseQuantity(facts.memoryLimit) : undefined;
+  if (limit !== undefined) return { name: 'Limit', value: quantityToNumber(limit) };
+  return baseline && baselineSource !== 'default' ? { name: 'Baseline', value: baseline.median } : undefined;
+}
+
+/** Keeps the sample of each interval that is furthest from the baseline, so that spikes remain visible. */
+function downsample({ samples, baseline }: Metric): Metric['samples'] {
+  const getDistance = ([, value]: Metric['samples'][number]) => Math.abs(value - (baseline?.median ?? 0));
+  return chunk([...samples], Math.ceil(samples.length / MAX_SAMPLES)).map((interval) =>
+    interval.reduce((best, sample) => (getDistance(sample) > getDistance(best) ? sample : best)),
+  );
+}

@@ -1,0 +1,77 @@
+import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Pod } from '../../contracts/kubernetes/core.ts';
+import { listKnownEvents } from '../model/cluster-state/events.ts';
+import { parseEvents } from '../model/cluster-state/parse.ts';
+import { type Evidence, formatPodRef } from '../model/finding.ts';
+import { isSuspectContainer, listContainers } from '../model/pods/pod-state.ts';
+import { getContainerUsage } from '../model/pods/resources.ts';
+import type { ClusterState } from '../model/types.ts';
+import type { WorkloadView } from '../model/workloads/workload-view.ts';
+
+/**
+ * Appends context from the most relevant pod: its latest warning event, last log line and resource usage. The context
+ * is informational and does not affect the result.
+ */
+export function withPodContext(cluster: ClusterState, analysis: AnalysisResult, view: WorkloadView): AnalysisResult {
+  const citedSources = new Set(analysis.evidence.map((item) => item.from));
+  const pod = view.pods.find((item) => citedSources.has(formatPodRef(item))) ?? view.problems[0]?.pod ?? view.pods[0];
+  if (pod === undefined) return analysis;
+  const context = [
+    ...describeLatestWarning(cluster, pod),
+    ...describeLastLogLine(cluster, pod, analysis),
+    ...describeResourceUsage(cluster, pod, analysis),
+  ];
+  // Skip sources that are already cited as evidence.
+  return { ...analysis, evidence: [...analysis.evidence, ...context.filter((item) => !citedSources.has(item.from))] };
+}
+
+function describeLatestWarning(cluster: ClusterState, pod: Pod): Evidence[] {
+  const event = listKnownEvents(cluster, pod)
+    .filter((event) => event.type === 'Warning')
+    .at(-1);
+  if (event === undefined) return [];
+  const lastSeen = event.last === undefined ? '' : `, last at ${event.last}`;
+  return [{ from: event.from, message: `${event.reason} x${event.count}${lastSeen}: ${event.message.slice(0, 300)}` }];
+}
+
+const selectContainers = (pod: Pod, analysis: AnalysisResult) => {
+  const containers = listContainers(pod);
+  const named = containers.filter((container) => container.spec.name === analysis.object.container);
+  return named.length > 0 ? named : containers.filter(isSuspectContainer).slice(0, 1);
+};
+
+function describeLastLogLine(cluster: ClusterState, pod: Pod, analysis: AnalysisResult): Evidence[] {
+  for (const { spec } of selectContainers(pod, analysis)) {
+    for (const previous of [true, false]) {
+      const query = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name, container: spec.name, previous };
+      const log = cluster.logs(query);
+      const line = log.is === 'found' ? log.text.trimEnd().split('\n').at(-1)?.trim() : undefined;
+      if (line) return [{ from: formatQuery({ verb: 'logs', ...query }), message: `last line: ${line.slice(0, 300)}` }];
+    }
+  }
+  return [];
+}
+
+const describeResourceUsage = (cluster: ClusterState, pod: Pod, analysis: AnalysisResult): Evidence[] =>
+  selectContainers(pod, analysis).flatMap(({ spec }) => {
+    const usage = getContainerUsage(cluster, pod, spec);
+    return usage === undefined ? [] : [{ from: usage.from, message: usage.message }];
+  });
+
+/** Names the pod and container of evidence that comes from a pod's status, events, logs or metrics. */
+export function identifyPod(cluster: ClusterState, { from, message }: Evidence) {
+  const [, named, logged] = /(?:^|logs of )pod(?:metrics)?\/[^/]{0,63}\/(\S{1,253})(?: (\S{1,63}))?$/.exec(from) ?? [];
+  const subject = findEventSubject(cluster, from);
+  const pod = subject?.kind === 'Pod' ? subject.name : named;
+  if (pod === undefined) return {};
+  const container =
+    logged ?? /(?:^(?:init )?container |^spec\.\w{1,20}\{)([a-z0-9-]{1,63})/.exec(subject?.fieldPath ?? message)?.[1];
+  return { pod, ...(container !== undefined && { container }), collectedAt: cluster.at };
+}
+
+function findEventSubject(cluster: ClusterState, from: string) {
+  const [kind, namespace, name = ''] = from.split('/');
+  const found = kind === 'event' ? cluster.get({ kind: 'Event', namespace, name }) : undefined;
+  return found?.is === 'found' ? parseEvents([found.object]).valid[0]?.involvedObject : undefined;
+}

@@ -1,0 +1,139 @@
+import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { getDependencyEdges } from '../../model/dependencies/edges.ts';
+import { type Evidence, formatObjectRef } from '../../model/finding.ts';
+import { listFrequentErrors, normalizeLogLine } from '../../model/logs/search.ts';
+import { selectsWorkload } from '../../model/network/services.ts';
+import { buildLogQueries, listContainers } from '../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { describeTemplateChanges } from '../../model/workloads/template-diff.ts';
+import { listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { CandidateReport } from '../analyze-candidate.ts';
+
+const MAX_LOG_LINES = 2;
+const MAX_CHANGES = 5;
+const MAX_RELATED_WORKLOADS = 3;
+
+/**
+ * Collects observed facts about an unhealthy workload with no known cause: frequent log errors, the latest change,
+ * differences between its healthy and unhealthy pods, and related unhealthy workloads.
+ */
+export function collectObservations(
+  cluster: ClusterState,
+  { candidate, view }: CandidateReport,
+  unhealthy: readonly CandidateReport[],
+): Evidence[] {
+  if (view === undefined) return [];
+  const others = unhealthy.filter((report) => report.candidate !== candidate);
+  return [
+    ...describeFrequentErrors(cluster, view),
+    ...describeLatestChange(view),
+    ...describePodDifferences(view),
+    ...describeRelatedWorkloads(cluster, candidate, view, others),
+  ];
+}
+
+const getUnhealthyPods = (view: WorkloadView): Pod[] => view.problems.map(({ pod }) => pod);
+
+/** Reports the most frequent errors of unhealthy pods, preferring those that healthy pods do not log. */
+function describeFrequentErrors(cluster: ClusterState, view: WorkloadView): Evidence[] {
+  const readLogs = (pods: readonly Pod[], includeReady?: true) =>
+    pods
+      .flatMap((pod) => buildLogQueries(pod, includeReady))
+      .flatMap((query) => {
+        const log = cluster.logs(query);
+        return log.is === 'found' ? [{ from: formatQuery({ verb: 'logs', ...query }), text: log.text }] : [];
+      });
+  const baseline = new Set(
+    readLogs(listHealthyPods(view), true).flatMap(({ text }) =>
+      listFrequentErrors(text, cluster.at).map((entry) => normalizeLogLine(entry.line)),
+    ),
+  );
+  const seen = new Set<string>();
+  return readLogs(getUnhealthyPods(view))
+    .flatMap(({ from, text }) =>
+      listFrequentErrors(text, cluster.at).map((entry) => ({ ...entry, from, shape: normalizeLogLine(entry.line) })),
+    )
+    .sort((a, b) => Number(baseline.has(a.shape)) - Number(baseline.has(b.shape)) || b.count - a.count)
+    .filter(({ shape }) => !seen.has(shape) && seen.add(shape))
+    .slice(0, MAX_LOG_LINES)
+    .map(({ from, line, count, shape }) => {
+      const qualifier = baseline.size > 0 && !baseline.has(shape) ? ', only by unhealthy pods' : '';
+      return { from, message: `logged${count > 1 ? ` ${count} times` : ''}${qualifier}: ${line}` };
+    });
+}
+
+function describeLatestChange({ namespace, current, earlier: [previous] }: WorkloadView): Evidence[] {
+  if (current === undefined || previous === undefined) return [];
+  const changes = describeTemplateChanges(previous.template, current.template);
+  if (changes.length === 0) return [];
+  const remainder = changes.length > MAX_CHANGES ? ` and ${changes.length - MAX_CHANGES} more` : '';
+  const timestamp = current.createdAt === undefined ? '' : ` at ${current.createdAt}`;
+  return [
+    {
+      from: `replicaset/${namespace ?? ''}/${current.replicaSet}`,
+      message: `last changed in revision ${current.number}${timestamp}: ${changes.slice(0, MAX_CHANGES).join('; ')}${remainder}`,
+    },
+  ];
+}
+
+/** Reports a node or image shared by all unhealthy pods and by no healthy pod. */
+function describePodDifferences(view: WorkloadView): Evidence[] {
+  const [unhealthy, healthy] = [getUnhealthyPods(view), listHealthyPods(view)];
+  if (unhealthy.length === 0 || healthy.length === 0) return [];
+  const from = `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`;
+  const attributes: readonly [string, (pod: Pod) => string | undefined][] = [
+    ['on node', ({ spec }) => spec.nodeName],
+    ['image', (pod) => listContainers(pod).find(({ init }) => !init)?.status.imageID],
+  ];
+  return attributes.flatMap(([label, getValue]) => {
+    const [value, ...remainder] = new Set(unhealthy.map(getValue));
+    if (value === undefined || value === '' || remainder.length > 0 || healthy.some((pod) => getValue(pod) === value))
+      return [];
+    const subject =
+      unhealthy.length === 1 ? 'the only unhealthy pod runs' : `all ${unhealthy.length} unhealthy pods run`;
+    const contrast = healthy.length === 1 ? 'the healthy pod does not' : `the ${healthy.length} healthy pods do not`;
+    return [{ from, message: `${subject} ${label} ${value}, ${contrast}` }];
+  });
+}
+
+/** Reports unhealthy dependencies, then unhealthy workloads on the same node. */
+function describeRelatedWorkloads(
+  cluster: ClusterState,
+  candidate: KubeObject,
+  view: WorkloadView,
+  others: readonly CandidateReport[],
+): Evidence[] {
+  const edges = getDependencyEdges(cluster, candidate);
+  const nodes = new Set(getUnhealthyPods(view).map(({ spec }) => spec.nodeName));
+  const [node] = nodes;
+  const listed = cluster.list('Node', undefined);
+  const isSingleNode = listed.is === 'found' && listed.objects.length === 1;
+  const colocated: string[] = [];
+  const dependencies = others.flatMap((other): Evidence[] => {
+    const otherView = other.view;
+    if (otherView === undefined || otherView.problems.length === 0) return [];
+    const edge = edges.find(
+      ({ destination }) => destination.to === 'service' && selectsWorkload(destination.service, otherView),
+    );
+    if (edge !== undefined)
+      return [
+        {
+          from: formatObjectRef(other.candidate),
+          message: `dependency is also unhealthy (referenced by ${edge.location})`,
+        },
+      ];
+    if (nodes.size === 1 && getUnhealthyPods(otherView).every(({ spec }) => spec.nodeName && nodes.has(spec.nodeName)))
+      colocated.push(`${other.candidate.kind} ${other.candidate.metadata.name}`);
+    return [];
+  });
+  // Sharing a node is not significant in a single-node cluster.
+  if (node === undefined || isSingleNode || colocated.length === 0) return dependencies.slice(0, MAX_RELATED_WORKLOADS);
+  const remainder =
+    colocated.length > MAX_RELATED_WORKLOADS ? ` and ${colocated.length - MAX_RELATED_WORKLOADS} more` : '';
+  const shared = {
+    from: `node/${node}`,
+    message: `${colocated.slice(0, MAX_RELATED_WORKLOADS).join(', ')}${remainder} ${colocated.length === 1 ? 'is' : 'are'} also unhealthy on this node`,
+  };
+  return [...dependencies.slice(0, MAX_RELATED_WORKLOADS), shared];
+}

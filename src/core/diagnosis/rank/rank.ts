@@ -1,0 +1,224 @@
+import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
+import { causeFactSchemas } from '../../../contracts/diagnosis/facts.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { getAnalyzer, isSymptom } from '../../causes/registry.ts';
+import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
+import { type Evidence, toTarget } from '../../model/finding.ts';
+import { toObjectKey, toTargetKey } from '../../model/format.ts';
+import type { ClusterState } from '../../model/types.ts';
+import type { CandidateReport } from '../analyze-candidate.ts';
+import { findConsequences } from './consequences.ts';
+import { collectObservations } from './observations.ts';
+import { isUnhealthy, sortFindings } from './order.ts';
+import { findRootCauses } from './root-causes.ts';
+
+/** Adds the revision that introduced the problem to a specific cause, and the rollback target if one applies. */
+function withRevision(analysis: AnalysisResult, revision: AnalysisResult): AnalysisResult {
+  const [first] = revision.evidence;
+  const parsed = causeFactSchemas['workload.bad-revision'].safeParse(revision.facts);
+  const isFixedByRollback = getAnalyzer(analysis.analyzer)?.recommendations.includes('workload.roll-back') === true;
+  return {
+    ...analysis,
+    evidence: first === undefined ? analysis.evidence : [...analysis.evidence, first],
+    ...(parsed.success && isFixedByRollback && { lastGood: parsed.data.lastGood }),
+  };
+}
+
+/** Merges an object's other symptoms into one result by appending the first evidence line of each. */
+function withSymptoms(analysis: AnalysisResult, others: readonly AnalysisResult[]): AnalysisResult {
+  const messages = new Set(analysis.evidence.map(({ message }) => message));
+  const additional = others
+    .flatMap(({ evidence }) => evidence.slice(0, 1))
+    .filter(({ message }) => !messages.has(message));
+  return additional.length === 0 ? analysis : { ...analysis, evidence: [...analysis.evidence, ...additional] };
+}
+
+/** Results in rank order, with the objects that each one affects. */
+export interface Ranking {
+  analyses: AnalysisResult[];
+  affected: Map<AnalysisResult, Target[]>;
+  /** Objects that rely on what each result is about, such as the callers of a Service. Their pods may be ready. */
+  dependents: Map<AnalysisResult, Target[]>;
+  /** Unready workloads that share a node which could not be read. They are reported together, pointing at that node. */
+  unexplained: (EvidenceGap & { object: Target })[];
+}
+
+const BAD_REVISION = 'workload.bad-revision';
+/** Reported only if the object has no more specific cause. */
+const GENERIC_CAUSES: ReadonlySet<string> = new Set([
+  'workload.request-errors',
+  'workload.release-degraded',
+  'daemonset.service-proxy-failing',
+]);
+
+/** Client-visible effects of losing a database primary. The reason it was lost takes precedence. */
+const LOST_PRIMARY_CAUSES: ReadonlySet<string> = new Set(['database.read-only', 'database.no-leader']);
+
+/**
+ * Separates root causes from affected objects and sorts the findings.
+ *
+ * An object with causes reports all of them. An object with only symptoms is listed as affected if another object
+ * explains them, and otherwise reports them as one finding.
+ */
+export function rankFindings(cluster: ClusterState, reports: readonly CandidateReport[]): Ranking {
+  const unhealthy = reports.filter(
+    (report) => isUnhealthy(report) || report.analyses.length > 0 || report.fallback !== undefined,
+  );
+  const consequences = findConsequences(unhealthy);
+  const causes = new Map<CandidateReport, AnalysisResult[]>();
+  for (const report of unhealthy) {
+    const independent = report.analyses.filter((analysis) => !isSymptom(analysis) && !consequences.has(analysis));
+    const isExplained = isUnhealthy(report) || independent.some(({ cause }) => cause.id === 'pod.disk-full');
+    const specific = independent.filter(
+      ({ cause }) => !GENERIC_CAUSES.has(cause.id) && !(isExplained && LOST_PRIMARY_CAUSES.has(cause.id)),
+    );
+    const results = specific.length > 0 ? specific : independent;
+    const revision = report.analyses.find((analysis) => analysis.cause.id === BAD_REVISION);
+    if (results.length > 0)
+      causes.set(report, revision === undefined ? results : results.map((result) => withRevision(result, revision)));
+  }
+  const roots = findRootCauses(cluster, unhealthy, (report) => causes.has(report));
+  for (const report of unhealthy) {
+    const root = report.analyses
+      .concat(report.fallback ?? [])
+      .flatMap((analysis) => consequences.get(analysis) ?? [])
+      .find((other) => other !== report);
+    if (root !== undefined && !causes.has(report)) roots.set(report, root);
+  }
+
+  attributeToUnexplained(unhealthy, roots, (report) => causes.has(report));
+
+  // Break cycles: workloads attributed to each other would otherwise all go unreported.
+  for (const report of [...roots.keys()]) if (resolveRoot(roots, report) === report) roots.delete(report);
+
+  const grouped = findOnUnreadableNode(
+    cluster,
+    unhealthy.filter((report) => report.analyses.length === 0 && !roots.has(report)),
+  );
+  const unexplained = unhealthy
+    .filter((report) => isUnhealthy(report) && grouped.has(resolveRoot(roots, report)))
+    .map((report) => toUnexplainedGap(cluster, report, unhealthy));
+
+  // A general finding keeps the evidence of the more specific ones that are attributed to it.
+  const absorbed = Map.groupBy(consequences.keys(), (analysis) => consequences.get(analysis));
+  const listAbsorbedCauses = (report: CandidateReport) =>
+    (absorbed.get(report) ?? []).filter((analysis) => !isSymptom(analysis)).slice(0, 2);
+  const reported = new Map<AnalysisResult, CandidateReport>();
+  const primaryResults = new Map<CandidateReport, AnalysisResult>();
+  for (const report of unhealthy) {
+    if (roots.has(report) || grouped.has(report)) continue;
+    const known = causes.get(report) ?? report.analyses;
+    const results =
+      known.length === 0 && report.fallback !== undefined
+        ? [withObservations(report.fallback, collectObservations(cluster, report, unhealthy))]
+        : known;
+    const [first, ...rest] = [...results].sort((a, b) => b.confidence - a.confidence);
+    if (first === undefined) continue;
+    // The fallback of a ready workload quotes its own failing calls, which may explain its symptoms.
+    const ownErrors = isUnhealthy(report) || report.fallback === undefined ? [] : [report.fallback];
+    const selected = causes.has(report)
+      ? [first, ...rest]
+      : [withSymptoms(first, [...rest, ...ownErrors, ...listAbsorbedCauses(report)])];
+    for (const analysis of selected) reported.set(analysis, report);
+    primaryResults.set(report, selected[0] ?? first);
+  }
+
+  const affected = new Map<AnalysisResult, Target[]>([...reported.keys()].map((analysis) => [analysis, []]));
+  for (const report of unhealthy) {
+    const cause = roots.has(report) ? primaryResults.get(resolveRoot(roots, report)) : undefined;
+    if (cause !== undefined) affected.get(cause)?.push(toTarget(report.candidate));
+  }
+  for (const list of affected.values()) list.sort((a, b) => compareStrings(toSortKey(a), toSortKey(b)));
+  const dependents = findDependents(unhealthy, reported, (report) => primaryResults.get(resolveRoot(roots, report)));
+  const findings = [...reported].map(([analysis, report]) => ({
+    analysis,
+    report,
+    affected: affected.get(analysis) ?? [],
+    hasDependents: (dependents.get(analysis) ?? []).length > 0,
+  }));
+  return { analyses: sortFindings(findings, cluster.at), affected, dependents, unexplained };
+}
+
+/** Collects the objects that analyzers list as affected. Those of an unreported result belong to its root cause. */
+function findDependents(
+  reports: readonly CandidateReport[],
+  reported: ReadonlyMap<AnalysisResult, CandidateReport>,
+  getRootCause: (report: CandidateReport) => AnalysisResult | undefined,
+): Map<AnalysisResult, Target[]> {
+  const dependents = new Map<AnalysisResult, Target[]>();
+  for (const report of reports)
+    for (const [analysis, targets] of report.affects) {
+      const cause = reported.has(analysis) ? analysis : getRootCause(report);
+      if (cause !== undefined) dependents.set(cause, [...(dependents.get(cause) ?? []), ...targets]);
+    }
+  return dependents;
+}
+
+/** Several workloads that are unready on one unreadable node suggest a node failure, so none of them is named as the cause. */
+function findOnUnreadableNode(cluster: ClusterState, reports: readonly CandidateReport[]): Set<CandidateReport> {
+  if (cluster.list('Node', undefined).is === 'found') return new Set();
+  const byNode = Map.groupBy(reports, ({ view }) => {
+    const nodes = new Set(
+      view?.problems.map(({ pod, symptom }) => (symptom === 'not-ready' ? pod.spec.nodeName : undefined)),
+    );
+    return nodes.size === 1 ? [...nodes][0] : undefined;
+  });
+  return new Set([...byNode].flatMap(([node, group]) => (node !== undefined && group.length > 1 ? group : [])));
+}
+
+const withObservations = (analysis: AnalysisResult, observations: readonly Evidence[]): AnalysisResult => ({
+  ...analysis,
+  evidence: [...analysis.evidence, ...observations],
+});
+
+/** Follows attributions transitively to the root cause. Returns `start` if they form a cycle. */
+function resolveRoot(roots: ReadonlyMap<CandidateReport, CandidateReport>, start: CandidateReport): CandidateReport {
+  const seen = new Set([start]);
+  for (const report of seen) {
+    const next = roots.get(report);
+    if (next === undefined) return report;
+    seen.add(next);
+  }
+  return start;
+}
+
+/** Attributes symptoms that point to an unexplained workload to that workload, or to its root cause if it has one. */
+function attributeToUnexplained(
+  unhealthy: readonly CandidateReport[],
+  roots: Map<CandidateReport, CandidateReport>,
+  hasOwnCause: (report: CandidateReport) => boolean,
+): void {
+  const unexplained = new Map(
+    unhealthy
+      .filter((report) => isUnhealthy(report) && report.analyses.length === 0)
+      .map((report) => [toObjectKey(report.candidate), report]),
+  );
+  for (const report of unhealthy) {
+    if (hasOwnCause(report) || roots.has(report)) continue;
+    const suspects = [...report.causedBy.values()]
+      .flat()
+      .flatMap((target) => unexplained.get(toTargetKey(target)) ?? []);
+    const root = suspects.flatMap((suspect) => roots.get(suspect) ?? [])[0] ?? suspects[0];
+    if (root !== undefined) roots.set(report, root);
+  }
+}
+
+const toSortKey = (target: Target): string => `${target.namespace ?? ''}/${target.name}/${toTargetKey(target)}`;
+
+function toUnexplainedGap(
+  cluster: ClusterState,
+  report: CandidateReport,
+  unhealthy: readonly CandidateReport[],
+): EvidenceGap & { object: Target } {
+  const object = toTarget(report.candidate);
+  const problems = report.view?.problems ?? [];
+  const suffix = problems.length > 1 ? ` (and ${problems.length - 1} more pods)` : '';
+  const observations = collectObservations(cluster, report, unhealthy);
+  const source = `cause of ${object.kind.toLowerCase()}/${object.namespace ?? ''}/${object.name}`;
+  return {
+    object,
+    source,
+    reason: `unhealthy, cause unknown: ${problems[0]?.message ?? report.view?.shortfall ?? ''}${suffix}`,
+    ...(observations.length > 0 && { observations }),
+  };
+}

@@ -1,0 +1,190 @@
+import canonicalize from 'canonicalize';
+import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { Precondition, Target } from '../../contracts/remediation/plan.ts';
+import { getAnalyzer } from '../causes/registry.ts';
+import { createClusterState } from '../model/cluster-state/cluster-state.ts';
+import { parseWorkload } from '../model/cluster-state/parse.ts';
+import { indexCustomResources } from '../model/controllers/custom-resources.ts';
+import { listMissingServices } from '../model/dependencies/inferred-edges.ts';
+import { toObjectKey, toTargetKey } from '../model/format.ts';
+import type { ClusterState } from '../model/types.ts';
+import { listCustomWorkloads } from '../model/workloads/custom-workloads.ts';
+import { isBuiltInKind, longRunningKinds } from '../model/workloads/kinds.ts';
+import { findOrphanedWorkloads } from '../model/workloads/orphaned-workloads.ts';
+import { analyzeCandidate, runAnalyzer } from './analyze-candidate.ts';
+import { llmPrecondition } from './llm-precondition.ts';
+
+/** The outcome of checking a precondition against fresh evidence. */
+export type RevalidationResult =
+  | { is: 'valid' }
+  /**
+   * The problem is no longer detected. Only `healthy` proves recovery; `absent` and `idle` (no desired pods) do not.
+   */
+  | { is: 'gone'; state: 'healthy' | 'absent' | 'idle'; message: string }
+  /** `signal: 'gone'` means that no problem is detected but the workload is not yet confirmed healthy. */
+  | { is: 'changed'; message: string; signal?: 'gone' }
+  | { is: 'unknown'; message: string };
+
+/**
+ * Checks a plan's precondition by running its analyzer again on fresh evidence.
+ *
+ * @returns `valid` only if the same analyzer version reports the same cause and facts on the same object.
+ */
+export function revalidatePrecondition(precondition: Precondition, record: ClusterStateRecord): RevalidationResult {
+  const isFromLlm = precondition.analyzer === llmPrecondition.id;
+  const analyzer = isFromLlm ? llmPrecondition : getAnalyzer(precondition.analyzer);
+  if (analyzer === undefined) return { is: 'changed', message: `this build has no analyzer ${precondition.analyzer}` };
+  if (analyzer.version !== precondition.version) {
+    return {
+      is: 'changed',
+      message: `${precondition.analyzer} is now version ${analyzer.version}, but the precondition uses version ${precondition.version}`,
+    };
+  }
+  const { kind, namespace, name } = precondition.object;
+  const objectRef = `${kind.toLowerCase()}/${namespace ?? ''}/${name}`;
+  const cluster = createClusterState(record);
+  const getCustom = analyzer.kinds.length === 0 && !isFromLlm ? getCustomResource : getCustomWorkload;
+  const lookup = isKind(kind) ? cluster.get({ kind, namespace, name }) : getCustom(cluster, precondition.object);
+  if (lookup.is === 'unknown') return { is: 'unknown', message: `${lookup.source}: ${lookup.reason}` };
+  // If the finding is that an object is missing, its absence confirms the precondition.
+  const object =
+    lookup.is === 'found'
+      ? lookup.object
+      : (kind === 'ReplicaSet'
+          ? findOrphanedWorkloads(cluster, namespace, [])
+          : listMissingServices(cluster, namespace)
+        ).find((item) => toObjectKey(item) === toTargetKey(precondition.object));
+  if (object === undefined) return { is: 'gone', state: 'absent', message: `${objectRef} no longer exists` };
+  const verdict = runAnalyzer(analyzer, cluster, object);
+  switch (verdict.is) {
+    case 'unknown':
+      return { is: 'unknown', message: `${verdict.source}: ${verdict.reason}` };
+    case 'finding': {
+      const current = verdict.analysis;
+      if (
+        (isFromLlm || current.cause.id === precondition.cause) &&
+        isSameJson(omitHints(current.facts), omitHints(precondition.facts)) &&
+        isSameJson(current.object, precondition.object)
+      ) {
+        return { is: 'valid' };
+      }
+      return { is: 'changed', message: `${objectRef}: ${describeFactChanges(precondition.facts, current.facts)}` };
+    }
+    case 'healthy': {
+      const { analyses, view } = analyzeCandidate(cluster, object);
+      const other = analyses[0];
+      if (other !== undefined)
+        return { is: 'changed', message: `${objectRef}: now ${other.cause.title} (${other.cause.id})` };
+      const problem = view?.problems[0]?.message ?? view?.shortfall;
+      if (problem !== undefined)
+        return { is: 'changed', message: `${objectRef} is still unhealthy for a different reason: ${problem}` };
+      return checkRecovery(object, objectRef, analyzer.title.toLowerCase());
+    }
+  }
+}
+
+/** An earlier limit suggests a fix but is not part of the problem. It comes and goes while an old revision's pods crash. */
+const omitHints = ({ lastGoodLimit: _hint, ...facts }: Precondition['facts']) => facts;
+
+/** Unreadable custom resources are skipped during collection, so a missing one is not known to be absent. */
+function getCustomResource(cluster: ClusterState, target: Target): ReturnType<ClusterState['get']> {
+  const source = toTargetKey(target);
+  const object = indexCustomResources(cluster, target.namespace).get(source);
+  return object === undefined ? { is: 'unknown', source, reason: 'not collected' } : { is: 'found', object };
+}
+
+/** Custom workload kinds are not listed, so their existence is inferred from their pods. */
+export function getCustomWorkload(
+  cluster: ClusterState,
+  { kind, namespace, name }: Target,
+): ReturnType<ClusterState['get']> {
+  const pods = cluster.list('Pod', namespace);
+  if (pods.is === 'unknown') return pods;
+  const object = listCustomWorkloads(cluster, namespace).find(
+    (item) => item.kind === kind && item.metadata.name === name,
+  );
+  return object === undefined ? { is: 'absent' } : { is: 'found', object };
+}
+
+/**
+ * Looks for positive evidence of recovery. The absence of findings is not enough, because a workload without pods has
+ * none either.
+ */
+function checkRecovery(object: KubeObject, objectRef: string, title: string): RevalidationResult {
+  const notRecovered = (reason: string): RevalidationResult => ({
+    is: 'changed',
+    message: `the problem is no longer detected, but ${objectRef} has not recovered yet (${reason})`,
+    signal: 'gone',
+  });
+  // Objects without long-running pods are healthy if they have no finding.
+  if (!longRunningKinds.some((kind) => kind === object.kind))
+    return { is: 'gone', state: 'healthy', message: `${objectRef}: ${title} is no longer detected` };
+  if (object.metadata.deletionTimestamp) return notRecovered('it is being deleted');
+  const parsed = parseWorkload(object);
+  if ('reason' in parsed) return { is: 'unknown', message: `${objectRef}: ${parsed.reason}` };
+  const { spec, status } = parsed.value;
+  if (object.kind !== 'DaemonSet' && spec.replicas === 0)
+    return { is: 'gone', state: 'idle', message: `${objectRef} is scaled to zero, so its health cannot be verified` };
+  const { generation } = object.metadata;
+  const observed = status?.observedGeneration;
+  // Counts from an older generation describe the previous spec.
+  if (generation === undefined || observed === undefined || observed < generation)
+    return notRecovered('its controller has not observed the latest generation');
+  const counts = getReplicaCounts(object.kind, spec.replicas, status ?? {});
+  if (counts === undefined) return notRecovered('its controller has not reported the desired number of pods');
+  const { desired, serving, label, updated, total } = counts;
+  if (desired === 0)
+    return { is: 'gone', state: 'idle', message: `${objectRef} has no eligible nodes, so no pods are desired` };
+  if (serving !== desired) return notRecovered(`${serving} of ${desired} ${label}`);
+  // Old pods also count as available and could mask a new revision that fails to start.
+  if (updated !== desired || total !== desired)
+    return notRecovered(`${serving} of ${desired} ${label}, but ${updated} of ${total} pods are up to date`);
+  return {
+    is: 'gone',
+    state: 'healthy',
+    message: `${objectRef}: ${title} is no longer detected, ${serving} of ${desired} ${label}`,
+  };
+}
+
+/** Normalizes replica counts across controllers. Returns undefined if the desired count is not reported. */
+function getReplicaCounts(kind: string, replicas: number | undefined, status: Record<string, unknown>) {
+  const count = (name: string): number => (typeof status[name] === 'number' ? status[name] : 0);
+  if (kind === 'Deployment') {
+    const updated = count('updatedReplicas');
+    return {
+      desired: replicas ?? 1,
+      serving: count('availableReplicas'),
+      label: 'available',
+      updated,
+      total: count('replicas'),
+    };
+  }
+  const isStatefulSet = kind === 'StatefulSet';
+  const desired = isStatefulSet ? (replicas ?? 1) : status.desiredNumberScheduled;
+  if (typeof desired !== 'number') return undefined;
+  // StatefulSets and DaemonSets can keep old revisions on purpose (partition, OnDelete), so only readiness counts.
+  return {
+    desired,
+    serving: count(isStatefulSet ? 'readyReplicas' : 'numberReady'),
+    label: 'ready',
+    updated: desired,
+    total: desired,
+  };
+}
+
+const isKind = (kind: string): kind is Kind => isBuiltInKind(kind);
+const toCanonicalJson = (value: unknown): string => canonicalize(value) ?? '';
+const isSameJson = (a: unknown, b: unknown): boolean => toCanonicalJson(a) === toCanonicalJson(b);
+
+function describeFactChanges(before: Precondition['facts'], current: Precondition['facts']): string {
+  const names = [...new Set([...Object.keys(before), ...Object.keys(current)])].sort();
+  const changed = names.filter((name) => !isSameJson(before[name], current[name]));
+  if (changed.length === 0) return 'the finding now applies to a different object';
+  return changed
+    .map(
+      (name) =>
+        `${name} changed from ${toCanonicalJson(before[name]) || 'absent'} to ${toCanonicalJson(current[name]) || 'absent'}`,
+    )
+    .join('; ');
+}

@@ -1,0 +1,198 @@
+import type { IncidentDurations } from '../../../contracts/api/analytics.ts';
+import type { IncidentDetails } from '../../../contracts/api/incidents.ts';
+import { formatAwsLocation, formatResource } from '../../../contracts/common/resource.ts';
+import { normalizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
+import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
+import { hasFailed } from '../../../contracts/learning/episode.ts';
+import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
+
+const maxListItems = 20;
+const maxTimelineRows = 200;
+const maxDiffLength = 8000;
+
+const milestones: Readonly<Partial<Record<EventName, string>>> = {
+  incident_opened: 'Incident opened',
+  incident_merged: 'Incidents merged',
+  incident_split: 'Incident split',
+  incident_diagnosed: 'Diagnosed',
+  incident_acknowledged: 'Acknowledged',
+  incident_assigned: 'Assigned',
+  comment_added: 'Comment',
+  plan_created: 'Plan created',
+  plan_withdrawn: 'Plan withdrawn',
+  plan_invalidated: 'Plan invalidated',
+  decision_made: 'Decision',
+  approval_expired: 'Approval request expired',
+  execution_started: 'Execution started',
+  execution_stopped: 'Execution stopped',
+  verification_completed: 'Recovery checked',
+  rolled_back: 'Rolled back',
+  flapping_detected: 'Alert is flapping',
+  investigation_restarted: 'Investigation restarted',
+  incident_escalated: 'Escalated',
+  incident_reopened: 'Reopened',
+  incident_closed: 'Closed',
+};
+
+/** Measures the time from the first alert to the first occurrence of each milestone, and to the final recovery. */
+export function measureDurations({ incident, alerts }: IncidentDetails, log: readonly AuditEntry[]): IncidentDurations {
+  // Alerts that were merged in can be older than the incident.
+  const receivedAt = alerts.reduce(
+    (first, alert) => (secondsBetween(alert.receivedAt, first) > 0 ? alert.receivedAt : first),
+    incident.openedAt,
+  );
+  const until = (at: Instant | undefined) => (at === undefined ? null : Math.max(0, secondsBetween(receivedAt, at)));
+  const untilEvent = (name: EventName) => until(log.find(({ event }) => event === name)?.at);
+  const hasRecovered =
+    incident.status === 'recovered' || (incident.status === 'closed' && incident.closedAs === 'resolved');
+  return {
+    receivedAt,
+    triageSeconds: untilEvent('incident_triaged'),
+    diagnosisSeconds: untilEvent('incident_diagnosed'),
+    proposalSeconds: untilEvent('plan_created'),
+    acceptanceSeconds: untilEvent('execution_started'),
+    recoverySeconds: hasRecovered ? until(incident.closedAt) : null,
+  };
+}
+
+/** Drafts a postmortem in Markdown. It states only what was recorded, and marks the rest for the author. */
+export function draftPostmortem(details: IncidentDetails, log: readonly AuditEntry[]): string {
+  const { incident } = details;
+  const isOver = incident.status === 'recovered' || incident.status === 'closed';
+  const sections = {
+    Summary: describeSummary(details, measureDurations(details, log)),
+    Impact: describeImpact(details),
+    'Root cause': describeCauses(details),
+    Remediation: describePlans(details),
+    'Timeline (UTC)': describeTimeline(log),
+    'Lessons learned': describeLessons(details),
+    'Action items': [formatList(listActionItems(details), '- [ ]')],
+  };
+  const blocks = [
+    `# Postmortem: ${escapeText(incident.title)}`,
+    `> Draft from the record of incident ${incident.id}.${isOver ? '' : ' **The incident is not resolved.**'}`,
+    ...Object.entries(sections).flatMap(([title, content]) => [`## ${title}`, ...content]),
+  ];
+  return `${blocks.filter(Boolean).join('\n\n')}\n`;
+}
+
+/** Alerts and logs are untrusted: their text must not add images, HTML, headings or table cells. */
+const escapeText = (text: string): string => normalizeLine(text, 4000).replace(/[\\`*_[\]<>|~&]|^[#+=-]/g, '\\$&');
+
+function formatList(items: readonly string[], marker = '-'): string {
+  const unique = [...new Set(items)];
+  const omitted = unique.length > maxListItems ? [`and ${unique.length - maxListItems} more`] : [];
+  return [...unique.slice(0, maxListItems), ...omitted].map((item) => `${marker} ${escapeText(item)}`).join('\n');
+}
+
+function formatTable(head: readonly string[], rows: readonly string[][]): string {
+  const lines = [head, head.map(() => '---'), ...rows.map((row) => row.map(escapeText))];
+  return lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+}
+
+function formatDiff(diff: string): string {
+  const text = sanitizeText(truncateText(diff, maxDiffLength)).trimEnd();
+  const longestRun = Math.max(2, ...(text.match(/`+/g) ?? []).map(({ length }) => length));
+  const fence = '`'.repeat(longestRun + 1);
+  return text && `${fence}diff\n${text}\n${fence}`;
+}
+
+const formatTime = (at: Instant): string => at.slice(0, 19).replace('T', ' ');
+
+function describeSummary({ incident, summary }: IncidentDetails, durations: IncidentDurations): string[] {
+  const { triageSeconds, diagnosisSeconds, proposalSeconds, acceptanceSeconds, recoverySeconds } = durations;
+  return [
+    summary ? `${escapeText(summary.text)} _(Written by an LLM.)_` : '',
+    formatList([
+      `Status: ${incident.status} (${incident.reason})`,
+      `Severity: ${incident.correction?.severity ?? incident.triage?.severity ?? 'not triaged'}`,
+      `Location: ${formatAwsLocation(incident.resource) ?? (incident.cluster ? `cluster ${incident.cluster}` : 'outside Kubernetes, or unknown')}`,
+      `First alert: ${formatTime(durations.receivedAt)} UTC, from ${incident.source}`,
+    ]),
+    formatTable(
+      ['Time to triage', 'To diagnosis', 'To first plan', 'To execution', 'To recovery'],
+      [[triageSeconds, diagnosisSeconds, proposalSeconds, acceptanceSeconds, recoverySeconds].map(formatSeconds)],
+    ),
+  ];
+}
+
+function describeImpact({ findings, alerts }: IncidentDetails): string[] {
+  const resources = findings.flatMap(({ analysis, affected = [] }) => [analysis.object, ...affected]);
+  return [
+    formatList([
+      ...resources.map((resource) => `Affected: ${formatResource(resource)}`),
+      ...alerts.map(({ alert }) => `Alert: ${alert.title}`),
+    ]),
+    '_To complete: the effect on users and on service level objectives._',
+  ];
+}
+
+function describeCauses({ incident, findings }: IncidentDetails): string[] {
+  // A later investigation of the recovered system finds nothing, but the stored findings remain.
+  const latest = incident.diagnosis?.findings ?? [];
+  const causes = latest.length > 0 ? latest : findings.map(({ analysis }) => analysis);
+  const correction = incident.correction?.likelyCause;
+  return [
+    correction ? `According to a responder: ${escapeText(correction)}` : '',
+    causes.length === 0 ? 'Mendgate did not identify a cause.' : '',
+    ...causes
+      .slice(0, maxListItems)
+      .flatMap(({ cause, object, confidence, evidence }) => [
+        `### ${escapeText(cause.title)}`,
+        `${escapeText(formatResource(object))}, confidence ${formatRate(confidence)}.`,
+        formatList(evidence.map(({ from, message }) => `${message} (${from})`)),
+      ]),
+  ];
+}
+
+function describePlans({ proposals, episodes = [] }: IncidentDetails): string[] {
+  const plans = proposals.toSorted((a, b) => secondsBetween(b.createdAt, a.createdAt) || a.attempt - b.attempt);
+  const blocks = plans.flatMap(({ id, plan, status }, index) => {
+    const episode = episodes.find((item) => item.id === id);
+    const outcome = episode ? [`Outcome: ${episode.outcome.replace('_', ' ')} (${episode.observation.message})`] : [];
+    return [
+      `### Plan ${index + 1}: ${escapeText(plan.title)}`,
+      formatList([`Status: ${status}`, `Basis: ${plan.basis}`, ...outcome]),
+      formatDiff(plan.diff),
+    ];
+  });
+  for (const { fix, observation } of episodes.filter(({ decision }) => decision === 'manual'))
+    blocks.push(`### Manual fix: ${escapeText(fix.title)}`, escapeText(observation.message));
+  return blocks.length > 0 ? blocks : ['No fix was proposed.'];
+}
+
+function describeTimeline(log: readonly AuditEntry[]): string[] {
+  const rows = log.flatMap(({ at, event, actor, detail }) => {
+    const title = milestones[event];
+    if (title === undefined) return [];
+    const { verdict, causes, action, assignee, reason, message } = detail;
+    const facts = [verdict, causes, detail.title ?? action, assignee, reason, message].flat();
+    const text = facts.filter((fact) => typeof fact === 'string' && fact !== '').join('; ');
+    return [[formatTime(at), actor.kind === 'user' ? `${title} (${actor.id})` : title, text]];
+  });
+  const omitted = rows.length - maxTimelineRows;
+  if (omitted > 0) rows.splice(maxTimelineRows / 2, omitted, ['', `${omitted} events omitted`, 'See the audit log.']);
+  return [formatTable(['Time', 'Event', 'Details'], rows)];
+}
+
+const describeLessons = ({ episodes = [] }: IncidentDetails): string[] => [
+  formatList(episodes.flatMap(({ reflection }) => reflection?.insights ?? [])),
+  '_To complete: contributing factors, what went well and what did not._',
+];
+
+function listActionItems({ incident, episodes = [] }: IncidentDetails): string[] {
+  const gaps = incident.diagnosis?.evidenceGaps ?? [];
+  const items = episodes.flatMap(({ outcome, fix, recurrence, observation }) => [
+    outcome === 'success' && `Make sure that the next deployment keeps this change: ${fix.title}`,
+    outcome === 'unknown' && `Check whether this change worked: ${fix.title}`,
+    hasFailed({ outcome }) && `Review why this change did not solve the problem: ${fix.title}`,
+    recurrence !== undefined && `Find out why the problem returned in incident ${recurrence.incident}`,
+    ...observation.anomalies.map((anomaly) => `Investigate: ${anomaly}`),
+  ]);
+  return [
+    ...items.filter((item) => item !== false),
+    ...gaps.map(({ source, reason }) => `Close the evidence gap in ${source}: ${reason}`),
+    'Decide how to prevent this or detect it sooner, and name an owner',
+  ];
+}

@@ -1,0 +1,200 @@
+import {
+  type ClusterStateRecord,
+  type EvidenceQuery,
+  formatQuery,
+  type QueryResult,
+} from '../../../contracts/diagnosis/cluster-state.ts';
+import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
+import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
+import { getListCacheKey } from './list-cache.ts';
+
+type ListResult = ReturnType<ClusterState['list']>;
+
+/** Supplementary kinds whose absence is not an evidence gap. */
+const OPTIONAL_KINDS: ReadonlySet<Kind> = new Set(['PodMetrics', 'NodeMetrics']);
+/**
+ * API groups that many clusters do not install, so "not served" means there are no objects. For any other group it
+ * means that the endpoint is not a Kubernetes API server.
+ */
+const OPTIONAL_API_GROUPS: ReadonlySet<string> = new Set([
+  'metrics.k8s.io',
+  'gateway.networking.k8s.io',
+  'argoproj.io',
+]);
+const isAbsentKind = (kind: Kind, reason: string): boolean =>
+  OPTIONAL_API_GROUPS.has(kinds[kind].group) && reason.startsWith('not served');
+
+/**
+ * Creates a queryable view of a stored record. Lists are sorted so that response order cannot affect a diagnosis.
+ *
+ * `listGaps` returns the lookups so far that were `unknown`, except those for resource metrics.
+ */
+export function createClusterState(
+  record: ClusterStateRecord,
+): ClusterState & { listGaps(): { source: string; reason: string }[] } {
+  const results = new Map<string, QueryResult>();
+  const podsWithLogQueries = new Map<string | undefined, Set<string>>();
+  const queriedSignals = new Set<SignalType>();
+  for (const { query, result } of record.reads) {
+    const key = formatQuery(query);
+    if (!results.has(key)) results.set(key, result);
+    if (query.verb === 'signals') queriedSignals.add(query.of);
+    if (query.verb !== 'logs') continue;
+    const pods = podsWithLogQueries.get(query.namespace) ?? new Set<string>();
+    podsWithLogQueries.set(query.namespace, pods.add(query.pod));
+  }
+  const lists = new Map<Kind, Map<string | undefined, ListResult>>();
+  const gaps = new Map<string, string>();
+
+  const unknownResult = (source: string, reason: string): UnknownResult => ({ is: 'unknown', source, reason });
+  const trackGap = <A extends { is: string }>(result: A | UnknownResult, kind?: Kind): A | UnknownResult => {
+    if (isUnknown(result) && !(kind && OPTIONAL_KINDS.has(kind))) gaps.set(result.source, result.reason);
+    return result;
+  };
+
+  function readList(kind: Kind, namespace: string | undefined): ListResult {
+    const source = formatQuery({ verb: 'list', kind, namespace });
+    const exact = results.get(source);
+    if (exact !== undefined) {
+      if (exact.is === 'objects') return { is: 'found', objects: getSorted(exact.objects) };
+      if (exact.is === 'unknown' && isAbsentKind(kind, exact.reason)) return { is: 'found', objects: [] };
+      return unknownResult(source, exact.is === 'unknown' ? exact.reason : 'unexpected result type');
+    }
+    if (namespace === undefined) return unknownResult(source, 'not collected');
+    const clusterWide = list(kind, undefined);
+    if (clusterWide.is === 'unknown')
+      return clusterWide.reason === 'not collected' ? unknownResult(source, 'not collected') : clusterWide;
+    return { is: 'found', objects: filterByNamespace(clusterWide.objects, namespace) };
+  }
+
+  function list(kind: Kind, requestedNamespace: string | undefined): ListResult {
+    const namespace = kinds[kind].namespaced ? requestedNamespace : undefined;
+    const namespaceLists = lists.get(kind) ?? new Map<string | undefined, ListResult>();
+    lists.set(kind, namespaceLists);
+    let found = namespaceLists.get(namespace);
+    if (found === undefined) {
+      found = readList(kind, namespace);
+      namespaceLists.set(namespace, found);
+    }
+    return found;
+  }
+
+  function get(ref: ObjectRef): ReturnType<ClusterState['get']> {
+    const source = formatQuery({ verb: 'get', ...ref });
+    const direct = results.get(source);
+    if (direct?.is === 'object') return { is: 'found', object: direct.object, fetchedDirectly: true };
+    if (direct?.is === 'absent') return { is: 'absent' };
+    if (direct !== undefined)
+      return unknownResult(source, direct.is === 'unknown' ? direct.reason : 'unexpected result type');
+    // Fall back to the list of this kind.
+    const listed = list(ref.kind, ref.namespace);
+    if (listed.is === 'unknown') return unknownResult(source, listed.reason);
+    const object = listed.objects.find(
+      (item) => item.metadata.name === ref.name && item.metadata.namespace === ref.namespace,
+    );
+    return object === undefined ? { is: 'absent' } : { is: 'found', object };
+  }
+
+  function logs(query: LogQuery): ReturnType<ClusterState['logs']> {
+    const source = formatQuery({ verb: 'logs', ...query } satisfies EvidenceQuery);
+    const result = results.get(source);
+    if (result?.is === 'text') return { is: 'found', text: result.text };
+    if (result?.is === 'absent') return { is: 'absent' };
+    if (result === undefined) return unknownResult(source, 'not collected');
+    return unknownResult(source, result.is === 'unknown' ? result.reason : 'unexpected result type');
+  }
+
+  /** Cached so that callers can use a namespace's signal array as a cache key. */
+  const signalCache = new Map<string, ReturnType<ClusterState['signals']>>();
+  function signals(type: SignalType, namespace: string | undefined): ReturnType<ClusterState['signals']> {
+    if (!queriedSignals.has(type)) return { is: 'absent' };
+    const source = formatQuery({ verb: 'signals', of: type, namespace });
+    const cached = signalCache.get(source);
+    if (cached !== undefined) return cached;
+    const found = readSignals(type, namespace, source);
+    signalCache.set(source, found);
+    return found;
+  }
+
+  function readSignals(
+    type: SignalType,
+    namespace: string | undefined,
+    source: string,
+  ): ReturnType<ClusterState['signals']> {
+    const result = results.get(source);
+    if (result?.is === type) return { ...result, is: 'found' };
+    if (result?.is === 'unknown') return unknownResult(source, result.reason);
+    if (namespace === undefined || result !== undefined) return { is: 'absent' };
+    const clusterWide = signals(type, undefined);
+    return clusterWide.is === 'found'
+      ? { ...clusterWide, items: clusterWide.items.filter((item) => isInNamespace(item, namespace)) }
+      : clusterWide;
+  }
+
+  return {
+    at: record.at,
+    aws: record.aws,
+    customResources: record.reads.flatMap(({ query, result }) =>
+      query.verb === 'custom-resources' && result.is === 'objects' ? result.objects : [],
+    ),
+    listCacheKey: getListCacheKey(record),
+    list: (kind, namespace) => trackGap(list(kind, namespace), kind),
+    get: (ref) => trackGap(get(ref), ref.kind),
+    logs: (query) => trackGap(logs(query)),
+    hasLogQuery: ({ namespace, name }) => podsWithLogQueries.get(namespace ?? '')?.has(name) === true,
+    // The result was looked up by signal type, so the cast is safe.
+    signals: <S extends SignalType>(type: S, namespace: string | undefined) =>
+      trackGap(signals(type, namespace)) as { is: 'found'; items: SignalItem<S>[] } | { is: 'absent' } | UnknownResult,
+    listGaps: () =>
+      [...gaps].map(([source, reason]) => ({ source, reason })).sort((a, b) => compareStrings(a.source, b.source)),
+  };
+}
+
+const isUnknown = (result: { is: string }): result is UnknownResult => result.is === 'unknown';
+
+/** Compares strings by code unit, which is independent of the locale. */
+export const compareStrings = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+
+const toSortKey = (object: KubeObject): string => `${object.metadata.namespace ?? ''}\n${object.metadata.name}`;
+
+const sortCache = new WeakMap<readonly KubeObject[], KubeObject[]>();
+/** Cached so that every collection round gets the same array and downstream caches stay valid. */
+function getSorted(objects: readonly KubeObject[]): KubeObject[] {
+  let found = sortCache.get(objects);
+  if (found === undefined) {
+    found = sortAndDeduplicate(objects);
+    sortCache.set(objects, found);
+  }
+  return found;
+}
+
+const byNamespace = new WeakMap<readonly KubeObject[], ReadonlyMap<string | undefined, KubeObject[]>>();
+/** Groups the list once and returns the same array for every lookup of a namespace. */
+function filterByNamespace(objects: readonly KubeObject[], namespace: string): KubeObject[] {
+  let groups = byNamespace.get(objects);
+  if (groups === undefined) {
+    groups = Map.groupBy(objects, (object) => object.metadata.namespace);
+    byNamespace.set(objects, groups);
+  }
+  return groups.get(namespace) ?? [];
+}
+
+function sortAndDeduplicate(objects: readonly KubeObject[]): KubeObject[] {
+  if (objects.every((object, index) => index === 0 || isAfter(object, objects[index - 1]))) return [...objects];
+  const keyed = objects.map((object) => ({ object, key: toSortKey(object) }));
+  keyed.sort((a, b) => compareStrings(a.key, b.key) || newerFirst(a.object, b.object));
+  // A multi-file snapshot can contain an object twice. Keep the newer version.
+  return keyed.filter((item, index) => item.key !== keyed[index - 1]?.key).map((item) => item.object);
+}
+
+/** Used to skip sorting, because the API server already returns objects in this order. */
+function isAfter({ metadata: a }: KubeObject, previous: KubeObject | undefined): boolean {
+  const b = previous?.metadata;
+  return a.namespace === b?.namespace ? a.name > (b?.name ?? '') : (a.namespace ?? '') > (b?.namespace ?? '');
+}
+
+function newerFirst(a: KubeObject, b: KubeObject): number {
+  const difference = Number(b.metadata.resourceVersion ?? 0) - Number(a.metadata.resourceVersion ?? 0);
+  return (Number.isFinite(difference) ? difference : 0) || compareStrings(JSON.stringify(a), JSON.stringify(b));
+}

@@ -1,0 +1,31 @@
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import { type Kind, kinds } from '../../../contracts/kubernetes/core.ts';
+
+/**
+ * Whether a gap's reason is that the evidence was never collected, as opposed to a failed read.
+ *
+ * A typical dump omits StatefulSets, PVCs and PodDisruptionBudgets. That matters only if an unhealthy workload depends
+ * on them, whereas a failed read is always reported.
+ */
+export const isUncollected = (reason: string): boolean => /^not (in the snapshot|simulated|collected)/.test(reason);
+
+/** API groups that many clusters do not install. */
+const OPTIONAL_API_GROUPS: ReadonlySet<string> = new Set([
+  'metrics.k8s.io',
+  'gateway.networking.k8s.io',
+  'argoproj.io',
+]);
+
+/** Lists the kinds that were not collected and therefore not analyzed, sorted by name. */
+export const listUncollectedKinds = ({ reads }: ClusterStateRecord): Kind[] =>
+  reads
+    .flatMap(({ query, result }) =>
+      query.verb === 'list' &&
+      result.is === 'unknown' &&
+      isUncollected(result.reason) &&
+      !OPTIONAL_API_GROUPS.has(kinds[query.kind].group)
+        ? [query.kind]
+        : [],
+    )
+    .filter((kind, index, all) => all.indexOf(kind) === index)
+    .sort();

@@ -1,0 +1,144 @@
+import { sanitizeText } from '../../../contracts/common/text.ts';
+import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
+import { parseJsonLogLine } from './json-line.ts';
+import { detectLogLevel, type LogLevel } from './level.ts';
+import { parseLogTimestamp } from './timestamps.ts';
+
+/** A log line together with its stack trace or other continuation lines. */
+export interface LogEntry {
+  level: LogLevel | undefined;
+  at: Instant | undefined;
+  /** The first line, as logged. */
+  line: string;
+  texts: string[];
+  /** Set for access log entries. `upstream` is set for outbound requests. The path has no query string or IDs. */
+  request?: { status: number; path: string; upstream?: { host: string; port: number } };
+}
+
+/** A long log is reduced to its start (configuration errors) and its end (crashes). */
+const HEAD_CHARS = 200_000;
+const TAIL_CHARS = 1_000_000;
+const MAX_LINE_CHARS = 4000;
+const MAX_LINES_PER_ENTRY = 200;
+
+/** The prefix that the container runtime adds, present in logs copied directly from a node. */
+const criPrefix = /^\S{20,40} std(?:out|err) [FP] /;
+/** Also matches a logfmt time field after up to two other fields, and Ruby's severity prefix. */
+const isoTimestamp =
+  /^(?:[DIWEFA], |(?:[a-z]{1,20}=[\w.-]{1,40} ){0,2}@?(?:time|ts|timestamp|t)=)?[[("]{0,2}(\d{4})[-/](\d\d)[-/](\d\d)[T _](\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))?( ?(?:Z|[+-]\d\d:?\d\d)\b)?/;
+/** Stack frames and indented lines belong to the previous entry. */
+const continuationLine =
+  /^(?:\s+\S|at |Caused by:|\.\.\. \d+ more|---> |goroutine \d|During handling of|The above exception)/;
+/** Go and logfmt escape the line breaks of a multiline error. */
+const escapedBreak = /(?:\\r)?\\n(?:\\t| {1,20})?/;
+const METHOD = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|PROPFIND)';
+/** Access log formats: Common Log Format, columns (Gin, Fiber), key-value fields, and Express. */
+const accessLogPatterns = [
+  `"${METHOD} (?<path>\\S{1,2000})(?: HTTP/[\\d.]{1,3})?"[^"]{0,3}(?:\\s|status=)(?<status>\\d{3})\\b`,
+  `\\| {1,3}(?<status>\\d{3}) {1,3}\\|.{1,100}\\| {0,3}${METHOD} {1,10}(?:\\| {1,3})?"?(?<path>/[^\\s"]{0,2000})`,
+  `\\bmethod="?${METHOD}\\b.{1,80}\\b(?:path|uri|url)="?(?<path>/[^\\s"]{0,2000})[\\s"].{0,160}\\bstatus(?:_code)?="?(?<status>\\d{3})\\b`,
+  `^(?:\\d\\S{7,40} )?${METHOD} (?<path>/\\S{0,2000}) (?<status>\\d{3})(?:$| (?:in )?\\d{1,9}(?:\\.\\d{1,9})? ?m?s\\b)`,
+].map((pattern) => new RegExp(pattern));
+const matchAccessLog = (line: string) =>
+  accessLogPatterns.map((pattern) => pattern.exec(line)?.groups).find((match) => match !== undefined);
+
+/** The Envoy cluster name of an outbound request. Source: Istio access logs. */
+const outbound = /\boutbound\|(\d{1,5})\|[^|"\s]{0,100}\|([\w.-]{1,253})/;
+
+const absoluteUrl = /^(https?):\/\/([\w.-]{1,253})(?::(\d{1,5}))?(?:[/?#]|$)/;
+
+/**
+ * Splits a container log into entries and parses the level, timestamp and request of each.
+ *
+ * @param collectedAt - When the log was collected. Supplies the date for timestamps that omit it.
+ */
+export function parseLogEntries(log: string, collectedAt: Instant): LogEntry[] {
+  const entries: LogEntry[] = [];
+  let current: LogEntry | undefined;
+  for (const raw of splitLines(log)) {
+    const line = raw.replace(criPrefix, '').trimEnd();
+    if (line.trim() === '') continue;
+    if (
+      current !== undefined &&
+      current.request === undefined &&
+      (continuationLine.test(line) || continuesEntry(current, line, collectedAt))
+    ) {
+      if (current.texts.length < MAX_LINES_PER_ENTRY) current.texts.push(line.trim());
+      continue;
+    }
+    current = parseEntry(line, collectedAt);
+    entries.push(current);
+  }
+  return entries;
+}
+
+/** After a timestamped error or warning, lines without a timestamp are its exception message or stack trace. */
+const continuesEntry = ({ at, level }: LogEntry, line: string, collectedAt: Instant): boolean =>
+  at !== undefined &&
+  (level === 'error' || level === 'warn') &&
+  !isoTimestamp.test(line) &&
+  !line.startsWith('{') &&
+  parseLogTimestamp(line, collectedAt) === undefined &&
+  detectLogLevel(line) === undefined &&
+  matchAccessLog(line) === undefined;
+
+function splitLines(log: string): string[] {
+  const isTooLong = log.length > HEAD_CHARS + TAIL_CHARS;
+  const text = isTooLong ? `${log.slice(0, HEAD_CHARS)}\n${log.slice(-TAIL_CHARS)}` : log;
+  return sanitizeText(text)
+    .split('\n')
+    .map((line) => line.slice(0, MAX_LINE_CHARS));
+}
+
+function parseEntry(line: string, collectedAt: Instant): LogEntry {
+  const stamp = isoTimestamp.exec(line);
+  const at = stamp === null ? parseLogTimestamp(line, collectedAt) : parseIsoTimestamp(stamp);
+  const rest = stamp === null ? line : line.slice(stamp[0].length).trimStart();
+  const json = parseJsonLogLine(rest);
+  if (json !== undefined) {
+    const { level, texts, request } = json;
+    return {
+      level,
+      at: parseTimeField(json.time) ?? at,
+      line,
+      texts,
+      ...(request && { request: parseRequest(line, request.status, request.path) }),
+    };
+  }
+  const entry = {
+    level: detectLogLevel(line),
+    at,
+    line,
+    texts: rest.split(escapedBreak).slice(0, MAX_LINES_PER_ENTRY),
+  };
+  const match = matchAccessLog(line);
+  return match === undefined
+    ? entry
+    : { ...entry, request: parseRequest(line, Number(match.status), match.path ?? '') };
+}
+
+function parseRequest(line: string, status: number, path: string): NonNullable<LogEntry['request']> {
+  const [, port, host] = outbound.exec(line) ?? [];
+  // Servers log only the path, so an absolute URL indicates an outbound request.
+  const [, scheme, urlHost, urlPort = scheme === 'https' ? 443 : 80] = absoluteUrl.exec(path) ?? [];
+  const upstream =
+    host === undefined ? urlHost && { host: urlHost, port: Number(urlPort) } : { host, port: Number(port) };
+  return { status, path: normalizePath(path), ...(upstream && { upstream }) };
+}
+
+/** Removes the query string and IDs: `/carts/4711/items?page=2` becomes `/carts/0/items`. */
+const normalizePath = (path: string): string =>
+  (path.split('?')[0] ?? '').slice(0, 200).replace(/(?<=\/)(?=[^/]{0,80}\d)[^/]{1,80}/g, '0');
+
+/** A timestamp without a zone is read as UTC, the default in containers. */
+function parseIsoTimestamp(stamp: RegExpExecArray): Instant | undefined {
+  const [, year, month, day, clock, fraction = '0', zone = 'Z'] = stamp;
+  return parseInstant(`${year}-${month}-${day}T${clock}.${fraction.slice(0, 3)}${zone.trim()}`);
+}
+
+/** Accepts a date string, or Unix time in seconds or milliseconds. */
+function parseTimeField(value: unknown): Instant | undefined {
+  if (typeof value === 'string') return parseInstant(value);
+  if (typeof value !== 'number' || !(value > 1e9 && value < 4e12)) return undefined;
+  return parseInstant(new Date(value > 1e11 ? value : value * 1000).toISOString());
+}

@@ -1,0 +1,136 @@
+import type { TraceEdge } from '../../../contracts/diagnosis/signals.ts';
+import { memoizeByState } from '../cluster-state/list-cache.ts';
+import type { ClusterState } from '../types.ts';
+import type { WorkloadView } from '../workloads/workload-view.ts';
+import { listCallees, listCallers, listTracedCalls } from './call-graph.ts';
+import type { MetricChange } from './changes.ts';
+import { type Degradation, getDegradation, isDegraded } from './degradation.ts';
+import { getWorkloadMetrics } from './lookup.ts';
+import { computeBaseline } from './metric.ts';
+
+/** Lists a workload's callers, including those behind poolers and proxies that have no request metrics. */
+export function listEffectiveCallers(cluster: ClusterState, view: WorkloadView): WorkloadView[] {
+  const seen = new Set(listCallers(cluster, view));
+  for (const workload of seen)
+    if (!getDegradation(cluster, workload).hasRequestMetrics)
+      for (const caller of listCallers(cluster, workload)) seen.add(caller);
+  seen.delete(view);
+  return [...seen];
+}
+
+/** A call is slow if it takes this many times the server-side latency, or that of the caller's other calls. */
+const SLOW_CALL_FACTOR = 3;
+const SLOW_CALL_MIN_DELAY_MS = 50;
+const ERROR_MARGIN_PERCENT = 10;
+/** An error rate that is abnormal even if the caller has no request metrics. */
+const HIGH_ERROR_PERCENT = 25;
+
+/**
+ * Finds traced calls to a workload that are slower, or fail more often, than its own metrics indicate. Server-side
+ * metrics start when a request arrives, so they miss network delays and failures.
+ */
+export function findDegradedCalls(cluster: ClusterState, view: WorkloadView): TraceEdge[] {
+  const getCurrentValue = (name: string): number | undefined =>
+    getWorkloadMetrics(cluster, view).find((metric) => metric.name === name && metric.current !== undefined)?.current;
+  const callerBaseline = getCallerBaselineLatency(cluster, view);
+  return listTracedCalls(cluster, view).flatMap(({ caller, call, others }) => {
+    const { symptoms, hasRequestMetrics } = getDegradation(cluster, caller);
+    const clientLatency = call.p90Milliseconds ?? 0;
+    const exceedsCallerBaseline =
+      callerBaseline !== undefined &&
+      clientLatency > callerBaseline * SLOW_CALL_FACTOR &&
+      clientLatency - callerBaseline > SLOW_CALL_MIN_DELAY_MS;
+    if (exceedsCallerBaseline && !getDegradation(cluster, view).hasRequestMetrics) return [call];
+    if (symptoms.length === 0)
+      return !hasRequestMetrics && (call.errorPercent ?? 0) >= HIGH_ERROR_PERCENT ? [call] : [];
+    const serverLatency =
+      getCurrentValue('request_latency_p90_milliseconds') ??
+      computeBaseline(others.map((otherCall) => otherCall.p90Milliseconds ?? 0))?.median;
+    const isSlow =
+      serverLatency !== undefined &&
+      clientLatency > serverLatency * SLOW_CALL_FACTOR &&
+      clientLatency - serverLatency > SLOW_CALL_MIN_DELAY_MS;
+    const successPercent = getCurrentValue('request_success_percent');
+    const isFailing =
+      successPercent !== undefined && (call.errorPercent ?? 0) > 100 - successPercent + ERROR_MARGIN_PERCENT;
+    return isSlow || isFailing ? [call] : [];
+  });
+}
+
+/** Returns the lowest baseline latency among degraded callers: an upper bound on how long their calls used to take. */
+function getCallerBaselineLatency(cluster: ClusterState, view: WorkloadView): number | undefined {
+  const latencies = listEffectiveCallers(cluster, view)
+    .flatMap((caller) => getDegradation(cluster, caller).symptoms)
+    .flatMap(({ metric }) =>
+      metric.name === 'request_latency_p90_milliseconds' ? (metric.baseline?.median ?? []) : [],
+    );
+  return latencies.length === 0 ? undefined : Math.min(...latencies);
+}
+
+/**
+ * Whether this workload is the only unmonitored dependency shared by several independently degraded callers. This
+ * identifies databases and caches, which rarely export request metrics.
+ */
+export function isOnlySharedDependency(cluster: ClusterState, view: WorkloadView): boolean {
+  if (getDegradation(cluster, view).hasRequestMetrics) return false;
+  const callers = listCallers(cluster, view);
+  if (callers.length < 2 || !callers.every((caller) => getDegradation(cluster, caller).symptoms.length > 0))
+    return false;
+  // Skip callers that have another degraded dependency.
+  const independentCallers = callers.filter((caller) =>
+    listOtherCallees(cluster, caller, view).every((other) => !isDegraded(getDegradation(cluster, other))),
+  );
+  if (independentCallers.length < 2) return false;
+  const shared = listOtherCallees(cluster, independentCallers[0] as WorkloadView, view).filter(
+    (other) =>
+      !getDegradation(cluster, other).hasRequestMetrics &&
+      independentCallers.every((caller) => listCallers(cluster, other).includes(caller)),
+  );
+  return shared.length === 0;
+}
+
+const listOtherCallees = (cluster: ClusterState, caller: WorkloadView, callee: WorkloadView): WorkloadView[] =>
+  listCallees(cluster, caller).flatMap((target) => ('view' in target && target.view !== callee ? target.view : []));
+
+const LATENCY_METRIC = 'request_latency_p90_milliseconds';
+/** The fraction of a caller's added latency that the callee must explain. The rest is noise or parallel work. */
+const MIN_DELAY_SHARE = 0.6;
+const MIN_LATENCY_FACTOR = 1.25;
+const MIN_DEVIATIONS = 3;
+
+/**
+ * Like `getDegradation`, but includes small latency increases that explain a caller's slowdown. The same delay is a
+ * small factor for a normally slow callee and a large factor for a normally fast caller.
+ */
+export const getDegradationWithCallerImpact = memoizeByState(assessCallerImpact);
+
+function assessCallerImpact(cluster: ClusterState, view: WorkloadView): Degradation {
+  const degradation = getDegradation(cluster, view);
+  if (degradation.symptoms.length > 0 || !degradation.hasRequestMetrics) return degradation;
+  const minorChanges = getWorkloadMetrics(cluster, view).flatMap((metric): MetricChange[] => {
+    const delta =
+      metric.name === LATENCY_METRIC && metric.baseline !== undefined
+        ? (metric.current ?? 0) - metric.baseline.median
+        : 0;
+    if (metric.baseline === undefined || delta <= MIN_DEVIATIONS * metric.baseline.spread) return [];
+    const factor = (metric.current ?? 0) / metric.baseline.median;
+    return factor < MIN_LATENCY_FACTOR ? [] : [{ metric, direction: 'up', factor }];
+  });
+  const addedLatency = Math.max(0, ...minorChanges.map(({ metric }) => getDelta(metric)));
+  const explainsCallerDelay =
+    addedLatency > 0 && listCallerDelays(cluster, view).some((delay) => addedLatency >= MIN_DELAY_SHARE * delay);
+  return explainsCallerDelay ? { ...degradation, symptoms: minorChanges } : degradation;
+}
+
+const getDelta = ({ current, baseline }: MetricChange['metric']): number => (current ?? 0) - (baseline?.median ?? 0);
+
+/** Lists the added latency of each direct and transitive caller, in milliseconds. */
+function listCallerDelays(cluster: ClusterState, view: WorkloadView): number[] {
+  const seen = new Set([view]);
+  for (const workload of seen) for (const caller of listCallers(cluster, workload)) seen.add(caller);
+  return [...seen].slice(1).flatMap((caller) =>
+    getDegradation(cluster, caller)
+      .symptoms.filter(({ metric }) => metric.name === LATENCY_METRIC)
+      .map(({ metric }) => getDelta(metric)),
+  );
+}

@@ -1,0 +1,102 @@
+import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { EvidenceQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import type { RecommendedActionId } from '../../contracts/diagnosis/recommended-actions.ts';
+import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
+import type { Kind, KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+
+/**
+ * A read-only view of the collected evidence. Each lookup returns `found`, `absent` (confirmed not to exist) or
+ * `unknown` (not collected or not readable).
+ */
+export interface ClusterState {
+  /** The time collection started. Ages are computed relative to it. */
+  readonly at: Instant;
+  /** Set if the evidence is about an AWS resource. */
+  readonly aws?: AwsEvidence | undefined;
+  /** Summaries of the custom resources that could be read. */
+  readonly customResources: readonly KubeObject[];
+  /** Identical for all states with the same time and list results. Use it to cache values derived only from lists. */
+  readonly listCacheKey: object;
+  /** Lists objects sorted by namespace and name. An optional API that is not installed yields an empty list. */
+  list(kind: Kind, namespace: string | undefined): { is: 'found'; objects: KubeObject[] } | UnknownResult;
+  /** Gets one object. `fetchedDirectly` is set if it came from a separate request made after the lists. */
+  get(ref: ObjectRef): { is: 'found'; object: KubeObject; fetchedDirectly?: true } | { is: 'absent' } | UnknownResult;
+  logs(query: LogQuery): { is: 'found'; text: string } | { is: 'absent' } | UnknownResult;
+  /** Whether any log of this pod was requested. A cheap way to skip most pods in a large cluster. */
+  hasLogQuery(pod: Pick<KubeObject['metadata'], 'namespace' | 'name'>): boolean;
+  /** Returns `absent` if no source is configured for this signal type, which is not an evidence gap. */
+  signals<S extends SignalType>(
+    type: S,
+    namespace: string | undefined,
+  ):
+    | { is: 'found'; items: readonly SignalItem<S>[]; incomplete?: string | undefined }
+    | { is: 'absent' }
+    | UnknownResult;
+}
+/** The result of a lookup whose evidence was not collected or could not be read. */
+export interface UnknownResult {
+  is: 'unknown';
+  source: string;
+  reason: string;
+}
+/** Identifies the log of a container's current or previous instance. */
+export interface LogQuery {
+  namespace: string;
+  pod: string;
+  container: string;
+  previous: boolean;
+}
+
+/** The outcome of running one analyzer on one candidate. */
+export type Verdict =
+  | { is: 'healthy' }
+  | {
+      is: 'finding';
+      analysis: AnalysisResult;
+      /**
+       * Possible upstream causes. If one of these objects has its own finding, this one is treated as a consequence.
+       */
+      causedBy?: readonly Target[];
+      /** Downstream objects. Those that are unhealthy and have no cause of their own are listed as affected. */
+      affects?: readonly Target[];
+      /** Findings with the same cause and key, such as the host of an unreachable registry, are reported once. */
+      groupKey?: string;
+      /** Set if nothing is known to use the broken part. Such findings are ranked last. */
+      isLatent?: boolean;
+    }
+  | UnknownResult;
+
+/**
+ * Detects one cause on a candidate, which is the object that a user would change to fix it.
+ *
+ * Analyzers do no I/O. They declare the evidence they need with `requiredKinds` and `followUpQueries`, and `analyze`
+ * reads only the collected cluster state.
+ */
+export interface Analyzer {
+  /** The cause id, as `<subject>.<problem>`. Stored preconditions refer to it, so its meaning must not change. */
+  readonly id: string;
+  readonly title: string;
+  /** Increment when the same evidence may produce different facts. This invalidates older preconditions. */
+  readonly version: number;
+  /**
+   * Omit for a root cause. A `symptom` is superseded by any cause on the same object or on a dependency. `unknown` is a
+   * fallback that is reported only if nothing else explains the failure.
+   */
+  readonly category?: 'symptom' | 'unknown';
+  /** Set if the problem only blocks new pods and therefore cannot explain failures of running pods. */
+  readonly blocksNewPodsOnly?: true;
+  /** Causes that are consequences of this one, if they are found on the same object or on one that it `affects`. */
+  readonly explains?: readonly string[];
+  /** The numbers of the failure modes it covers in the taxonomy. */
+  readonly failureModes: readonly number[];
+  readonly kinds: readonly Kind[];
+  /** Kinds to list in every diagnosis. Each costs a request, so prefer `followUpQueries` for rarely needed kinds. */
+  readonly requiredKinds: readonly Kind[];
+  /** Recommended actions in order of preference. */
+  readonly recommendations: readonly RecommendedActionId[];
+  followUpQueries?(cluster: ClusterState, candidate: KubeObject): EvidenceQuery[];
+  analyze(cluster: ClusterState, candidate: KubeObject): Verdict;
+}

@@ -1,0 +1,109 @@
+import type { Instant } from '../../contracts/common/time.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Plan, PlanRunbook } from '../../contracts/remediation/plan.ts';
+import type { PlanEdit, Proposal } from '../../contracts/remediation/remediation.ts';
+import { redactText } from '../common/redaction.ts';
+import { attachPullRequests } from '../gitops/plan-pull-requests.ts';
+import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
+import { computePlanHash } from '../planning/plan-hash.ts';
+import { deriveId } from '../store/hash.ts';
+import { keys } from '../store/keys.ts';
+import { requireItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import { openPlanningSource } from './planning-source.ts';
+import { draftRunbookProposal, type RunbookPorts } from './runbook-proposal.ts';
+
+type EditPorts = RunbookPorts & Parameters<typeof attachPullRequests>[0];
+type BuildResult = { plan: Plan } | { refused: string };
+
+/** The proposal that is being replaced. */
+interface Revision {
+  incident: Incident;
+  proposal: Proposal;
+  now: Instant;
+}
+
+/**
+ * Drafts the proposal that follows an approver's edit. A refused edit does not end the remediation: the plan from
+ * before it is proposed again with the reason.
+ *
+ * @param edit - The edit that superseded the proposal's approval request, if any.
+ * @returns Undefined if the proposal is being replaced for another reason.
+ */
+export async function draftRevision(
+  ports: EditPorts,
+  revision: Revision,
+  edit: PlanEdit | undefined,
+): Promise<Proposal | undefined> {
+  if (edit !== undefined) return draftEdit(ports, revision, edit);
+  const { tenant, incident, edit: applied, policy, dryRun } = revision.proposal;
+  if (applied === undefined || policy?.verdict !== 'refuse') return undefined;
+  const key = keys.proposal(tenant, incident, applied.proposal);
+  const original = await requireItem(ports.store, schemas.proposal, key, `proposal ${applied.proposal}`);
+  const failure = dryRun && [dryRun.forward, dryRun.rollback].find(({ ok }) => !ok);
+  return toNextProposal(original.value, revision, failure?.message ?? policy.reason);
+}
+
+async function draftEdit(ports: EditPorts, revision: Revision, edit: PlanEdit): Promise<Proposal> {
+  const { proposal } = revision;
+  const { runbook } = proposal.plan;
+  const built = await (runbook ? rebuildRunbook(ports, revision, runbook, edit) : rebuildAction(ports, revision, edit));
+  if ('refused' in built) return toNextProposal(proposal, revision, built.refused);
+  const plan = replaceChange(proposal.plan, built.plan);
+  const edited = { ...proposal, plan, planHash: computePlanHash(plan), edit, hasSuppliedInputs: true };
+  const draft = await attachPullRequests(ports, { proposal: toNextProposal(edited, revision) });
+  return 'refused' in draft ? toNextProposal(proposal, revision, draft.refused) : draft.proposal;
+}
+
+/** The copy has its own id, so it inherits no dry run, policy decision or approval. */
+function toNextProposal(source: Proposal, { proposal, now }: Revision, refusal?: string): Proposal {
+  const { dryRun: _dryRun, policy: _policy, inputError: _inputError, ...rest } = source;
+  const alternative = proposal.alternative + 1;
+  return {
+    ...rest,
+    id: deriveId(proposal.remediation, proposal.attempt, alternative),
+    alternative,
+    status: 'drafted',
+    createdAt: now,
+    ...(refusal !== undefined && { inputError: redactText(refusal) }),
+  };
+}
+
+/** An edit changes what is done. The origin, evidence and preconditions stay. */
+function replaceChange(original: Plan, rebuilt: Plan): Plan {
+  const { title, solution, action, steps, diff, preview, rollback, blastRadius, runbook } = rebuilt;
+  const plan = { ...original, title, solution, action, steps, diff, preview, rollback, blastRadius, runbook };
+  if (original.verification.type === 'runbook' && rebuilt.verification.type === 'runbook')
+    plan.verification = { ...original.verification, checks: rebuilt.verification.checks };
+  return plan;
+}
+
+async function rebuildRunbook(
+  ports: EditPorts,
+  { incident, proposal, now }: Revision,
+  runbook: PlanRunbook,
+  edit: PlanEdit,
+): Promise<BuildResult> {
+  const { remediation, attempt, alternative, plan } = proposal;
+  const chosen = { previousAlternative: alternative, action: plan.action.id, inputs: edit.after };
+  const draft = await draftRunbookProposal(ports, { incident, remediation, attempt, runbook, chosen, now });
+  if ('refused' in draft) return draft;
+  if (draft.proposal.plan.runbook?.version !== runbook.version)
+    return { refused: 'another version of the runbook was activated' };
+  return draft.proposal.inputError === undefined ? draft.proposal : { refused: draft.proposal.inputError };
+}
+
+async function rebuildAction(
+  ports: EditPorts,
+  { incident, proposal, now }: Revision,
+  edit: PlanEdit,
+): Promise<BuildResult> {
+  const { plan, id, tenant, demo } = proposal;
+  const action = { ...plan.action, params: edit.after, reason: `The values were edited by ${edit.by}.` };
+  const analysis = createEmptyAnalysis(plan.target, { id: plan.pattern, title: plan.rootCause });
+  const location = { ...incident, cluster: proposal.cluster, resource: plan.target };
+  const source = await openPlanningSource(ports, location, { session: id, at: now });
+  const cluster = await source.fetchState([{ id, rank: 1, analysis, actions: [action] }]);
+  const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
+  return buildPlan({ analysis, action, cluster, guardrails, demo, chosenBy: 'editor' });
+}

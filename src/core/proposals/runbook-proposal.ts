@@ -1,0 +1,111 @@
+import { toMendgateError } from '../../contracts/common/errors.ts';
+import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { ActionCall, Plan, PlanRunbook } from '../../contracts/remediation/plan.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { loadCommandGuard } from '../command-guard/guard.ts';
+import { redactText } from '../common/redaction.ts';
+import { isResultUnknown } from '../execution/executors/executor.ts';
+import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
+import { computePlanHash } from '../planning/plan-hash.ts';
+import type { DraftOptions } from '../planning/proposal.ts';
+import type { Ports } from '../ports.ts';
+import { compileRunbook } from '../runbooks/compile.ts';
+import { loadActiveVersion } from '../runbooks/store.ts';
+import { createRunbookError } from '../runbooks/template.ts';
+import { deriveId } from '../store/hash.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import { openPlanningSource } from './planning-source.ts';
+
+/** The ports that drafting a runbook's plan uses. */
+export type RunbookPorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'connectors'>;
+
+/** The runbook to propose. Its active version is used. */
+export interface RunbookDraftOptions extends Pick<DraftOptions, 'remediation' | 'attempt' | 'chosen' | 'now'> {
+  incident: Incident;
+  runbook: Omit<PlanRunbook, 'version'>;
+}
+
+/**
+ * Drafts the proposal that runs a runbook. If an approver's values are not accepted, it asks for them again.
+ *
+ * @throws MendgateError only if a retry may succeed.
+ */
+export async function draftRunbookProposal(
+  ports: RunbookPorts,
+  options: RunbookDraftOptions,
+): Promise<{ proposal: Proposal } | { refused: string }> {
+  const { chosen, runbook } = options;
+  try {
+    const located = { ...options, incident: await addWebhookCluster(ports, options.incident) };
+    return { proposal: toProposal(await compile(ports, located), located) };
+  } catch (thrown) {
+    const error = toMendgateError(thrown);
+    if (isResultUnknown(error)) throw error;
+    const message = redactText(error.message);
+    if (chosen?.inputs === undefined) return { refused: `runbook ${runbook.name} cannot run: ${message}` };
+    return draftRunbookProposal(ports, { ...options, chosen: { ...chosen, inputs: undefined, inputError: message } });
+  }
+}
+
+/** The runbook for an AWS resource can act in the default cluster of the webhook, for example to scale a queue's consumer. */
+async function addWebhookCluster({ store }: RunbookPorts, incident: Incident): Promise<Incident> {
+  if (incident.cluster !== undefined || !incident.resource || !isAwsResource(incident.resource)) return incident;
+  const webhook = (await loadItem(store, schemas.webhook, keys.webhook(incident.webhook)))?.value;
+  return webhook?.tenant === incident.tenant ? { ...incident, cluster: webhook.cluster } : incident;
+}
+
+async function compile(ports: RunbookPorts, options: RunbookDraftOptions): Promise<Plan> {
+  const { runbook, chosen } = options;
+  const { tenant } = options.incident;
+  const active = await loadActiveVersion(ports.store, tenant, runbook.name);
+  if (active === undefined) throw createRunbookError('it is not active');
+  return compileRunbook({
+    definition: active.definition,
+    runbook: { ...runbook, version: active.version },
+    inputs: chosen?.inputs ?? {},
+    guard: await loadCommandGuard((await ports.settings.read(tenant, 'guard')).value),
+    describeConnection: (name) => ports.connectors.describe(tenant, name),
+    // The plan builder takes the risk from the catalog.
+    planAction: (id, params, target) => planAction(ports, options, { id, params, risk: 'critical' }, target),
+  });
+}
+
+async function planAction(
+  ports: RunbookPorts,
+  { incident, runbook, now }: RunbookDraftOptions,
+  action: ActionCall,
+  target: Resource,
+): Promise<Plan> {
+  const analysis = createEmptyAnalysis(target, { id: runbook.name, title: runbook.reason });
+  const source = await openPlanningSource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
+  const cluster = await source.fetchState([{ id: runbook.name, rank: 1, analysis, actions: [action] }]);
+  const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
+  const result = buildPlan({ analysis, action, cluster, guardrails, demo: source.demo, chosenBy: 'runbook' });
+  if ('refused' in result) throw createRunbookError(result.refused);
+  return result.plan;
+}
+
+function toProposal(plan: Plan, { incident, remediation, attempt, chosen, now }: RunbookDraftOptions): Proposal {
+  const alternative = chosen === undefined ? 0 : chosen.previousAlternative + 1;
+  return {
+    id: deriveId(remediation, attempt, alternative),
+    remediation,
+    incident: incident.id,
+    tenant: incident.tenant,
+    attempt,
+    alternative,
+    cluster: incident.cluster,
+    plan,
+    planHash: computePlanHash(plan),
+    // Connections are real even if the incident is in the demo cluster.
+    demo: false,
+    hasSuppliedInputs: chosen?.inputs !== undefined,
+    inputError: chosen?.inputError,
+    status: 'drafted',
+    createdAt: now,
+    alertRevision: incident.alertRevision,
+  };
+}

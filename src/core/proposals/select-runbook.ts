@@ -1,0 +1,101 @@
+import type { Json } from '../../contracts/common/json.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { hasFailed } from '../../contracts/learning/episode.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { loadRemediations } from '../incidents/transitions.ts';
+import { getProblem } from '../learning/fixes.ts';
+import { loadEpisodes } from '../learning/memory.ts';
+import { rankPlans } from '../learning/rank.ts';
+import { loadHistory } from '../learning/select.ts';
+import type { Store } from '../ports.ts';
+import { getIncidentVariables, matchRunbooks } from '../runbooks/match.ts';
+import { listRunbooks } from '../runbooks/store.ts';
+import { incidentPartition, prefixes } from '../store/keys.ts';
+import { loadItems } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import { draftRunbookProposal, type RunbookDraftOptions, type RunbookPorts } from './runbook-proposal.ts';
+
+const maxCandidates = 5;
+
+/** A user's request to run a runbook. */
+interface Request {
+  name: string;
+  params: Record<string, Json>;
+  by: string;
+  isDryRun?: boolean | undefined;
+}
+
+/**
+ * Drafts the requested runbook, or else the best matching one: any with a poor record last, otherwise the most specific
+ * first, and then the most successful. A requested runbook is not ranked, so it never inherits autonomy.
+ *
+ * @returns The proposal, if any, and why other candidates cannot run.
+ */
+export async function selectRunbook(
+  ports: RunbookPorts,
+  options: Omit<RunbookDraftOptions, 'runbook'>,
+  request?: Request,
+): Promise<{ proposal: Proposal | undefined; refusals: string[] }> {
+  const refusals: string[] = [];
+  const viable = [];
+  for (const { conditions = 0, ...runbook } of await listCandidates(ports.store, options.incident, request)) {
+    const draft = await draftRunbookProposal(ports, { ...options, runbook });
+    if ('refused' in draft) {
+      refusals.push(draft.refused);
+      continue;
+    }
+    const { proposal } = draft;
+    if (request !== undefined) return { proposal, refusals };
+    const [plan] = rankPlans([{ plan: proposal.plan }], await loadHistory(ports, getProblem(proposal), options));
+    if (plan)
+      viable.push({ proposal: { ...proposal, plan }, conditions, gain: plan.confidence - proposal.plan.confidence });
+  }
+  viable.sort((a, b) => Math.min(0, b.gain) - Math.min(0, a.gain) || b.conditions - a.conditions || b.gain - a.gain);
+  return { proposal: viable[0]?.proposal, refusals };
+}
+
+async function listCandidates(
+  store: Store,
+  incident: Incident,
+  request: Request | undefined,
+): Promise<(RunbookDraftOptions['runbook'] & { conditions?: number })[]> {
+  const runbooks = (await listRunbooks(store, incident.tenant)).filter(({ active }) => active !== undefined);
+  if (runbooks.length === 0 && request === undefined) return [];
+  const records = await loadItems(
+    store,
+    schemas.alert,
+    incidentPartition(incident.tenant, incident.id),
+    prefixes.alert,
+  );
+  const firing = records.filter(({ value }) => value.resolvedAt === undefined).map(({ value }) => value.alert);
+  const matches = matchRunbooks(runbooks, incident, firing);
+  if (request !== undefined) {
+    const { name, params, by, isDryRun } = request;
+    const alert = matches.find((match) => match.name === name)?.alert ?? firing[0] ?? records[0]?.value.alert;
+    return [
+      {
+        name,
+        reason: `Requested by ${by}`,
+        given: params,
+        ...(isDryRun && { isDryRun }),
+        variables: getIncidentVariables(incident, alert),
+      },
+    ];
+  }
+  // Investigating again must be able to reach another runbook, or the plan that the rules would make.
+  const tried = (await loadRemediations(store, incident))
+    .filter(({ value }) => ['rejected', 'refused', 'failed', 'rolled_back', 'unverified'].includes(value.outcome))
+    .map(({ value }) => value.runbook?.name);
+  const failed = (await loadEpisodes(store, incident.tenant, incident.id)).filter(hasFailed);
+  return matches
+    .filter(({ name }) => !failed.some(({ strategy }) => strategy.startsWith(`runbook:${name}@`)))
+    .filter(({ name }) => !tried.includes(name))
+    .slice(0, maxCandidates)
+    .map(({ name, alert, conditions }) => ({
+      conditions,
+      name,
+      reason: `The alert "${alert.title}" matches runbook ${name}`,
+      given: {},
+      variables: getIncidentVariables(incident, alert),
+    }));
+}

@@ -1,0 +1,84 @@
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { Service } from '../../contracts/probes/manifest.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import { isJsonEqual } from '../common/json.ts';
+import { computePlanHash } from '../planning/plan-hash.ts';
+import type { DraftResult } from '../planning/proposal.ts';
+import type { Ports } from '../ports.ts';
+import { describeCall } from '../probes/fixes.ts';
+import { buildContainerPlan, buildProbePrecondition, type FixRequest, hasLiteralCredential } from '../probes/plan.ts';
+import { deriveId } from '../store/hash.ts';
+import { draftRunbookProposal } from './runbook-proposal.ts';
+
+type FixPorts = Parameters<typeof draftRunbookProposal>[0] & Pick<Ports, 'docker'>;
+type PlanResult = { plan: Plan } | { refused: string };
+
+/** A fix from a probe report and the remediation that it is for. */
+export interface FixDraftOptions extends FixRequest {
+  incident: Incident;
+  remediation: string;
+  now: string;
+}
+
+/** Drafts the proposal for a fix from the current state. It is refused if that state no longer leads to the same fix. */
+export async function draftFixProposal(ports: FixPorts, options: FixDraftOptions): Promise<DraftResult> {
+  const { incident, remediation, fix, now } = options;
+  if (hasLiteralCredential(options.probes))
+    return {
+      refused: `a probe of ${fix.service} contains a credential, which a plan must not store: move it to an environment variable`,
+    };
+  const result = await (fix.action === 'runbook.run' ? planRunbook(ports, options) : planContainer(ports, options));
+  if ('refused' in result) return result;
+  return {
+    proposal: {
+      id: deriveId(remediation, 1, 0),
+      remediation,
+      incident: incident.id,
+      tenant: incident.tenant,
+      attempt: 1,
+      alternative: 0,
+      cluster: incident.cluster,
+      plan: result.plan,
+      planHash: computePlanHash(result.plan),
+      demo: false,
+      status: 'drafted',
+      createdAt: now,
+    },
+  };
+}
+
+async function planContainer({ docker, settings }: FixPorts, options: FixDraftOptions): Promise<PlanResult> {
+  const { fix, incident } = options;
+  const guardrails = (await settings.read(incident.tenant, 'guardrails')).value;
+  if (guardrails.disabledActions?.includes(fix.action)) return { refused: `the guardrails disable ${fix.action}` };
+  const id = String(fix.params.id);
+  const container = /^[\da-f]{64}$/.test(id) ? await docker.inspect(id) : undefined;
+  if (container === undefined) return { refused: 'the container was removed or replaced' };
+  const call = describeCall(fix.action, { service: { name: fix.service }, container }, guardrails);
+  if (call === undefined || call.title !== fix.title || !isJsonEqual(call.params, fix.params))
+    return { refused: `the fix no longer applies to ${container.name}, which is ${container.status}` };
+  return { plan: buildContainerPlan(options, container) };
+}
+
+async function planRunbook(ports: FixPorts, options: FixDraftOptions): Promise<PlanResult> {
+  const { incident, remediation, now, fix, issue, probes } = options;
+  const call = Service.shape.runbook.safeParse(fix.params).data;
+  if (call === undefined) return { refused: 'the fix names no runbook' };
+  const variables = { resource: { kind: 'Application', name: fix.service }, causes: [issue.cause.id] };
+  const runbook = { name: call.name, reason: issue.cause.title, given: call.params ?? {}, variables };
+  const draft = await draftRunbookProposal(ports, { incident, remediation, now, attempt: 1, runbook });
+  if ('refused' in draft) return draft;
+  const { plan } = draft.proposal;
+  if (plan.inputs !== undefined)
+    return { refused: `set ${plan.inputs.map(({ name }) => name).join(' and ')} under runbook.params in the manifest` };
+  const hasOwnChecks = plan.verification.type === 'runbook' && plan.verification.checks.length > 0;
+  return {
+    plan: {
+      ...plan,
+      origin: fix.origin,
+      evidence: issue.evidence,
+      preconditions: [...plan.preconditions, buildProbePrecondition(options)],
+      verification: hasOwnChecks ? { ...plan.verification, probes } : { type: 'probe', probes },
+    },
+  };
+}

@@ -1,0 +1,102 @@
+import { formatResource } from '../../../contracts/common/resource.ts';
+import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
+import type { ProposedAction, Submitted } from '../../../contracts/remediation/submission.ts';
+import { actions } from '../../actions/registry.ts';
+import { listSecretParams } from '../../approvals/edits.ts';
+import { diagnose } from '../../diagnosis/diagnose.ts';
+import { attachPullRequests } from '../../gitops/plan-pull-requests.ts';
+import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
+import { computePlanHash } from '../../planning/plan-hash.ts';
+import type { DraftResult } from '../../planning/proposal.ts';
+import type { Ports } from '../../ports.ts';
+import { deriveId } from '../../store/hash.ts';
+import { openPlanningSource, type PlanningSource } from '../planning-source.ts';
+
+/** The ports that drafting a submitted plan uses. */
+export type DraftPorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'secrets' | 'git'>;
+
+/** A submitted action and the remediation that it is for. */
+export interface SubmittedDraftOptions {
+  incident: Incident;
+  remediation: string;
+  submission: Submitted;
+  attempt: number;
+  now: string;
+}
+
+/** Builds the proposal for a submitted action from live state, within the guardrails. */
+export async function draftSubmittedProposal(ports: DraftPorts, options: SubmittedDraftOptions): Promise<DraftResult> {
+  const { incident, remediation, submission, attempt, now } = options;
+  const { action: id, params, target } = submission.request;
+  // `findAction` would also return internal actions, which can patch any field.
+  const risk = actions.find((action) => action.id === id)?.risk;
+  if (risk === undefined) return { refused: `unknown action ${id}` };
+  if (listSecretParams(params).length > 0)
+    return { refused: 'a parameter looks like a secret, which a plan must not store: reference a Secret instead' };
+
+  const source = await openPlanningSource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
+  const analysis = await confirmCause(source, submission.request);
+  if ('refused' in analysis) return analysis;
+  const action = { id, params, risk, target: { ...analysis.object, ...target } };
+  const cluster = await source.fetchState([{ id, rank: 1, analysis, actions: [action] }]);
+  const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
+  const result = buildPlan({ analysis, action, cluster, guardrails, demo: source.demo, chosenBy: 'submitter' });
+  if ('refused' in result) return { refused: result.refused };
+
+  const plan = attributePlan(result.plan, submission);
+  return attachPullRequests(ports, {
+    proposal: {
+      id: deriveId(remediation, attempt, 0),
+      remediation,
+      incident: incident.id,
+      tenant: incident.tenant,
+      project: incident.project,
+      attempt,
+      alternative: 0,
+      cluster: incident.cluster,
+      plan,
+      planHash: computePlanHash(plan),
+      submission,
+      demo: source.demo,
+      status: 'drafted',
+      createdAt: now,
+    },
+  });
+}
+
+/** Policy can match on the cause, so it must come from Mendgate's own diagnosis. */
+async function confirmCause(
+  source: PlanningSource,
+  { target, cause }: ProposedAction,
+): Promise<AnalysisResult | { refused: string }> {
+  if (cause === undefined) return createEmptyAnalysis(target, { id: 'external', title: 'Not diagnosed' });
+  const scope = target.namespace === undefined ? {} : { namespace: target.namespace };
+  const { analyses, diagnosis } = diagnose(await source.collectEvidence(scope), scope, () => []);
+  const name = formatResource(target);
+  const found = analyses.filter(({ object }) => formatResource(object) === name);
+  const match = found.find((analysis) => analysis.cause.id === cause);
+  if (match) return match;
+  const causes = found.map((analysis) => analysis.cause.id).join(', ') || 'none';
+  const [gap] = diagnosis.evidenceGaps;
+  const caveat = gap ? `; could not read ${gap.source}` : '';
+  return { refused: `the diagnosis of ${name} does not confirm ${cause} (causes found: ${causes}${caveat})` };
+}
+
+/** Keeps the submitter's statements apart from Mendgate's evidence in the fields that every channel shows. */
+function attributePlan(plan: Plan, { by, request: { reason, cause, confidence } }: Submitted): Plan {
+  const notes = [
+    `submitted by ${by}`,
+    cause === undefined ? 'Mendgate has not checked the reason' : `Mendgate's diagnosis confirms ${cause}`,
+    confidence === undefined ? 'no confidence was given' : "the confidence is the submitter's own estimate",
+  ];
+  return {
+    ...plan,
+    origin: 'external',
+    rootCause: `${plan.rootCause}. According to ${by}: ${reason}`,
+    basis: notes.join('; '),
+    confidence: confidence ?? 0,
+    preconditions: cause === undefined ? [] : plan.preconditions,
+  };
+}

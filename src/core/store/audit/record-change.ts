@@ -1,0 +1,49 @@
+import { describeCredential, type Principal } from '../../../contracts/auth/principal.ts';
+import { truncateText } from '../../../contracts/common/text.ts';
+import { type AuditEntryDraft, type EventName, tenantLogId } from '../../../contracts/incidents/audit-log.ts';
+import type { Ports, Store } from '../../ports.ts';
+import { commit } from '../commit.ts';
+
+/**
+ * Appends an entry to the tenant's audit log, for work that is queued or takes several transactions. A change that is one
+ * transaction passes its entry to `commit` instead.
+ */
+export async function recordChange(
+  { store, clock }: Pick<Ports, 'store' | 'clock'>,
+  { tenant, id }: Principal,
+  event: EventName,
+  subject: string,
+  detail: AuditEntryDraft['detail'] = {},
+): Promise<void> {
+  await commit(store, { tenant, incident: tenantLogId }, async () => ({
+    output: null,
+    log: [{ at: clock.now(), actor: { kind: 'user', id }, event, subject, detail }],
+  }));
+}
+
+/** Returns ports whose audit entries name the caller's credential, if someone other than the user may be holding it. */
+export function attributeToCredential<P extends object>(ports: P, { credential }: Principal): P {
+  if (credential === undefined || !('store' in ports)) return ports;
+  if (credential.method !== 'service-token' && credential.issuedBy === undefined) return ports;
+  const via = `${describeCredential(credential)} (${credential.id?.slice(0, 12)})`;
+  return { ...ports, store: { ...(ports.store as Store), via } };
+}
+
+const maxChanges = 20;
+const maxChangeLength = 300;
+
+/** Describes the first differences between two documents, as `path: old -> new`. */
+export function describeChanges(before: unknown, after: unknown, redact: (text: string) => string): string[] {
+  const changes = listChanges(before, after, []);
+  const shown = changes.slice(0, maxChanges).map((change) => truncateText(redact(change), maxChangeLength));
+  return changes.length > maxChanges ? [...shown, `and ${changes.length - maxChanges} more`] : shown;
+}
+
+const isContainer = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
+
+function listChanges(before: unknown, after: unknown, path: readonly string[]): string[] {
+  if (isContainer(before) && isContainer(after))
+    return Object.keys({ ...before, ...after }).flatMap((key) => listChanges(before[key], after[key], [...path, key]));
+  const format = (value: unknown) => JSON.stringify(value) ?? '(unset)';
+  return before === after ? [] : [`${path.join('.')}: ${format(before)} -> ${format(after)}`];
+}
