@@ -1,3 +1,4 @@
+import { listCausesFixedBy } from '../src/core/causes/derive.ts';
 // Usage: node tools/generate-docs.ts [--check]
 // Generates docs/reference/ and the Helm chart's RBAC rules from the source code. With --check, reports outdated files instead.
 
@@ -15,7 +16,7 @@ import { routeWiring, stepWiring } from '../src/contracts/deployment/wiring.ts';
 import { buildOpenApiDocument } from '../src/contracts/openapi/document.ts';
 import { buildRunbookJsonSchema } from '../src/contracts/runbooks/definition.ts';
 import { actions } from '../src/core/actions/registry.ts';
-import { listCausesFixedBy } from '../src/core/causes/derivations/registry.ts';
+
 import { buildTicketJsonSchema } from '../src/core/knowledge/formats/tickets.ts';
 import { workloadKinds } from '../src/core/model/workloads/kinds.ts';
 import { listKnownCauses } from '../src/core/planning/cause-catalog.ts';
@@ -102,10 +103,9 @@ function renderCauses(): string {
   const sections = categories.map((category) => {
     const rows = known
       .filter(({ id }) => id.startsWith(`${category}.`))
-      .map(({ id, title, category, failureModes, kinds, requiredKinds, actions: causeActions, measured }) => [
+      .map(({ id, title, category, kinds, requiredKinds, actions: causeActions, measured }) => [
         `\`${id}\``,
         category === 'symptom' ? `${title} (symptom)` : title,
-        failureModes.join(', '),
         isDeepStrictEqual(kinds, workloadKinds) ? 'all workloads' : kinds.join(', '),
         requiredKinds.join(', '),
         causeActions
@@ -113,9 +113,9 @@ function renderCauses(): string {
           .join(', '),
         measured === undefined ? '' : `${measured.correct} of ${measured.total}`,
       ]);
-    return `## ${category}\n\n${renderTable(['Cause', 'Title', 'Failure modes', 'Applies to', 'Evidence', 'Actions (risk)', 'Precision'], rows)}\n`;
+    return `## ${category}\n\n${renderTable(['Cause', 'Title', 'Applies to', 'Evidence', 'Actions (risk)', 'Precision'], rows)}\n`;
   });
-  return `# Causes\n\n${generatedNotice}\n\nMendgate detects ${known.length} causes without an LLM. *Failure modes* are IDs in the failure taxonomy. A *symptom* is reported only when\nno root cause is found. *Precision* is the number of correct findings out of all findings for that cause in the recorded incidents.\n\n${sections.join('\n')}`;
+  return `# Causes\n\n${generatedNotice}\n\nMendgate detects ${known.length} causes without an LLM. A *symptom* is reported only when\nno root cause is found. *Precision* is the number of correct findings out of all findings for that cause in the recorded incidents.\n\n${sections.join('\n')}`;
 }
 
 const documents: Readonly<Record<string, () => string>> = {

@@ -8,7 +8,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import * as z from 'zod';
 import { MendgateError } from '../src/contracts/common/errors.ts';
 import { ClusterStateRecord } from '../src/contracts/diagnosis/cluster-state.ts';
-import { analyzers } from '../src/core/causes/registry.ts';
+import { causes } from '../src/core/causes/registry.ts';
 import { diagnose } from '../src/core/diagnosis/diagnose.ts';
 import {
   diagnoseIncident,
@@ -180,7 +180,7 @@ function writePrecision(): void {
   for (const finding of [...scores, ...degradedScores].flatMap((item) => item.reported))
     count(finding.cause, finding.correct);
   for (const { cause, right: correct } of scoreFullStateIncidents()) count(cause, correct);
-  const known = new Set(analyzers.map((item) => item.id));
+  const known = new Set(causes.map((item) => item.id));
   const lines = [...measured]
     .filter(([cause]) => known.has(cause))
     .sort(([a], [b]) => (a < b ? -1 : 1))

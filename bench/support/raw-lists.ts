@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { getApiPath } from '../../src/adapters/kubernetes/api-paths.ts';
 import { defaultLimits } from '../../src/adapters/kubernetes/connection.ts';
 import { type Kind, kinds } from '../../src/contracts/kubernetes/core.ts';
-import { analyzers } from '../../src/core/causes/registry.ts';
+import { causes } from '../../src/core/causes/registry.ts';
 import { verificationKinds, workloadKinds } from '../../src/core/model/workloads/kinds.ts';
 
 /** The kinds that evidence collection lists. */
@@ -12,7 +12,7 @@ export const listedKinds: readonly Kind[] = [
   ...new Set<Kind>([
     ...workloadKinds,
     ...verificationKinds,
-    ...analyzers.flatMap((analyzer) => [...analyzer.kinds, ...analyzer.requiredKinds]),
+    ...causes.flatMap((cause) => [...cause.kinds, ...cause.requiredKinds]),
   ]),
 ].sort();
 

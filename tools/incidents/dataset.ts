@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import type { ClusterStateRecord } from '../../src/contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
-import { getAnalyzer } from '../../src/core/causes/registry.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import { type IncidentReplay, loadIncident } from './replay.ts';
@@ -61,9 +60,13 @@ export const formatTarget = ({
   namespace?: string | undefined;
   name: string;
 }): string => `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
+/** The answers of recorded incidents name failure modes. This says which causes count as a match for each. */
+const failureModes = z
+  .record(z.string(), z.array(z.int()))
+  .parse(JSON.parse(readFileSync(join(import.meta.dirname, 'failure-modes.json'), 'utf8')));
+
 /** Returns the failure mode IDs covered by a finding's cause. */
-export const getFailureModes = (finding: ReportedFinding): readonly number[] =>
-  getAnalyzer(finding.cause.id)?.failureModes ?? [];
+export const getFailureModes = (finding: ReportedFinding): readonly number[] => failureModes[finding.cause.id] ?? [];
 
 /** Whether a finding matches the object, failure mode and container of the expected finding or an alternative. */
 export const isExactMatch = (finding: ReportedFinding, expected: ExpectedFinding): boolean =>

@@ -1,9 +1,8 @@
 import { join } from 'shlex';
 import type * as z from 'zod';
 import type { Guardrails } from '../../contracts/config/settings.ts';
-import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
-import type { ActionCall, BlastRadius, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
+import type { BlastRadius, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
 import type { FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
 import type { ClusterState } from '../model/types.ts';
 import type { RollbackOptions } from './kubernetes-steps.ts';
@@ -61,29 +60,6 @@ export interface Action<P = unknown> {
   readonly changesRelatedObjects?: true;
   readonly params: z.ZodType<P>;
   build(params: P, context: ActionContext): ActionDraft | ActionRefusal;
-}
-
-/** A possible fix. It is complete unless `inputs` names parameters that a human must give. */
-export interface Candidate extends Omit<ActionCall, 'risk'> {
-  /** The evidence for the values, as a sentence for the approver. */
-  reason: string;
-}
-
-/** A finding and the redacted evidence that it came from. */
-export interface DerivationContext {
-  analysis: AnalysisResult;
-  cluster: ClusterState;
-  guardrails: Guardrails;
-}
-
-/** Derives fixes for some causes from evidence. */
-export interface Derivation {
-  /** The ids of the causes that it handles. */
-  readonly causes: readonly string[];
-  /** The ids of the actions that it can propose for each of them. */
-  readonly actions: readonly string[];
-  /** Returns the candidates that the evidence supports, best first. None is better than a guess. */
-  derive(context: DerivationContext): Candidate[];
 }
 
 /** Builds a kubectl command line that is safe to paste into a shell, quoting arguments where needed. */

@@ -1,53 +1,53 @@
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Kind } from '../../contracts/kubernetes/core.ts';
-import type { Analyzer } from '../model/types.ts';
 import { isBuiltInKind } from '../model/workloads/kinds.ts';
-import { admissionAnalyzers } from './admission/registry.ts';
-import { batchAnalyzers } from './batch/registry.ts';
-import { containerAnalyzers } from './container/registry.ts';
-import { controlPlaneAnalyzers } from './control-plane/registry.ts';
+import { admissionCauses } from './admission/registry.ts';
+import { batchCauses } from './batch/registry.ts';
+import type { Cause } from './cause.ts';
+import { containerCauses } from './container/registry.ts';
+import { controlPlaneCauses } from './control-plane/registry.ts';
 import { awsIdentityUnavailable } from './controllers/aws-identity.ts';
-import { customResourceAnalyzers } from './controllers/custom-resources.ts';
-import { dependencyAnalyzers } from './dependency/registry.ts';
-import { lifecycleAnalyzers } from './lifecycle/registry.ts';
-import { metricAnalyzers } from './metrics/registry.ts';
-import { networkAnalyzers } from './network/registry.ts';
-import { nodeAnalyzers } from './node/registry.ts';
-import { rolloutAnalyzers } from './rollout/registry.ts';
-import { scalingAnalyzers } from './scaling/registry.ts';
-import { schedulingAnalyzers } from './scheduling/registry.ts';
-import { storageAnalyzers } from './storage/registry.ts';
+import { customResourceCauses } from './controllers/custom-resources.ts';
+import { dependencyCauses } from './dependency/registry.ts';
+import { lifecycleCauses } from './lifecycle/registry.ts';
+import { metricCauses } from './metrics/registry.ts';
+import { networkCauses } from './network/registry.ts';
+import { nodeCauses } from './node/registry.ts';
+import { rolloutCauses } from './rollout/registry.ts';
+import { scalingCauses } from './scaling/registry.ts';
+import { schedulingCauses } from './scheduling/registry.ts';
+import { storageCauses } from './storage/registry.ts';
 
-/** All analyzers. To add one, register it in its group's folder. */
-export const analyzers: readonly Analyzer[] = [
-  ...containerAnalyzers,
-  ...rolloutAnalyzers,
-  ...scalingAnalyzers,
-  ...batchAnalyzers,
-  ...lifecycleAnalyzers,
-  ...nodeAnalyzers,
-  ...controlPlaneAnalyzers,
-  ...schedulingAnalyzers,
-  ...metricAnalyzers,
-  ...admissionAnalyzers,
-  ...storageAnalyzers,
-  ...networkAnalyzers,
-  ...dependencyAnalyzers,
-  ...customResourceAnalyzers,
+/** All causes on Kubernetes objects. To add one, register it in its group's folder. */
+export const causes: readonly Cause[] = [
+  ...containerCauses,
+  ...rolloutCauses,
+  ...scalingCauses,
+  ...batchCauses,
+  ...lifecycleCauses,
+  ...nodeCauses,
+  ...controlPlaneCauses,
+  ...schedulingCauses,
+  ...metricCauses,
+  ...admissionCauses,
+  ...storageCauses,
+  ...networkCauses,
+  ...dependencyCauses,
+  ...customResourceCauses,
   awsIdentityUnavailable,
 ];
 
-const byId = new Map(analyzers.map((analyzer) => [analyzer.id, analyzer]));
-/** Returns the analyzer for a cause id, if it exists. */
-export const getAnalyzer = (id: string): Analyzer | undefined => byId.get(id);
+const byId = new Map(causes.map((cause) => [cause.id, cause]));
+/** Returns the cause with an id, if there is one. */
+export const getCause = (id: string): Cause | undefined => byId.get(id);
 /** Whether a result describes a symptom or an unexplained failure rather than a root cause. */
 export const isSymptom = (analysis: AnalysisResult): boolean => byId.get(analysis.analyzer)?.category !== undefined;
 
-/** The kinds that at least one analyzer applies to. */
-export const analyzedKinds: readonly Kind[] = [...new Set(analyzers.flatMap((analyzer) => analyzer.kinds))].sort();
-const byKind = new Map<string, Analyzer[]>(
-  analyzedKinds.map((kind) => [kind, analyzers.filter((analyzer) => analyzer.kinds.includes(kind))]),
+/** The kinds that at least one cause applies to. */
+export const analyzedKinds: readonly Kind[] = [...new Set(causes.flatMap((cause) => cause.kinds))].sort();
+const byKind = new Map<string, Cause[]>(
+  analyzedKinds.map((kind) => [kind, causes.filter((cause) => cause.kinds.includes(kind))]),
 );
-/** Returns the analyzers for a kind. Custom workload kinds use the ReplicaSet analyzers. */
-export const getAnalyzersForKind = (kind: string): readonly Analyzer[] =>
+/** Returns the causes that can occur on a kind. Custom workload kinds have those of a ReplicaSet. */
+export const getCausesForKind = (kind: string): readonly Cause[] =>
   byKind.get(isBuiltInKind(kind) ? kind : 'ReplicaSet') ?? [];

@@ -2,10 +2,11 @@ import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { getAnalyzersForKind, isSymptom } from '../causes/registry.ts';
+import type { Cause } from '../causes/cause.ts';
+import { getCausesForKind, isSymptom } from '../causes/registry.ts';
 import { isUncollected } from '../model/cluster-state/uncollected.ts';
 import { formatObjectRef } from '../model/finding.ts';
-import type { Analyzer, ClusterState, Verdict } from '../model/types.ts';
+import type { ClusterState, Verdict } from '../model/types.ts';
 import { isWorkloadKind } from '../model/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../model/workloads/workload-view.ts';
 import { withControllerReports } from './controller-reports.ts';
@@ -40,7 +41,7 @@ export interface CandidateReport {
 export function analyzeCandidate(
   cluster: ClusterState,
   candidate: KubeObject,
-  analyzers = getAnalyzersForKind(candidate.kind),
+  analyzers = getCausesForKind(candidate.kind),
 ): CandidateReport {
   const result = isWorkloadKind(candidate.kind) ? getWorkloadView(cluster, candidate) : undefined;
   const view = result?.is === 'found' ? result.view : undefined;
@@ -96,7 +97,7 @@ function filterRelevantGaps(
  * Runs one analyzer. An exception becomes an `unknown` verdict, so that a failing analyzer neither aborts the diagnosis
  * nor makes the object appear healthy.
  */
-export function runAnalyzer(analyzer: Analyzer, cluster: ClusterState, candidate: KubeObject): Verdict {
+export function runAnalyzer(analyzer: Cause, cluster: ClusterState, candidate: KubeObject): Verdict {
   try {
     return analyzer.analyze(cluster, candidate);
   } catch (error) {

@@ -1,7 +1,7 @@
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap, StartingWorkload } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { customResourceAnalyzers } from '../causes/controllers/custom-resources.ts';
+import { customResourceCauses } from '../causes/controllers/custom-resources.ts';
 import { analyzedKinds } from '../causes/registry.ts';
 import { compareStrings, createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { indexCustomResources } from '../model/controllers/custom-resources.ts';
@@ -90,7 +90,7 @@ function analyzeCustomResources(
   const reported = new Set(failing.map(({ candidate }) => toObjectKey(candidate)));
   return [...indexCustomResources(cluster, getScopeNamespace(scope))]
     .filter(([key]) => !reported.has(key))
-    .map(([, resource]) => analyzeCandidate(cluster, resource, customResourceAnalyzers));
+    .map(([, resource]) => analyzeCandidate(cluster, resource, customResourceCauses));
 }
 
 function listCustomResourceGaps({ reads }: ClusterStateRecord): EvidenceGap[] {

@@ -1,24 +1,24 @@
-import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import * as z from 'zod';
 import { llmAnalyzerId } from '../../contracts/remediation/plan.ts';
+import { defineCause } from '../causes/cause.ts';
 import { createFinding, formatObjectRef } from '../model/finding.ts';
-import type { Analyzer, ClusterState, Verdict } from '../model/types.ts';
 import { getWorkloadView } from '../model/workloads/workload-view.ts';
 import { analyzeCandidate } from './analyze-candidate.ts';
 
 /**
  * The precondition of every LLM-generated plan: the same revision of the same workload is still unhealthy. A model's
  * reasoning cannot be repeated reliably, so revalidation and verification run this check instead. It is not in the
- * analyzer registry.
+ * registry of causes.
  */
-export const llmPrecondition: Analyzer = {
+export const llmPrecondition = defineCause({
   id: llmAnalyzerId,
   title: 'The failure',
   version: 1,
-  failureModes: [],
   kinds: ['Deployment'],
   requiredKinds: [],
+  facts: { uid: z.string().nullable(), replicaSet: z.string().nullable() },
   recommendations: [],
-  analyze(cluster: ClusterState, candidate: KubeObject): Verdict {
+  detect(cluster, candidate) {
     const result = getWorkloadView(cluster, candidate);
     if (result.is !== 'found') return result.is === 'idle' ? { is: 'healthy' } : result;
     const { view } = result;
@@ -26,7 +26,7 @@ export const llmPrecondition: Analyzer = {
     const message =
       view.problems[0]?.message ?? view.shortfall ?? analyzeCandidate(cluster, candidate).analyses[0]?.cause.title;
     if (message === undefined) return { is: 'healthy' };
-    return createFinding(llmPrecondition, cluster, {
+    return createFinding({
       view,
       confidence: 0,
       evidence: [{ from: formatObjectRef(candidate), message }],
@@ -34,4 +34,4 @@ export const llmPrecondition: Analyzer = {
       pods: view.pods,
     });
   },
-};
+});

@@ -2,7 +2,7 @@ import canonicalize from 'canonicalize';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Precondition, Target } from '../../contracts/remediation/plan.ts';
-import { getAnalyzer } from '../causes/registry.ts';
+import { getCause } from '../causes/registry.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { parseWorkload } from '../model/cluster-state/parse.ts';
 import { indexCustomResources } from '../model/controllers/custom-resources.ts';
@@ -33,7 +33,7 @@ export type RevalidationResult =
  */
 export function revalidatePrecondition(precondition: Precondition, record: ClusterStateRecord): RevalidationResult {
   const isFromLlm = precondition.analyzer === llmPrecondition.id;
-  const analyzer = isFromLlm ? llmPrecondition : getAnalyzer(precondition.analyzer);
+  const analyzer = isFromLlm ? llmPrecondition : getCause(precondition.analyzer);
   if (analyzer === undefined) return { is: 'changed', message: `this build has no analyzer ${precondition.analyzer}` };
   if (analyzer.version !== precondition.version) {
     return {

@@ -10,7 +10,7 @@ import { maxRunbookLength } from '../../contracts/runbooks/definition.ts';
 import type { DraftingSettings, DraftJob, DraftSuggestion } from '../../contracts/runbooks/drafting.ts';
 import type { Runbook, RunbookOrigin } from '../../contracts/runbooks/runbook.ts';
 import { findAction } from '../actions/registry.ts';
-import { getAnalyzer } from '../causes/registry.ts';
+import { getCause } from '../causes/registry.ts';
 import { loadCommandGuard } from '../command-guard/guard.ts';
 import { listCitations, toCitation } from '../incidents/citations.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
@@ -66,7 +66,7 @@ export async function suggestRunbook(ports: DraftPorts, incident: Incident): Pro
   const [details, runbooks] = await Promise.all([loadIncidentDetails(store, incident), listRunbooks(store, tenant)]);
   // Runbooks do not match causes that an LLM found.
   const cause = incident.diagnosis?.findings.find(
-    (finding) => finding.origin !== 'llm' && getAnalyzer(finding.cause.id)?.category !== 'unknown',
+    (finding) => finding.origin !== 'llm' && getCause(finding.cause.id)?.category !== 'unknown',
   )?.cause;
   const suggestion = await findSuggestion(ports, { details, cause, request, settings, runbooks });
   const at = ports.clock.now();

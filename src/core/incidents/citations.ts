@@ -7,7 +7,7 @@ import type { Citation } from '../../contracts/knowledge/citation.ts';
 import type { SearchHit, SearchRequest, SearchResult } from '../../contracts/knowledge/search.ts';
 import type { Reasoning, ReasoningNote } from '../../contracts/llm/reasoning.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { getAnalyzer } from '../causes/registry.ts';
+import { getCause } from '../causes/registry.ts';
 import { redactText } from '../common/redaction.ts';
 import { measureTermOverlap } from '../knowledge/retrieval/relevance.ts';
 import { searchKnowledge } from '../knowledge/retrieval/search.ts';
@@ -123,7 +123,7 @@ function buildQuery(incident: Incident, alerts: readonly Alert[], causes: readon
       : [alerts[0]?.description, ...observations.slice(0, 3).map(({ message }) => message)];
   // An unknown cause has a generic title. The logged error is at the end of its evidence.
   const errors = selectRelevantFindings(incident)
-    .filter(({ cause }) => causes.includes(cause) && getAnalyzer(cause.id)?.category === 'unknown')
+    .filter(({ cause }) => causes.includes(cause) && getCause(cause.id)?.category === 'unknown')
     .map(({ evidence }) => evidence.at(-1)?.message);
   // The query may be sent to a remote embedding model.
   return [...names, incident.workload, ...errors, ...details]
@@ -136,7 +136,7 @@ function buildQuery(incident: Incident, alerts: readonly Alert[], causes: readon
  * best hit, the alert's own runbook and the documents that describe a cause.
  */
 function keepRelatedToCauses(hits: SearchHit[], incident: Incident, causes: readonly Finding['cause'][]): SearchHit[] {
-  if (causes.length === 0 || causes.some(({ id }) => getAnalyzer(id)?.category === 'unknown')) return hits;
+  if (causes.length === 0 || causes.some(({ id }) => getCause(id)?.category === 'unknown')) return hits;
   const overlaps = causes.map(({ title }) => measureTermOverlap(title, hits));
   return hits.filter(
     ({ document }, rank) =>

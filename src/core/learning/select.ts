@@ -4,8 +4,9 @@ import type { Episode, Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy } from '../../contracts/learning/strategy.ts';
 import { type ActionCall, getOrigin, type Plan } from '../../contracts/remediation/plan.ts';
-import type { DerivationContext } from '../actions/action.ts';
-import { deriveCandidates } from '../causes/derivations/registry.ts';
+import type { FindingContext } from '../causes/derive.ts';
+import { deriveActionCalls } from '../causes/derive.ts';
+
 import type { ClusterState } from '../model/types.ts';
 import { buildPlan } from '../planning/build-plan.ts';
 import { type DraftOptions, type DraftResult, draftProposal } from '../planning/proposal.ts';
@@ -85,19 +86,16 @@ function recallFixes({ strategies }: History, derived: readonly Plan[], options:
 export function reviseCandidates(
   actions: FindingRecord['actions'],
   failure: Episode,
-  context: DerivationContext,
+  context: FindingContext,
 ): ActionCall[] {
-  const {
-    id,
-    risk,
-    params: { memoryLimit },
-  } = failure.fix.call;
+  const { id, params } = failure.fix.call;
+  const { memoryLimit } = params;
   const { analysis } = context;
   if (failure.observation.failureMode !== 'cause_persisted' || memoryLimit === undefined) return actions;
   if (getOrigin(analysis) !== 'rules' || analysis.cause.id !== failure.cause) return actions;
-  const larger = deriveCandidates({ ...context, analysis: { ...analysis, facts: { ...analysis.facts, memoryLimit } } })
-    .filter((candidate) => candidate.id === id)
-    .map((candidate) => ({ ...candidate, risk, reason: `${memoryLimit} was tried and was not enough.` }));
+  const larger = deriveActionCalls({ ...context, analysis: { ...analysis, facts: { ...analysis.facts, memoryLimit } } })
+    .filter((call) => call.id === id)
+    .map((call) => ({ ...call, reason: `${memoryLimit} was tried and was not enough.` }));
   return [...larger, ...actions.filter((action) => action.id !== id)];
 }
 

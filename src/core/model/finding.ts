@@ -1,11 +1,8 @@
 import type { Json } from '../../contracts/common/json.ts';
-import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
-import { type CauseFacts, type CauseId, causeFactSchemas } from '../../contracts/diagnosis/facts.ts';
 import type { RecommendedActionId } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { computeFailureStats } from './failure-stats.ts';
-import type { Analyzer, ClusterState, Verdict } from './types.ts';
+import type { Verdict } from './types.ts';
 
 /** An observation and the object, event or log it came from. */
 export interface Evidence {
@@ -26,70 +23,33 @@ interface WorkloadIdentity {
   name: string;
 }
 
-interface FindingInput<C extends string> {
+/** What a cause reports about an unhealthy candidate. */
+export interface FindingInput<F> extends Omit<Extract<Verdict, { is: 'finding' }>, 'is' | 'analysis'> {
   /** The object that a user would change, or its workload view. */
   view: WorkloadIdentity | KubeObject;
-  container?: string;
+  container?: string | undefined;
   confidence: number;
   evidence: readonly Evidence[];
-  /**
-   * Must be stable while the problem persists: no counts, ages or pod names. Validated if the cause has a fact schema.
-   */
-  facts: C extends CauseId ? CauseFacts<C> : Record<string, Json>;
+  facts: F;
   recommendations?: readonly Recommendation[];
   /** The pods that show the problem. */
   pods?: readonly Pod[];
-  /** Objects whose own findings would explain this one. */
-  causedBy?: readonly Target[];
-  /** Objects affected by this problem, such as the clients that a NetworkPolicy blocks. */
-  affects?: readonly Target[];
-  /** Findings with the same cause and key are reported once. */
-  groupKey?: string;
-  /** Set if nothing is known to use the broken part. */
-  isLatent?: boolean;
 }
 
-/** Below 1 to allow for causes that no analyzer covers. */
-const MAX_CONFIDENCE = 0.98;
-
+/** The result for a candidate that does not have a cause, or whose evidence is missing. */
+export type NoFinding = Exclude<Verdict, { is: 'finding' }>;
 /**
- * Builds a finding verdict. Clamps the confidence and computes failure statistics from the pods.
- *
- * @throws ZodError if the facts do not match the cause's schema.
+ * The result of looking for one cause on one candidate. `factName` is never set: it makes a fact that the cause does not
+ * declare a compile error.
  */
-export function createFinding<C extends string>(
-  analyzer: Analyzer & { id: C },
-  cluster: ClusterState,
-  input: FindingInput<C>,
-): Verdict {
-  const { view, container, recommendations } = input;
-  const analysis: AnalysisResult = {
-    analyzer: analyzer.id,
-    version: analyzer.version,
-    object: { ...toTarget(view), ...(container === undefined ? {} : { container }) },
-    cause: { id: analyzer.id, title: analyzer.title },
-    confidence: Math.round(Math.min(MAX_CONFIDENCE, Math.max(0, input.confidence)) * 100) / 100,
-    evidence: input.evidence.map(({ from, message }) => ({ from, message })),
-    facts: (hasFactSchema(analyzer.id)
-      ? causeFactSchemas[analyzer.id].parse(input.facts)
-      : input.facts) as AnalysisResult['facts'],
-    failureStats: computeFailureStats(cluster, input.pods ?? [], container),
-    ...(recommendations === undefined
-      ? {}
-      : { recommendations: recommendations.map((recommendation) => ({ ...recommendation })) }),
-  };
-  const { causedBy, affects, groupKey } = input;
-  return {
-    is: 'finding',
-    analysis,
-    ...(causedBy && { causedBy }),
-    ...(affects && { affects }),
-    ...(input.isLatent && { isLatent: true }),
-    ...(groupKey !== undefined && { groupKey }),
-  };
-}
+export type Detection<F = unknown, Name = PropertyKey> =
+  | NoFinding
+  | ({ is: 'finding' } & FindingInput<F> & { factName?: Name });
 
-const hasFactSchema = (id: string): id is CauseId => Object.hasOwn(causeFactSchemas, id);
+/** Reports that a candidate has the cause. */
+export const createFinding = <F>(
+  input: FindingInput<F>,
+): Detection<F, keyof F> => ({ is: 'finding', ...input });
 
 /** Returns the kind, namespace and name of an object or workload view. */
 export function toTarget(object: WorkloadIdentity | KubeObject): Target {

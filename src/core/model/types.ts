@@ -1,8 +1,6 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import type { EvidenceQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
-import type { RecommendedActionId } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
 import type { Kind, KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
@@ -50,7 +48,7 @@ export interface LogQuery {
   previous: boolean;
 }
 
-/** The outcome of running one analyzer on one candidate. */
+/** The outcome of checking one cause on one candidate. */
 export type Verdict =
   | { is: 'healthy' }
   | {
@@ -59,44 +57,12 @@ export type Verdict =
       /**
        * Possible upstream causes. If one of these objects has its own finding, this one is treated as a consequence.
        */
-      causedBy?: readonly Target[];
+      causedBy?: readonly Target[] | undefined;
       /** Downstream objects. Those that are unhealthy and have no cause of their own are listed as affected. */
-      affects?: readonly Target[];
+      affects?: readonly Target[] | undefined;
       /** Findings with the same cause and key, such as the host of an unreachable registry, are reported once. */
-      groupKey?: string;
+      groupKey?: string | undefined;
       /** Set if nothing is known to use the broken part. Such findings are ranked last. */
-      isLatent?: boolean;
+      isLatent?: boolean | undefined;
     }
   | UnknownResult;
-
-/**
- * Detects one cause on a candidate, which is the object that a user would change to fix it.
- *
- * Analyzers do no I/O. They declare the evidence they need with `requiredKinds` and `followUpQueries`, and `analyze`
- * reads only the collected cluster state.
- */
-export interface Analyzer {
-  /** The cause id, as `<subject>.<problem>`. Stored preconditions refer to it, so its meaning must not change. */
-  readonly id: string;
-  readonly title: string;
-  /** Increment when the same evidence may produce different facts. This invalidates older preconditions. */
-  readonly version: number;
-  /**
-   * Omit for a root cause. A `symptom` is superseded by any cause on the same object or on a dependency. `unknown` is a
-   * fallback that is reported only if nothing else explains the failure.
-   */
-  readonly category?: 'symptom' | 'unknown';
-  /** Set if the problem only blocks new pods and therefore cannot explain failures of running pods. */
-  readonly blocksNewPodsOnly?: true;
-  /** Causes that are consequences of this one, if they are found on the same object or on one that it `affects`. */
-  readonly explains?: readonly string[];
-  /** The numbers of the failure modes it covers in the taxonomy. */
-  readonly failureModes: readonly number[];
-  readonly kinds: readonly Kind[];
-  /** Kinds to list in every diagnosis. Each costs a request, so prefer `followUpQueries` for rarely needed kinds. */
-  readonly requiredKinds: readonly Kind[];
-  /** Recommended actions in order of preference. */
-  readonly recommendations: readonly RecommendedActionId[];
-  followUpQueries?(cluster: ClusterState, candidate: KubeObject): EvidenceQuery[];
-  analyze(cluster: ClusterState, candidate: KubeObject): Verdict;
-}

@@ -2,11 +2,12 @@ import type { MeasuredPrecision } from '../../contracts/diagnosis/diagnosis.ts';
 import { recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { Risk } from '../../contracts/remediation/plan.ts';
 import { findAction } from '../actions/registry.ts';
-import { awsRules, awsRulesVersion } from '../causes/aws/registry.ts';
-import { listDerivableActions } from '../causes/derivations/registry.ts';
-import { analyzers } from '../causes/registry.ts';
+import { awsCauses, awsCausesVersion } from '../causes/aws/registry.ts';
+import type { Cause } from '../causes/cause.ts';
+import { listDerivableActions } from '../causes/derive.ts';
+
+import { causes } from '../causes/registry.ts';
 import { getMeasuredPrecision } from '../diagnosis/precision.ts';
-import type { Analyzer } from '../model/types.ts';
 
 /** An entry in the catalog of causes. */
 export interface KnownCause {
@@ -14,8 +15,6 @@ export interface KnownCause {
   title: string;
   /** A symptom is reported only if no cause is found. */
   category: 'cause' | 'symptom';
-  /** The numbers of the failure modes it covers in the taxonomy. */
-  failureModes: readonly number[];
   /** The kinds of object it can be reported on. */
   kinds: readonly string[];
   /** The kinds that are listed to detect it. */
@@ -26,14 +25,13 @@ export interface KnownCause {
   version: number;
 }
 
-type Detector = Omit<KnownCause, 'category' | 'actions'> & Pick<Analyzer, 'category' | 'recommendations'>;
+type Detector = Omit<KnownCause, 'category' | 'actions'> & Pick<Cause, 'category' | 'recommendations'>;
 
-const awsDetectors = awsRules.map(
+const awsDetectors = awsCauses.map(
   ({ id, title, kind }): Detector => ({
     id,
     title,
-    version: awsRulesVersion,
-    failureModes: [],
+    version: awsCausesVersion,
     kinds: [kind],
     requiredKinds: [],
     recommendations: ['escalate'],
@@ -42,9 +40,9 @@ const awsDetectors = awsRules.map(
 
 /** Lists all causes, sorted by id, for `mendgate catalog causes` and the generated reference. */
 export const listKnownCauses = (): KnownCause[] =>
-  [...analyzers, ...awsDetectors]
+  [...causes, ...awsDetectors]
     .map((analyzer): KnownCause => {
-      const { id, title, version, failureModes, kinds, requiredKinds } = analyzer;
+      const { id, title, version, kinds, requiredKinds } = analyzer;
       const executable = listDerivableActions(id).flatMap((actionId) => findAction(actionId) ?? []);
       const manual = analyzer.recommendations.filter(
         (actionId) => !executable.some((action) => action.id === actionId),
@@ -54,7 +52,6 @@ export const listKnownCauses = (): KnownCause[] =>
         id,
         title,
         category: analyzer.category === undefined ? 'cause' : 'symptom',
-        failureModes,
         kinds: kinds.length > 0 ? kinds : ['custom resources'],
         requiredKinds,
         actions: [

@@ -6,13 +6,14 @@ import { type RecommendedActionId, recommendedActions } from '../../contracts/di
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import type { ActionCall, Risk, Target } from '../../contracts/remediation/plan.ts';
-import type { Candidate, DerivationContext } from '../actions/action.ts';
 import { findTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
-import { deriveCandidates } from '../causes/derivations/registry.ts';
-import { checkRollbackAdvice } from '../causes/derivations/workloads/rollback.ts';
-import { getAnalyzer } from '../causes/registry.ts';
+import type { FindingContext } from '../causes/derive.ts';
+import { deriveActionCalls } from '../causes/derive.ts';
+import { checkRollbackAdvice } from '../causes/fixes/rollback.ts';
+
+import { getCause } from '../causes/registry.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../model/types.ts';
 import { buildPlan } from './build-plan.ts';
@@ -55,9 +56,9 @@ const listProbeFixes = ({ facts }: AnalysisResult): SuggestedAction[] =>
   }));
 
 /** An object that planning cannot handle must not cost the user the diagnosis. */
-function listDerivedFixes(context: DerivationContext): SuggestedAction[] {
+function listDerivedFixes(context: FindingContext): SuggestedAction[] {
   try {
-    return deriveCandidates(context).map((candidate) => toSuggestion(candidate, context));
+    return deriveActionCalls(context).map((call) => toSuggestion(call, context));
   } catch (error) {
     const refusal = `planning failed: ${toMendgateError(error).message}`;
     return [
@@ -73,14 +74,13 @@ function listDerivedFixes(context: DerivationContext): SuggestedAction[] {
   }
 }
 
-function toSuggestion(candidate: Candidate, context: DerivationContext): SuggestedAction {
+function toSuggestion(action: ActionCall, context: FindingContext): SuggestedAction {
   const { analysis, cluster } = context;
-  const { id, params, target = analysis.object } = candidate;
-  const action = { ...candidate, risk: findAction(id)?.risk ?? 'critical' };
+  const { id, params, target = analysis.object } = action;
   const result = buildPlan({ ...context, action, demo: false });
   const advice = analysis.recommendations?.find((item) => item.id === id)?.message ?? findAction(id)?.title ?? id;
   if ('plan' in result) {
-    const executable = candidate.inputs === undefined;
+    const executable = action.inputs === undefined;
     return { ...action, message: executable ? result.plan.title : advice, executable };
   }
   const { refused, draft } = result;
@@ -93,11 +93,11 @@ function toSuggestion(candidate: Candidate, context: DerivationContext): Suggest
   return { ...call, message, refusal: refused, executable: false };
 }
 
-function listManualAdvice(context: DerivationContext): SuggestedAction[] {
+function listManualAdvice(context: FindingContext): SuggestedAction[] {
   const { object, analyzer, recommendations = [] } = context.analysis;
   const manager = findTargetManager(context.cluster, object);
   // Escalation is the last resort.
-  const defaults: typeof recommendations = (getAnalyzer(analyzer)?.recommendations ?? [])
+  const defaults: typeof recommendations = (getCause(analyzer)?.recommendations ?? [])
     .toSorted((a, b) => Number(a === 'escalate') - Number(b === 'escalate'))
     .map((id) => ({ id, message: recommendedActions[id].title }));
   return (recommendations.length > 0 ? recommendations : defaults).map(({ id, message, params = {} }) => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { awsRules } from '../../../src/core/causes/aws/registry.ts';
-import { analyzers } from '../../../src/core/causes/registry.ts';
+import { awsCauses } from '../../../src/core/causes/aws/registry.ts';
+import { causes } from '../../../src/core/causes/registry.ts';
 import { mendgate } from '../run-cli.ts';
 
 const Causes = z.object({
@@ -9,7 +9,6 @@ const Causes = z.object({
     z.looseObject({
       id: z.string().regex(/^[a-z-]+\.[a-z-]+$/),
       title: z.string().min(5),
-      failureModes: z.array(z.int()),
       kinds: z.array(z.string()).min(1),
       requiredKinds: z.array(z.string()),
       actions: z
@@ -25,7 +24,7 @@ test('lists every cause once with its resource kinds, evidence and actions', asy
   const { code, stdout } = await mendgate('catalog', 'causes', '--format', 'json');
   expect(code).toBe(0);
   const { items } = Causes.parse(JSON.parse(stdout));
-  expect(items.map((item) => item.id)).toEqual([...analyzers, ...awsRules].map((item) => item.id).sort());
+  expect(items.map((item) => item.id)).toEqual([...causes, ...awsCauses].map((item) => item.id).sort());
   const memory = items.find((item) => item.id === 'pod.memory-limit-exceeded');
   expect(memory?.actions[0]).toMatchObject({ id: 'workload.set-resources', executable: true, risk: 'medium' });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { getAnalyzersForKind } from '../../../src/core/causes/registry.ts';
+import { getCausesForKind } from '../../../src/core/causes/registry.ts';
 import { analyzeCandidate } from '../../../src/core/diagnosis/analyze-candidate.ts';
 import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
 import { clusterRecord, container, crashLoopStatus, pod, replicaSetName } from './builders/objects.ts';
@@ -15,7 +15,7 @@ test('reports an analyzer that throws as an evidence gap and runs the others', (
   const objects = [...cartWithNewRevision([small]), killed];
   const [cart] = objects;
   if (cart === undefined) throw new Error('no workload');
-  const [baseAnalyzer] = getAnalyzersForKind('Deployment');
+  const [baseAnalyzer] = getCausesForKind('Deployment');
   if (baseAnalyzer === undefined) throw new Error('no analyzer');
   const broken = {
     ...baseAnalyzer,
@@ -26,7 +26,7 @@ test('reports an analyzer that throws as an evidence gap and runs the others', (
   };
   const { evidenceGaps, analyses } = analyzeCandidate(createClusterState(clusterRecord(objects)), cart, [
     broken,
-    ...getAnalyzersForKind('Deployment'),
+    ...getCausesForKind('Deployment'),
   ]);
   expect(evidenceGaps).toEqual([
     { source: 'pod.breaks of deployment/shop/cart', reason: 'failed: x is not a function' },

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import type { FieldChange, PatchStep } from '../../../src/contracts/remediation/step.ts';
 import { buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
-import { deriveCandidates } from '../../../src/core/causes/derivations/registry.ts';
+import { deriveActionCalls } from '../../../src/core/causes/derive.ts';
+
 import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
 import { buildPlan } from '../../../src/core/planning/build-plan.ts';
 import { checkGuardrails } from '../../../src/core/planning/guardrails.ts';
@@ -19,7 +20,7 @@ const cluster = createClusterState({
   at: '2026-01-01T00:00:00.000Z',
   reads,
 });
-const [action] = deriveCandidates({ analysis, cluster, guardrails });
+const [action] = deriveActionCalls({ analysis, cluster, guardrails });
 if (action === undefined) throw new Error('no action was proposed');
 const result = buildPlan({ analysis, action: { ...action, risk: 'medium' }, cluster, guardrails, demo: false });
 if ('refused' in result) throw new Error(result.refused);

@@ -4,8 +4,8 @@ import type { Json } from '../../../src/contracts/common/json.ts';
 import type { AnalysisResult } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import { findAction } from '../../../src/core/actions/registry.ts';
-import { derivations } from '../../../src/core/causes/derivations/registry.ts';
-import { listKnownCauses } from '../../../src/core/planning/cause-catalog.ts';
+import { causes } from '../../../src/core/causes/registry.ts';
+
 import { draftProposal } from '../../../src/core/planning/proposal.ts';
 import { filterPlannable, suggestRemediations } from '../../../src/core/planning/suggestions.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
@@ -74,9 +74,9 @@ function plan(analysis: AnalysisResult, objects: KubeObject[], inputs?: Fields) 
 }
 
 test('every derivation names known causes and actions', () => {
-  const known = listKnownCauses().map(({ id }) => id);
-  expect(derivations.flatMap(({ causes }) => causes).filter((id) => !known.includes(id))).toEqual([]);
-  expect(derivations.flatMap(({ actions }) => actions).filter((id) => !findAction(id))).toEqual([]);
+  const known = causes.map(({ id }) => id);
+  expect(causes.flatMap(({ explains = [] }) => explains).filter((id) => !known.includes(id))).toEqual([]);
+  expect(causes.flatMap(({ fixes }) => fixes).filter(({ action }) => !findAction(action))).toEqual([]);
 });
 
 describe('without an earlier revision', () => {

@@ -1,19 +1,21 @@
+import * as z from 'zod';
 import { listApiServerBackends } from '../../model/admission/backends.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
 import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { defineCause } from '../cause.ts';
+import { scaleUp } from '../fixes/rollouts.ts';
 
 /** Detects a workload that is scaled to zero although the API server depends on its Service. */
-export const apiBackendScaledToZero: Analyzer & { id: 'workload.api-backend-scaled-to-zero' } = {
+export const apiBackendScaledToZero = defineCause({
   id: 'workload.api-backend-scaled-to-zero',
   title: 'Admission webhook or aggregated API backend is scaled to zero',
   version: 1,
-  failureModes: [68, 90, 95],
   kinds: ['Deployment', 'StatefulSet'],
   requiredKinds: ['Service', 'ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration', 'APIService'],
+  facts: { service: z.string() },
   recommendations: ['workload.scale'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const parsed = normalizeWorkload(candidate);
     if ('reason' in parsed || parsed.value.spec.replicas !== 0) return { is: 'healthy' };
     const listed = cluster.list('Service', candidate.metadata.namespace);
@@ -28,7 +30,7 @@ export const apiBackendScaledToZero: Analyzer & { id: 'workload.api-backend-scal
     );
     const [first] = backends;
     if (first === undefined) return { is: 'healthy' };
-    return createFinding(apiBackendScaledToZero, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.92,
       evidence: [
@@ -45,4 +47,5 @@ export const apiBackendScaledToZero: Analyzer & { id: 'workload.api-backend-scal
       affects: backends.map(({ source }) => toTarget(source)),
     });
   },
-};
+  fixes: [scaleUp],
+});

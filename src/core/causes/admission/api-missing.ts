@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import {
   findLineInUnhealthyPods,
@@ -7,9 +8,10 @@ import {
 } from '../../model/logs/search.ts';
 import { listPodsWithLogs } from '../../model/logs/workload-signals.ts';
 import { buildLogQueries } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 /** Logged by Kubernetes clients when the API server does not serve a kind or API version. */
 const UNKNOWN_KIND = /no matches for kind "(?<kind>[A-Za-z]{1,63})" in (?:version|group) "(?<api>[\w./-]{1,120})"/;
@@ -19,15 +21,15 @@ const UNKNOWN_RESOURCE =
   /could not find the requested resource \((?:\w{2,10}) (?<kind>[a-z]{2,63})\.(?<api>[a-z0-9.-]{1,120})\)/;
 
 /** Detects applications that use a removed API version or a CRD that is not installed. */
-export const apiMissing: Analyzer & { id: 'workload.api-missing' } = {
+export const apiMissing = defineCause({
   id: 'workload.api-missing',
   title: 'Required Kubernetes API or CRD is not available',
   version: 1,
-  failureModes: [69],
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
+  facts: { kind: z.string(), api: z.string() },
   recommendations: ['reference.create', 'workload.set-image', 'escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const match =
       findLineInUnhealthyPods(cluster, view, 'no matches for kind', UNKNOWN_KIND) ??
       findLineInUnhealthyPods(cluster, view, 'find the requested resource', UNKNOWN_RESOURCE) ??
@@ -35,7 +37,7 @@ export const apiMissing: Analyzer & { id: 'workload.api-missing' } = {
     if (match === undefined) return { is: 'healthy' };
     const { query, from, line, groups } = match;
     const { kind = '', api = '' } = groups;
-    return createFinding(apiMissing, cluster, {
+    return createFinding({
       view,
       container: query.container,
       confidence: view.problems.length > 0 ? 0.9 : 0.78,
@@ -57,7 +59,7 @@ export const apiMissing: Analyzer & { id: 'workload.api-missing' } = {
       pods: view.pods.filter((pod) => formatPodRef(pod).endsWith(`/${query.pod}`)),
     });
   }),
-};
+});
 
 const MIN_OCCURRENCES = 2;
 /** Controllers often stay ready while retrying a failed watch indefinitely. */

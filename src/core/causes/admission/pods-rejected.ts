@@ -1,22 +1,29 @@
+import * as z from 'zod';
+import { listAllContainers } from '../../actions/workloads/workload.ts';
 import { parseAdmissionError } from '../../model/admission/rejection-messages.ts';
 import { analyzeRejection, findPodRejection, toRejectionEvidence } from '../../model/admission/rejections.ts';
 import { createFinding } from '../../model/finding.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { mergeSecurityContexts } from '../../model/pods/pod-state.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { askFor } from '../fix.ts';
+
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** Detects pods that are denied by an admission webhook or a ValidatingAdmissionPolicy. */
-export const deniedByPolicy: Analyzer & { id: 'workload.denied-by-policy' } = {
+export const deniedByPolicy = defineCause({
   id: 'workload.denied-by-policy',
   title: 'FailedCreate: denied by an admission policy',
   version: 1,
-  failureModes: [50],
   kinds: workloadKinds,
   requiredKinds: ['Event'],
+  facts: { policy: z.string() },
   recommendations: ['workload.roll-back', 'escalate'],
-  analyze: analyzeRejection(['webhook-denied', 'policy-denied'], (cluster, view, rejection) => {
+  detect: analyzeRejection(['webhook-denied', 'policy-denied'], (_, view, rejection) => {
     const { name = '', detail } = rejection.error;
-    return createFinding(deniedByPolicy, cluster, {
+    return createFinding({
       view,
       confidence: 0.92,
       evidence: [toRejectionEvidence(rejection)],
@@ -31,23 +38,23 @@ export const deniedByPolicy: Analyzer & { id: 'workload.denied-by-policy' } = {
       ],
     });
   }),
-};
+});
 
 /** Fallback that reports the API server's error when no specific analyzer explains a pod rejection. */
-export const podsRejected: Analyzer & { id: 'workload.pods-rejected' } = {
+export const podsRejected = defineCause({
   id: 'workload.pods-rejected',
   title: 'FailedCreate: the API server rejects the pods',
   version: 1,
   category: 'symptom',
-  failureModes: [50],
   kinds: workloadKinds,
   requiredKinds: ['Event'],
+  facts: {},
   recommendations: ['escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const rejection = findPodRejection(cluster, view);
     if (rejection === undefined) return { is: 'healthy' };
     const isTerminating = parseAdmissionError(rejection.message)?.is === 'namespace-terminating';
-    return createFinding(podsRejected, cluster, {
+    return createFinding({
       view,
       confidence: 0.8,
       evidence: [toRejectionEvidence(rejection)],
@@ -57,21 +64,21 @@ export const podsRejected: Analyzer & { id: 'workload.pods-rejected' } = {
         : {}),
     });
   }),
-};
+});
 
 /** Detects rejections by Pod Security admission, a PodSecurityPolicy or OpenShift security context constraints. */
-export const podSecurityViolation: Analyzer & { id: 'workload.pod-security-violation' } = {
+export const podSecurityViolation = defineCause({
   id: 'workload.pod-security-violation',
   title: 'FailedCreate: security context not allowed in this namespace',
   version: 1,
-  failureModes: [50, 66],
   kinds: workloadKinds,
   requiredKinds: ['Event'],
+  facts: { rule: z.string() },
   recommendations: ['workload.set-security-context', 'escalate'],
-  analyze: analyzeRejection(['security-level', 'security-constraint'], (cluster, view, rejection) => {
+  detect: analyzeRejection(['security-level', 'security-constraint'], (_, view, rejection) => {
     const { is, name = 'pod security policy', detail } = rejection.error;
     const rule = is === 'security-level' ? `level ${name}` : name.toLowerCase();
-    return createFinding(podSecurityViolation, cluster, {
+    return createFinding({
       view,
       confidence: 0.95,
       evidence: [toRejectionEvidence(rejection)],
@@ -89,7 +96,33 @@ export const podSecurityViolation: Analyzer & { id: 'workload.pod-security-viola
       ],
     });
   }),
-};
+  fixes: [
+    rollBack(['securityContext', 'hostNetwork', 'hostPID', 'hostIPC', ...templateFields.volumes]),
+    {
+      action: 'workload.set-security-context',
+      derive: onWorkload(({ template, facts }) => {
+        const needsPrivileges = /"(?:privileged|host(?:Network|PID|IPC))":true|"(?:hostPath|hostPort|add)":/.test(
+          JSON.stringify(template.spec),
+        );
+        if (needsPrivileges || !facts.rule.includes('restricted')) return [];
+        const settings = listAllContainers(template).map((container) => mergeSecurityContexts(template, container));
+        if (settings.every(({ runAsUser, runAsNonRoot }) => runAsUser ?? runAsNonRoot))
+          return [
+            {
+              params: { restricted: true },
+              reason: 'The containers already run as non-root users and request no privileges.',
+            },
+          ];
+        return [
+          askFor(
+            { restricted: true },
+            { name: 'runAsUser', type: 'integer', description: 'A non-root user ID that the images support' },
+          ),
+        ];
+      }),
+    },
+  ],
+});
 
 /**
  * Extracts unique fields from text such as `must set securityContext.runAsNonRoot=true`. Older admission plugins do not

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { findQuotaWithoutRoom } from '../../model/admission/quotas.ts';
 import { parseQuotaShortages } from '../../model/admission/rejection-messages.ts';
 import {
@@ -14,24 +15,28 @@ import {
   type Recommendation,
   toTarget,
 } from '../../model/finding.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { admitRejectedPods } from '../fixes/limits.ts';
+import { restoreResources } from '../fixes/resources.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** Detects pods that are rejected because they would exceed a ResourceQuota. */
-export const quotaExceeded: Analyzer & { id: 'workload.quota-exceeded' } = {
+export const quotaExceeded = defineCause({
   id: 'workload.quota-exceeded',
   title: 'FailedCreate: ResourceQuota exceeded',
   version: 1,
-  failureModes: [50, 61, 111],
   kinds: workloadKinds,
   requiredKinds: ['Event'],
+  facts: { quota: z.string().nullable(), resources: z.array(z.string()) },
   recommendations: ['workload.scale', 'workload.set-resources', 'escalate', 'quota.set-limits'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const exceeded = findExceededQuota(cluster, view);
     if (exceeded === undefined) return { is: 'healthy' };
     const { quota, resources, evidence, confidence } = exceeded;
-    return createFinding(quotaExceeded, cluster, {
+    return createFinding({
       view,
       confidence,
       evidence,
@@ -43,7 +48,18 @@ export const quotaExceeded: Analyzer & { id: 'workload.quota-exceeded' } = {
       }),
     });
   }),
-};
+  fixes: [
+    {
+      action: 'workload.set-resources',
+      derive: onWorkload((context) => restoreResources(context, context.facts.resources)),
+    },
+    {
+      action: 'quota.set-limits',
+      derive: (context) =>
+        context.facts.quota === null ? undefined : admitRejectedPods(context, context.facts.quota, false),
+    },
+  ],
+});
 
 interface ExceededQuota {
   /** Undefined if the pods need a quota for their scope and none exists. */

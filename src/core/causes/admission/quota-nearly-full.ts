@@ -1,33 +1,38 @@
+import * as z from 'zod';
 import type { Quantity } from '../../../contracts/kubernetes/quantity.ts';
+import { readObject } from '../../actions/objects/define.ts';
+import { EditableQuota } from '../../actions/objects/limits.ts';
 import { getQuotaUsagePerPod, listQuotaUsage } from '../../model/admission/quotas.ts';
 import { listRejectedWorkloads } from '../../model/admission/rejections.ts';
 import { createFinding, type Evidence } from '../../model/finding.ts';
 import { listServingWorkloads } from '../../model/metrics/serving-workloads.ts';
 import { listAutoscalers } from '../../model/scaling/autoscalers.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { getLargestPodUsage, raiseToFit } from '../fixes/limits.ts';
 
 /**
  * Detects a nearly full quota that would block the next rollout or autoscaler scale-up. Other full quotas are not
  * reported, because many are full by design.
  */
-export const quotaNearlyFull: Analyzer & { id: 'quota.nearly-full' } = {
+export const quotaNearlyFull = defineCause({
   id: 'quota.nearly-full',
   title: 'ResourceQuota is nearly full and will block the next rollout',
   version: 1,
   category: 'symptom',
-  failureModes: [62],
   kinds: ['ResourceQuota'],
   requiredKinds: ['Event', 'Pod'],
+  facts: { resource: z.string() },
   recommendations: ['quota.set-limits', 'workload.set-resources'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const { namespace } = candidate.metadata;
     if (listRejectedWorkloads(cluster, namespace).length > 0) return { is: 'healthy' };
     for (const { resource, hard, remaining, evidence } of listQuotaUsage(candidate)) {
       const isNearlyFull = hard > 0n && remaining >= 0n && remaining * 10n <= hard;
       const blocked = isNearlyFull ? findBlockedWorkload(cluster, namespace, resource, remaining) : undefined;
       if (blocked === undefined) continue;
-      return createFinding(quotaNearlyFull, cluster, {
+      return createFinding({
         view: candidate,
         confidence: 0.7,
         evidence: [evidence, blocked],
@@ -40,7 +45,17 @@ export const quotaNearlyFull: Analyzer & { id: 'quota.nearly-full' } = {
     }
     return { is: 'healthy' };
   },
-};
+  fixes: [
+    {
+      action: 'quota.set-limits',
+      derive: ({ analysis, cluster }) => {
+        const quota = readObject(cluster, analysis.object, EditableQuota);
+        const getDemand = (resource: string) => getLargestPodUsage({ analysis, cluster }, resource);
+        return quota && raiseToFit(quota, getDemand, 'This leaves room for one more pod of the largest workload.');
+      },
+    },
+  ],
+});
 
 function findBlockedWorkload(
   cluster: ClusterState,

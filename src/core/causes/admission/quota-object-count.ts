@@ -1,8 +1,9 @@
+import * as z from 'zod';
 import { unitQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { listMissingObjects, type QuotaCountedKind } from '../../model/admission/missing-objects.ts';
 import { listQuotaUsage, type QuotaUsage } from '../../model/admission/quotas.ts';
 import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { type Cause, defineCause } from '../cause.ts';
 
 /** The quota resources that prevent the creation of a kind. Storage can also be limited per StorageClass. */
 const LIMITED_KINDS: readonly [RegExp, QuotaCountedKind][] = [
@@ -14,31 +15,31 @@ const LIMITED_KINDS: readonly [RegExp, QuotaCountedKind][] = [
 const GIBIBYTE = 2n ** 30n * unitQuantity;
 
 /** Detects a required object that is missing while the count quota for its kind is exhausted. */
-export const quotaObjectCount = createAnalyzer(
+export const quotaObjectCount = defineRuleCause(
   'quota.object-count-exhausted',
   'Object count quota blocks a required object',
   ({ resource, remaining }) => !resource.endsWith('.storage') && remaining <= 0n,
 );
 
 /** Detects a missing PVC while less than 5% or 1Gi of a storage quota is left. The size of the PVC is unknown. */
-export const storageQuotaExhausted = createAnalyzer(
+export const storageQuotaExhausted = defineRuleCause(
   'quota.storage-exhausted',
   'Storage quota prevents a required PVC from being created',
   ({ resource, remaining, hard }) => resource.endsWith('.storage') && (remaining * 20n < hard || remaining < GIBIBYTE),
 );
 
 /** The cause is inferred, because the API server returns the rejection only to the client and records no event. */
-function createAnalyzer(id: string, title: string, isExhausted: (usage: QuotaUsage) => boolean): Analyzer {
-  const analyzer: Analyzer = {
+function defineRuleCause(id: string, title: string, isExhausted: (usage: QuotaUsage) => boolean): Cause {
+  return defineCause({
     id,
     title,
     version: 1,
-    failureModes: [107, 111],
     kinds: ['ResourceQuota'],
     requiredKinds: ['Pod', 'Service'],
+    facts: { resource: z.string(), missing: z.array(z.string()) },
     recommendations: ['quota.set-limits', 'reference.create'],
     explains: ['service.missing', 'address.service-not-found', 'pod.reference-missing', 'pod.pvc-missing'],
-    analyze(cluster, candidate) {
+    detect(cluster, candidate) {
       const { namespace = '' } = candidate.metadata;
       for (const { resource, hard, evidence } of listQuotaUsage(candidate).filter(isExhausted)) {
         const kind = LIMITED_KINDS.find(([pattern]) => pattern.test(resource))?.[1];
@@ -47,7 +48,7 @@ function createAnalyzer(id: string, title: string, isExhausted: (usage: QuotaUsa
         const missing = listMissingObjects(cluster, kind, namespace);
         if (missing.length === 0) continue;
         const names = [...new Set(missing.map(({ name }) => name))].sort();
-        return createFinding(analyzer, cluster, {
+        return createFinding({
           view: candidate,
           confidence: 0.85,
           evidence: [
@@ -67,6 +68,5 @@ function createAnalyzer(id: string, title: string, isExhausted: (usage: QuotaUsa
       }
       return { is: 'healthy' };
     },
-  };
-  return analyzer;
+  });
 }

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { getQuotaUsagePerPod, listQuotaUsage } from '../../model/admission/quotas.ts';
@@ -5,21 +6,22 @@ import { formatQuotaShortage, parseQuotaShortages } from '../../model/admission/
 import { listRejectedWorkloads, type RejectedWorkload } from '../../model/admission/rejections.ts';
 import { findRecentFieldChange } from '../../model/cluster-state/recent-changes.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { admitRejectedPods } from '../fixes/limits.ts';
 
 /**
  * Reports the quota as the cause if it is newer than the workload it blocks, is below current usage, or blocks several
  * workloads. Otherwise the rejection is attributed to the workload.
  */
-export const quotaTooSmall: Analyzer & { id: 'quota.too-small' } = {
+export const quotaTooSmall = defineCause({
   id: 'quota.too-small',
   title: 'ResourceQuota is too small for the namespace',
   version: 1,
-  failureModes: [61],
   kinds: ['ResourceQuota'],
   requiredKinds: ['Event'],
+  facts: { resources: z.array(z.string()) },
   recommendations: ['quota.set-limits', 'workload.scale'],
-  analyze(cluster, quota) {
+  detect(cluster, quota) {
     const rejected = listRejectedWorkloads(cluster, quota.metadata.namespace).filter(
       ({ rejection: { error } }) => error.is === 'quota-exceeded' && error.name === quota.metadata.name,
     );
@@ -33,7 +35,7 @@ export const quotaTooSmall: Analyzer & { id: 'quota.too-small' } = {
     if (reason === undefined) return { is: 'healthy' };
     const shortages = parseQuotaShortages(first.rejection.error.detail);
     const resources = shortages.map((shortage) => shortage.resource).sort();
-    return createFinding(quotaTooSmall, cluster, {
+    return createFinding({
       view: quota,
       confidence: 0.92,
       evidence: [
@@ -53,7 +55,10 @@ export const quotaTooSmall: Analyzer & { id: 'quota.too-small' } = {
       ],
     });
   },
-};
+  fixes: [
+    { action: 'quota.set-limits', derive: (context) => admitRejectedPods(context, context.analysis.object.name, true) },
+  ],
+});
 
 /** Admission never lets usage exceed a quota, so this state means that the quota was lowered. */
 function describeOverusedQuota(quota: KubeObject): string | undefined {

@@ -1,9 +1,12 @@
+import * as z from 'zod';
 import { createFinding } from '../../model/finding.ts';
 import { findLineInUnhealthyPods, findLogLine, type MatchedLogLine } from '../../model/logs/search.ts';
 import { getLogSignals, isRecentSignal } from '../../model/logs/workload-signals.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** The API server's RBAC error. Client libraries log it verbatim. */
 const RBAC_ERROR =
@@ -12,22 +15,22 @@ const RBAC_ERROR =
 const SERVICE_ACCOUNT_PREFIX = 'system:serviceaccount:';
 
 /** Detects RBAC errors for a ServiceAccount in a workload's logs. */
-export const rbacDenied: Analyzer & { id: 'workload.rbac-denied' } = {
+export const rbacDenied = defineCause({
   id: 'workload.rbac-denied',
   title: 'Forbidden: ServiceAccount lacks an RBAC permission',
   version: 1,
-  failureModes: [64],
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
+  facts: { account: z.string(), verb: z.string(), resource: z.string() },
   recommendations: ['role.grant'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const match =
       findLineInUnhealthyPods(cluster, view, SERVICE_ACCOUNT_PREFIX, RBAC_ERROR) ?? findInReadyPods(cluster, view);
     if (match === undefined) return { is: 'healthy' };
     const { account, verb, resource, group } = match.groups;
     const scope = match.groups.in === undefined ? 'cluster-wide' : `in namespace ${match.groups.in}`;
     const qualifiedResource = `${resource}${group ? `.${group}` : ''}`;
-    return createFinding(rbacDenied, cluster, {
+    return createFinding({
       view,
       container: match.query.container,
       confidence: view.problems.length > 0 ? 0.92 : 0.74,
@@ -42,7 +45,8 @@ export const rbacDenied: Analyzer & { id: 'workload.rbac-denied' } = {
       pods: view.pods.filter((pod) => pod.metadata.name === match.query.pod),
     });
   }),
-};
+  fixes: [rollBack(templateFields.account)],
+});
 
 /** Controllers that lack a permission often stay ready and retry, or stop working after one error. */
 function findInReadyPods(cluster: ClusterState, view: WorkloadView): MatchedLogLine | undefined {

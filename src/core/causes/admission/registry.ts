@@ -1,4 +1,4 @@
-import type { Analyzer } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
 import { apiBackendScaledToZero } from './api-backend-scaled-to-zero.ts';
 import { apiMissing } from './api-missing.ts';
 import { deniedByPolicy, podSecurityViolation, podsRejected } from './pods-rejected.ts';
@@ -12,7 +12,7 @@ import { serviceAccountMissing, tokenNotMounted } from './service-account.ts';
 import { webhookCallFailed, webhookUnreachable } from './webhooks.ts';
 
 /** Analyzers for requests that the API server rejects: quotas, policies, webhooks, RBAC and missing APIs. */
-export const admissionAnalyzers: readonly Analyzer[] = [
+export const admissionCauses: readonly Cause[] = [
   tokenNotMounted,
   apiBackendScaledToZero,
   apiMissing,

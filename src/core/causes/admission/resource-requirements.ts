@@ -1,32 +1,44 @@
+import * as z from 'zod';
+import type { Container } from '../../../contracts/kubernetes/core.ts';
+import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { listKnown } from '../../actions/edit.ts';
+import { EditableLimitRange, toAmount } from '../../actions/objects/limits.ts';
+import { getAmount } from '../../actions/workloads/resources.ts';
+import { listAllContainers } from '../../actions/workloads/workload.ts';
 import { analyzeRejection, findAdmissionRejection, toRejectionEvidence } from '../../model/admission/rejections.ts';
-import { createFinding } from '../../model/finding.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { createFinding, toTarget } from '../../model/finding.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { pickOnly } from '../fix.ts';
+import { findSubjectView } from '../fixes/objects.ts';
+import { addMissingResources } from '../fixes/resources.ts';
+import { getLimitRangeBound, getPeakUsage, maxAmount, resizeContainers, sortAmounts } from '../fixes/sizing.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** Matches the stable part of a violation, such as `maximum memory usage per Container is 512Mi`. */
 const LIMIT_RANGE_VIOLATION =
   /((?:minimum|maximum) \S{1,100} usage|\S{1,100} max limit to request ratio) per (Container|Pod|PersistentVolumeClaim) is ([\w.]{1,40})/gi;
 
 /** Detects pods that are rejected by the namespace's LimitRange. */
-export const outsideLimitRange: Analyzer & { id: 'workload.outside-limit-range' } = {
+export const outsideLimitRange = defineCause({
   id: 'workload.outside-limit-range',
   title: 'FailedCreate: requests or limits violate a LimitRange',
   version: 1,
-  failureModes: [50, 67],
   kinds: workloadKinds,
   requiredKinds: ['Event'],
+  facts: { bounds: z.array(z.string()) },
   recommendations: ['workload.set-resources', 'quota.set-limits'],
   followUpQueries(cluster, candidate) {
     const result = getWorkloadView(cluster, candidate);
     const isRejected = result.is === 'found' && findAdmissionRejection(cluster, result.view, ['out-of-range']);
     return isRejected ? [{ verb: 'list', kind: 'LimitRange', namespace: candidate.metadata.namespace }] : [];
   },
-  analyze: analyzeRejection(['out-of-range'], (cluster, view, rejection) => {
+  detect: analyzeRejection(['out-of-range'], (_, view, rejection) => {
     const bounds = [...rejection.error.detail.matchAll(LIMIT_RANGE_VIOLATION)].map(
       ([, constraint = '', scope = '', value = '']) => `${constraint} per ${scope} ${value.replace(/\.$/, '')}`,
     );
-    return createFinding(outsideLimitRange, cluster, {
+    return createFinding({
       view,
       confidence: 0.95,
       evidence: [toRejectionEvidence(rejection)],
@@ -43,23 +55,84 @@ export const outsideLimitRange: Analyzer & { id: 'workload.outside-limit-range' 
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'workload.set-resources',
+      derive: onWorkload((context) => {
+        const view = findSubjectView(context);
+        const rejection = view && findAdmissionRejection(context.cluster, view, ['out-of-range']);
+        const getBound = (bound: 'min' | 'max', resource: string) =>
+          getLimitRangeBound(context, bound, resource) ??
+          parseQuantity(
+            new RegExp(`${bound}imum ${resource} usage per Container is (\\w{1,20})`).exec(
+              rejection?.error.detail ?? '',
+            )?.[1],
+          );
+        const maxMemory = getBound('max', 'memory');
+        const needsMore = ({ name }: Container) =>
+          maxMemory !== undefined && getPeakUsage(context, name, 'memory') > maxMemory;
+        if (listAllContainers(context.template).some(needsMore)) return [];
+        return [
+          resizeContainers(context, (container, field) => {
+            const value = getAmount(container, field);
+            if (value === undefined) return undefined;
+            const [amount = value] = sortAmounts([
+              maxAmount(value, getBound('min', field.resource)),
+              getBound('max', field.resource),
+            ]);
+            return amount === value ? undefined : { amount, source: 'the bounds of the LimitRange' };
+          }),
+        ];
+      }),
+    },
+    {
+      action: 'limit-range.set-bounds',
+      derive: (context) => {
+        const { analysis, facts, cluster } = context;
+        const spec = findSubjectView(context)?.template.spec;
+        const range = EditableLimitRange.safeParse(
+          pickOnly(listKnown(cluster, 'LimitRange', analysis.object.namespace)),
+        ).data;
+        const bounds = range?.spec.limits.find(({ type }) => type === 'Container');
+        if (!spec || !range || !bounds || facts.bounds.some((bound) => /ratio|per p/.test(bound))) return undefined;
+        const lists = [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ resources }) => [
+          resources?.requests,
+          resources?.limits,
+        ]);
+        const min: Record<string, string> = {};
+        const max: Record<string, string> = {};
+        for (const [resource, value] of lists.flatMap((list) => Object.entries(list ?? {}))) {
+          if (toAmount(value) < toAmount(min[resource] ?? bounds.min?.[resource] ?? value))
+            min[resource] = String(value);
+          if (toAmount(value) > toAmount(max[resource] ?? bounds.max?.[resource] ?? value))
+            max[resource] = String(value);
+        }
+        if (Object.keys({ ...min, ...max }).length === 0) return undefined;
+        return {
+          target: toTarget(range),
+          params: { min, max },
+          reason: `These are the narrowest bounds that admit ${analysis.object.name} unchanged.`,
+        };
+      },
+    },
+  ],
+});
 
 const COMPUTE_RESOURCE = /\b(?:(?:requests|limits)\.)?(?:cpu|memory|ephemeral-storage)\b/g;
 
 /** Detects pods that are rejected because they omit a request or limit that a quota tracks. */
-export const resourcesRequired: Analyzer & { id: 'workload.resources-required' } = {
+export const resourcesRequired = defineCause({
   id: 'workload.resources-required',
   title: 'FailedCreate: ResourceQuota requires requests or limits',
   version: 1,
-  failureModes: [50, 63],
   kinds: workloadKinds,
   requiredKinds: ['Event'],
+  facts: { quota: z.string(), resources: z.array(z.string()) },
   recommendations: ['workload.set-resources', 'quota.set-limits'],
-  analyze: analyzeRejection(['resources-required'], (cluster, view, rejection) => {
+  detect: analyzeRejection(['resources-required'], (_, view, rejection) => {
     const { name: quota = '', detail } = rejection.error;
     const resources = [...new Set(detail.match(COMPUTE_RESOURCE) ?? [])].sort();
-    return createFinding(resourcesRequired, cluster, {
+    return createFinding({
       view,
       confidence: 0.95,
       evidence: [toRejectionEvidence(rejection)],
@@ -73,4 +146,10 @@ export const resourcesRequired: Analyzer & { id: 'workload.resources-required' }
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'workload.set-resources',
+      derive: onWorkload((context) => addMissingResources(context, context.facts.resources)),
+    },
+  ],
+});

@@ -1,18 +1,24 @@
+import * as z from 'zod';
+import { listKnown } from '../../actions/edit.ts';
 import { analyzeRejection, findAdmissionRejection, toRejectionEvidence } from '../../model/admission/rejections.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { findLineInUnhealthyPods } from '../../model/logs/search.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { findSubjectView, toSibling } from '../fixes/objects.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { listNames, listReadyNeighbors, onWorkload } from '../fixes/workloads.ts';
 
 /** Detects pods that are rejected because their ServiceAccount does not exist. */
-export const serviceAccountMissing: Analyzer & { id: 'workload.service-account-missing' } = {
+export const serviceAccountMissing = defineCause({
   id: 'workload.service-account-missing',
   title: 'FailedCreate: ServiceAccount not found',
   version: 1,
-  failureModes: [50, 65],
   kinds: workloadKinds,
   requiredKinds: ['Event'],
+  facts: { account: z.string() },
   recommendations: ['reference.create', 'workload.roll-back'],
   // The existing accounts show whether the name is misspelled.
   followUpQueries(cluster, candidate) {
@@ -20,13 +26,13 @@ export const serviceAccountMissing: Analyzer & { id: 'workload.service-account-m
     const isRejected = result.is === 'found' && findAdmissionRejection(cluster, result.view, ['account-missing']);
     return isRejected ? [{ verb: 'list', kind: 'ServiceAccount', namespace: candidate.metadata.namespace }] : [];
   },
-  analyze: analyzeRejection(['account-missing'], (cluster, view, rejection) => {
+  detect: analyzeRejection(['account-missing'], (_, view, rejection) => {
     const { serviceAccountName } = view.template.spec;
     const account = rejection.error.name ?? (typeof serviceAccountName === 'string' ? serviceAccountName : 'default');
     const previousAccount = view.earlier.find((revision) => revision.availability !== 'unknown')?.template.spec
       .serviceAccountName;
     const changed = typeof previousAccount === 'string' && previousAccount !== account;
-    return createFinding(serviceAccountMissing, cluster, {
+    return createFinding({
       view,
       confidence: 0.95,
       evidence: [toRejectionEvidence(rejection)],
@@ -47,27 +53,73 @@ export const serviceAccountMissing: Analyzer & { id: 'workload.service-account-m
       ],
     });
   }),
-};
+  fixes: [
+    rollBack(templateFields.account),
+    {
+      action: 'workload.set-service-account',
+      derive: onWorkload((context) => {
+        const own = context.analysis.object.name;
+        // Another workload's account would give these pods its permissions.
+        const taken = listReadyNeighbors(context)
+          .filter((pod) => !context.pods.includes(pod))
+          .map(({ spec }) => spec.serviceAccountName);
+        const free = listNames(context, 'ServiceAccount').filter((name) => !taken.includes(name));
+        const name = findSimilarName(context.facts.account, free) ?? free.find((item) => item === own);
+        if (name === undefined) return [];
+        return [
+          {
+            params: { name },
+            reason: `It ${name === own ? 'is named after the workload' : 'is the only near-identical name'}, and no other workload uses it.`,
+          },
+        ];
+      }),
+    },
+    {
+      action: 'service-account.create',
+      derive: (context) => {
+        const view = findSubjectView(context);
+        const name = context.facts.account;
+        if (view === undefined) return undefined;
+        const hasUsedIt = [...view.pods, ...view.olderPods].some(({ spec }) => spec.serviceAccountName === name);
+        const hadAnother = [...view.olderPods, ...view.earlier.map(({ template }) => template)].some(
+          ({ spec }) => spec.serviceAccountName !== name,
+        );
+        const accounts = listKnown(context.cluster, 'ServiceAccount', view.namespace).map(
+          ({ metadata }) => metadata.name,
+        );
+        // After a change or a typo, the reference is wrong, and a new account would lack the workload's permissions.
+        if (!hasUsedIt && (hadAnother || findSimilarName(name, accounts) !== undefined)) return undefined;
+        return {
+          target: toSibling(context.analysis, 'ServiceAccount', name),
+          params: {},
+          reason: hasUsedIt
+            ? 'Existing pods use this account, so it was deleted.'
+            : 'The evidence shows no other account for this workload.',
+        };
+      },
+    },
+  ],
+});
 
 const TOKEN_FILE_MISSING =
   /\/var\/run\/secrets\/kubernetes\.io\/serviceaccount\/(?<file>token|ca\.crt|namespace)\b.{0,80}(?:no such file|not found|does not exist|not exist)|(?:ENOENT|no such file|not found|FileNotFound).{0,120}\/var\/run\/secrets\/kubernetes\.io\/serviceaccount\/(?:token|ca\.crt|namespace)\b/i;
 
 /** Detects applications that fail to read the ServiceAccount token or its related files. */
-export const tokenNotMounted: Analyzer & { id: 'workload.token-not-mounted' } = {
+export const tokenNotMounted = defineCause({
   id: 'workload.token-not-mounted',
   title: 'ServiceAccount token is not mounted',
   version: 1,
-  failureModes: [64, 65],
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
+  facts: { account: z.string() },
   recommendations: ['workload.set-volumes', 'workload.roll-back'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const { automountServiceAccountToken, serviceAccountName } = view.template.spec;
     const match = findLineInUnhealthyPods(cluster, view, 'kubernetes.io/serviceaccount/', TOKEN_FILE_MISSING);
     if (match === undefined) return { is: 'healthy' };
     const isDisabled = automountServiceAccountToken === false;
     const account = typeof serviceAccountName === 'string' ? serviceAccountName : 'default';
-    return createFinding(tokenNotMounted, cluster, {
+    return createFinding({
       view,
       container: match.query.container,
       confidence: isDisabled ? 0.95 : 0.88,
@@ -94,4 +146,5 @@ export const tokenNotMounted: Analyzer & { id: 'workload.token-not-mounted' } = 
       pods: view.problems.map(({ pod }) => pod),
     });
   }),
-};
+  fixes: [rollBack(templateFields.account)],
+});

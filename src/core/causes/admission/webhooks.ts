@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { type AdmissionWebhook, WebhookConfiguration } from '../../../contracts/kubernetes/cluster.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -6,8 +7,9 @@ import { analyzeRejection, listRejectedWorkloads, toRejectionEvidence } from '..
 import { createListParser } from '../../model/cluster-state/parse.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
+import { defineCause } from '../cause.ts';
 
 const CONFIGURATION_KINDS = [
   'ValidatingWebhookConfiguration',
@@ -18,17 +20,17 @@ const CONFIGURATION_KINDS = [
  * Detects pods blocked by a failed webhook call. This is the root cause only if the webhook configuration is
  * unreadable.
  */
-export const webhookCallFailed: Analyzer & { id: 'workload.webhook-call-failed' } = {
+export const webhookCallFailed = defineCause({
   id: 'workload.webhook-call-failed',
   title: 'FailedCreate: admission webhook call failed',
   version: 1,
-  failureModes: [50, 68],
   kinds: workloadKinds,
   requiredKinds: ['Event'],
+  facts: { webhook: z.string() },
   recommendations: ['webhook.set-policy'],
-  analyze: analyzeRejection(['webhook-unavailable'], (cluster, view, rejection) => {
+  detect: analyzeRejection(['webhook-unavailable'], (cluster, view, rejection) => {
     const { name = '', detail } = rejection.error;
-    return createFinding(webhookCallFailed, cluster, {
+    return createFinding({
       view,
       confidence: 0.92,
       evidence: [toRejectionEvidence(rejection)],
@@ -40,7 +42,7 @@ export const webhookCallFailed: Analyzer & { id: 'workload.webhook-call-failed' 
       groupKey: name,
     });
   }),
-};
+});
 
 function findWebhookConfigurations(cluster: ClusterState, webhook: string): Target[] {
   return CONFIGURATION_KINDS.flatMap((kind) => {
@@ -69,15 +71,15 @@ const findCaInjectors = (cluster: ClusterState, { metadata }: KubeObject): Targe
   );
 
 /** Detects a fail-closed admission webhook whose backend is down or whose calls fail. */
-export const webhookUnreachable: Analyzer & { id: 'webhook.unreachable' } = {
+export const webhookUnreachable = defineCause({
   id: 'webhook.unreachable',
   title: 'Unreachable admission webhook blocks API requests',
   version: 1,
-  failureModes: [68],
   kinds: ['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'],
   requiredKinds: ['Pod', 'Service', 'Event'],
+  facts: { webhook: z.string() },
   recommendations: ['webhook.set-policy', 'secret.rotate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const configuration = readConfigurations([candidate]).valid[0];
     for (const webhook of configuration?.webhooks ?? []) {
       if (!isFailClosed(webhook)) continue;
@@ -91,7 +93,7 @@ export const webhookUnreachable: Analyzer & { id: 'webhook.unreachable' } = {
         service === undefined
           ? (webhook.clientConfig?.url ?? 'its address')
           : `Service ${service.namespace}/${service.name}`;
-      return createFinding(webhookUnreachable, cluster, {
+      return createFinding({
         view: candidate,
         confidence: rejected.length > 0 ? 0.94 : 0.8,
         evidence: [
@@ -124,4 +126,4 @@ export const webhookUnreachable: Analyzer & { id: 'webhook.unreachable' } = {
     }
     return { is: 'healthy' };
   },
-};
+});

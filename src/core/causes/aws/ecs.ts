@@ -1,8 +1,11 @@
+import * as z from 'zod';
 import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
 import { formatHistory, median } from '../../model/aws/metrics.ts';
 import { type AwsView, findRecent, formatEvent, getRecent, isSustained, listRelated } from '../../model/aws/view.ts';
+import type { FixContext } from '../fix.ts';
+import { type AwsCause, anyMetric, defineAwsCause, saturationPercent } from './define.ts';
 import { countTargets } from './load-balancers.ts';
-import { type AwsRule, anyMetric, defineRule, saturationPercent } from './rule.ts';
+import { restoreSize, sizeForCpu } from './sizing.ts';
 
 type Service = AwsView<AwsStateOf<'service'>>;
 
@@ -20,8 +23,8 @@ function isSteady(view: Service): boolean {
 }
 
 /** Creates a rule for a failure that ECS reports in events. A single event that the service got over does not count. */
-const defineEventRule = (id: string, title: string, pattern: RegExp, advice: string, confidence = 0.9): AwsRule =>
-  defineRule('service', {
+const defineEventRule = (id: string, title: string, pattern: RegExp, advice: string, confidence = 0.9): AwsCause =>
+  defineAwsCause('service', {
     id,
     title,
     explains: anyMetric,
@@ -32,7 +35,7 @@ const defineEventRule = (id: string, title: string, pattern: RegExp, advice: str
     },
   });
 
-const badDeployment = defineRule('service', {
+const badDeployment = defineAwsCause('service', {
   id: 'ecs.errors-since-deployment',
   title: 'ECS tasks fail since a deployment',
   explains: anyMetric,
@@ -54,11 +57,14 @@ const badDeployment = defineRule('service', {
   },
 });
 
-const scaledToZero = defineRule('service', {
+const sizeService = (view: AwsView<AwsStateOf<'service'>>, context: FixContext) =>
+  sizeForCpu(view, view.state.desired, context) ?? restoreSize(view, 'RunningTasks', view.state.desired);
+
+const scaledToZero = defineAwsCause('service', {
   id: 'ecs.scaled-to-zero',
   title: 'ECS service is scaled to zero',
   explains: anyMetric,
-  action: 'ecs.scale',
+  fix: { action: 'ecs.scale', derive: sizeService },
   detect({ state, metrics }) {
     if (state.desired > 0) return undefined;
     return {
@@ -70,11 +76,12 @@ const scaledToZero = defineRule('service', {
   isRecovered: isSteady,
 });
 
-const cpuSaturated = defineRule('service', {
+const cpuSaturated = defineAwsCause('service', {
   id: 'ecs.cpu-saturated',
   title: 'ECS service is short of CPU',
   explains: /cpu/i,
-  action: 'ecs.scale',
+  facts: { desired: z.number() },
+  fix: { action: 'ecs.scale', derive: sizeService },
   detect(view) {
     if (!isSustained(view, 'CPUUtilization', (value) => value >= saturationPercent)) return undefined;
     return {
@@ -87,11 +94,18 @@ const cpuSaturated = defineRule('service', {
   isRecovered: (view) => isSteady(view) && isSustained(view, 'CPUUtilization', (value) => value < saturationPercent),
 });
 
-const memoryLeak = defineRule('service', {
+const memoryLeak = defineAwsCause('service', {
   id: 'ecs.memory-leak',
   title: 'ECS service uses more and more memory',
   explains: /memory/i,
-  action: 'ecs.redeploy',
+  facts: { deployment: z.string().nullable() },
+  fix: {
+    action: 'ecs.redeploy',
+    derive: () => ({
+      params: {},
+      reason: 'Memory use has grown steadily. New tasks release it until the leak is fixed.',
+    }),
+  },
   detect(view) {
     const [primary] = view.state.deployments;
     const points = (view.metrics.MemoryUtilization ?? []).filter(({ at }) => at >= (primary?.createdAt ?? ''));
@@ -111,8 +125,8 @@ const memoryLeak = defineRule('service', {
   isRecovered: (view) => isSteady(view) && isSustained(view, 'MemoryUtilization', (value) => value < saturationPercent),
 });
 
-/** The rules for ECS services. */
-export const ecsRules = [
+/** The causes for ECS services. */
+export const ecsCauses = [
   scaledToZero,
   defineEventRule(
     'ecs.image-pull-failed',

@@ -1,7 +1,10 @@
+import * as z from 'zod';
 import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
 import { formatHistory } from '../../model/aws/metrics.ts';
 import { type AwsView, findRecent, formatEvent, getRecent, isSustained, listRelated } from '../../model/aws/view.ts';
-import { anyMetric, type Detection, defineRule, saturationPercent } from './rule.ts';
+import type { Facts } from '../cause.ts';
+import { type AwsDetection, anyMetric, defineAwsCause, saturationPercent } from './define.ts';
+import { restoreSize, sizeForCpu } from './sizing.ts';
 
 type Group = AwsView<AwsStateOf<'autoScalingGroup'>>;
 
@@ -15,7 +18,9 @@ const hasCapacity = (view: Group): boolean =>
   view.state.inService >= view.state.desired &&
   isSustained(view, 'CPUUtilization', (value) => value < saturationPercent);
 
-function detectShortage(view: Group): Detection | undefined {
+const shortageFacts = { desired: z.number(), max: z.number() };
+
+function detectShortage(view: Group): AwsDetection<Facts<typeof shortageFacts>> | undefined {
   const { desired, max, inService } = view.state;
   // Instances that are still launching may be enough.
   if (desired > 0 && (inService < desired || !isSaturated(view))) return undefined;
@@ -31,7 +36,7 @@ function detectShortage(view: Group): Detection | undefined {
   };
 }
 
-const launchFailing = defineRule('autoScalingGroup', {
+const launchFailing = defineAwsCause('autoScalingGroup', {
   id: 'autoscaling.launch-failing',
   title: 'Auto Scaling group cannot launch instances',
   explains: anyMetric,
@@ -51,23 +56,36 @@ const launchFailing = defineRule('autoScalingGroup', {
 
 const explains = /cpu|capacity|instances/i;
 
-const groupTooSmall = defineRule('autoScalingGroup', {
+const groupTooSmall = defineAwsCause('autoScalingGroup', {
   id: 'autoscaling.group-too-small',
   title: 'Auto Scaling group has too few instances',
   explains,
-  action: 'autoscaling.set-size',
+  facts: shortageFacts,
+  fix: {
+    action: 'autoscaling.set-size',
+    derive: (view, context) =>
+      restoreSize(view, 'GroupDesiredCapacity', view.state.desired) ?? sizeForCpu(view, view.state.desired, context),
+  },
   detect: (view) => (view.state.managedBy === 'EKS' ? undefined : detectShortage(view)),
   isRecovered: hasCapacity,
 });
 
-const nodeGroupTooSmall = defineRule('nodeGroup', {
+const nodeGroupTooSmall = defineAwsCause('nodeGroup', {
   id: 'eks.node-group-too-small',
   title: 'EKS node group has too few nodes',
   explains,
-  action: 'eks.set-node-group-size',
+  facts: shortageFacts,
+  fix: {
+    action: 'eks.set-node-group-size',
+    // High CPU alone is no reason to add nodes: idle ones would lower the average without helping any pod.
+    derive(view) {
+      const [group] = listRelated(view, 'autoScalingGroup');
+      return group && restoreSize(group, 'GroupDesiredCapacity', group.state.desired);
+    },
+  },
   detect: (view) => listRelated(view, 'autoScalingGroup').map(detectShortage)[0],
   isRecovered: (view) => view.state.status === 'ACTIVE' && listRelated(view, 'autoScalingGroup').some(hasCapacity),
 });
 
-/** The rules for Auto Scaling groups and node groups. */
-export const instanceGroupRules = [launchFailing, groupTooSmall, nodeGroupTooSmall];
+/** The causes for Auto Scaling groups and node groups. */
+export const instanceGroupCauses = [launchFailing, groupTooSmall, nodeGroupTooSmall];

@@ -1,8 +1,10 @@
+import * as z from 'zod';
 import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import { sum, toVersionSuffix } from '../../model/aws/metrics.ts';
 import { type AwsView, findRecent, formatEvent, getLatest, getRecent } from '../../model/aws/view.ts';
-import { type Detection, defineRule } from './rule.ts';
+import type { ReportedFacts } from '../cause.ts';
+import { type AwsDetection, defineAwsCause } from './define.ts';
 
 type LambdaView = AwsView<AwsStateOf<'function'>>;
 type Alias = NonNullable<LambdaView['state']['aliases']>[number];
@@ -49,7 +51,15 @@ function findPreviousVersion(view: AwsView, alias: Alias) {
   return served.sort((a, b) => toMillis(b.until) - toMillis(a.until))[0];
 }
 
-function detectBadAlias(view: LambdaView, alias: Alias): Detection | undefined {
+/** Absent if the function has no alias. */
+const deploymentFacts = {
+  alias: z.string().optional(),
+  version: z.string().optional(),
+  lastGoodVersion: z.string().optional(),
+};
+type BadDeployment = AwsDetection<ReportedFacts<typeof deploymentFacts>>;
+
+function detectBadAlias(view: LambdaView, alias: Alias): BadDeployment | undefined {
   const suffix = toVersionSuffix(alias.name, alias.version);
   const start = view.metrics[`Invocations${suffix}`]?.find(({ value }) => value > 0)?.at;
   const current = countRecentCalls(view, suffix);
@@ -68,7 +78,7 @@ function detectBadAlias(view: LambdaView, alias: Alias): Detection | undefined {
   };
 }
 
-function detectBadUpdate(view: LambdaView): Detection | undefined {
+function detectBadUpdate(view: LambdaView): BadDeployment | undefined {
   const { modifiedAt } = view.state;
   if (modifiedAt === undefined || !isFailing(countRecentCalls(view))) return undefined;
   // The minute of the update has invocations of both versions.
@@ -82,17 +92,24 @@ function detectBadUpdate(view: LambdaView): Detection | undefined {
   };
 }
 
-const badDeployment = defineRule('function', {
+const badDeployment = defineAwsCause('function', {
   id: 'lambda.errors-since-deployment',
   title: 'Lambda function fails since a deployment',
   explains,
-  action: 'lambda.roll-back-alias',
+  facts: deploymentFacts,
+  fix: {
+    action: 'lambda.roll-back-alias',
+    derive: (_, { facts: { alias, lastGoodVersion: version } }) =>
+      alias === undefined || version === undefined
+        ? undefined
+        : { params: { alias, version }, reason: `Version ${version} was healthy until the alias moved.` },
+  },
   detect: (view) =>
     view.state.aliases?.map((alias) => detectBadAlias(view, alias)).find(Boolean) ?? detectBadUpdate(view),
   isRecovered: (view, facts) => isHealthy(countAliasCalls(view, facts.alias)),
 });
 
-const throttled = defineRule('function', {
+const throttled = defineAwsCause('function', {
   id: 'lambda.throttled',
   title: 'Lambda function is throttled',
   explains: /throttl|concurren|iterator|async|approximate|backlog|received|deleted/i,
@@ -114,7 +131,7 @@ const throttled = defineRule('function', {
   },
 });
 
-const outOfMemory = defineRule('function', {
+const outOfMemory = defineAwsCause('function', {
   id: 'lambda.out-of-memory',
   title: 'Lambda function runs out of memory',
   explains,
@@ -130,7 +147,7 @@ const outOfMemory = defineRule('function', {
   },
 });
 
-const timeout = defineRule('function', {
+const timeout = defineAwsCause('function', {
   id: 'lambda.timeout',
   title: 'Lambda function times out',
   explains,
@@ -147,5 +164,5 @@ const timeout = defineRule('function', {
   },
 });
 
-/** The rules for functions. */
-export const lambdaRules = [badDeployment, outOfMemory, timeout, throttled];
+/** The causes for functions. */
+export const lambdaCauses = [badDeployment, outOfMemory, timeout, throttled];

@@ -1,6 +1,6 @@
 import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
 import { sum } from '../../model/aws/metrics.ts';
-import { defineRule } from './rule.ts';
+import { defineAwsCause } from './define.ts';
 
 const explains = /host|health|5xx|50[234]|error|response.?time|latency|request.?count|reset/i;
 
@@ -8,7 +8,7 @@ const explains = /host|health|5xx|50[234]|error|response.?time|latency|request.?
 export const countTargets = ({ targets }: AwsStateOf<'targetGroup'>, ...states: string[]): number =>
   targets.filter(({ state }) => states.includes(state)).reduce((total, { count }) => total + count, 0);
 
-const unhealthyTargets = defineRule('targetGroup', {
+const unhealthyTargets = defineAwsCause('targetGroup', {
   id: 'elb.unhealthy-targets',
   title: 'Load balancer targets fail their health check',
   explains,
@@ -28,7 +28,7 @@ const unhealthyTargets = defineRule('targetGroup', {
   },
 });
 
-const noTargets = defineRule('targetGroup', {
+const noTargets = defineAwsCause('targetGroup', {
   id: 'elb.no-targets',
   title: 'Target group has no usable targets',
   explains,
@@ -50,5 +50,5 @@ const noTargets = defineRule('targetGroup', {
   },
 });
 
-/** The rules for target groups. */
-export const loadBalancerRules = [unhealthyTargets, noTargets];
+/** The causes for target groups. */
+export const loadBalancerCauses = [unhealthyTargets, noTargets];

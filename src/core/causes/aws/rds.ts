@@ -1,6 +1,9 @@
+import * as z from 'zod';
 import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
+import { secondsBetween } from '../../../contracts/common/time.ts';
 import { type AwsView, findRecent, formatEvent, getLatest } from '../../model/aws/view.ts';
-import { anyMetric, defineRule } from './rule.ts';
+import type { FixContext, FixValues } from '../fix.ts';
+import { anyMetric, defineAwsCause } from './define.ts';
 
 type Database = AwsStateOf<'database'>;
 
@@ -31,26 +34,28 @@ const hasFreeStorage = (view: AwsView<Database>): boolean =>
   ['available', 'storage-optimization', 'backing-up'].includes(view.state.status) &&
   (getFreeShare(view) ?? 0) >= minFreeShare;
 
-const storageFull = defineRule('database', {
+const storageFull = defineAwsCause('database', {
   id: 'rds.storage-full',
   title: 'RDS storage is full',
   explains: anyMetric,
-  action: 'rds.grow-storage',
+  facts: { storageGiB: z.number() },
+  fix: { action: 'rds.grow-storage', derive: sizeStorage },
   detect: (view) => (view.state.status === 'storage-full' ? { confidence: 0.95, ...describeStorage(view) } : undefined),
   isRecovered: hasFreeStorage,
 });
 
-const storageLow = defineRule('database', {
+const storageLow = defineAwsCause('database', {
   id: 'rds.storage-low',
   title: 'RDS storage is almost full',
   explains: /storage|disk.{0,4}(usage|space|full)/i,
-  action: 'rds.grow-storage',
+  facts: { storageGiB: z.number() },
+  fix: { action: 'rds.grow-storage', derive: sizeStorage },
   detect: (view) =>
     (getFreeShare(view) ?? 1) < minFreeShare ? { confidence: 0.9, ...describeStorage(view) } : undefined,
   isRecovered: hasFreeStorage,
 });
 
-const unavailable = defineRule('database', {
+const unavailable = defineAwsCause('database', {
   id: 'rds.unavailable',
   title: 'RDS instance is stopped or cannot start',
   explains: anyMetric,
@@ -84,7 +89,7 @@ function estimateConnectionLimit({ engine, instanceClass }: Database): number | 
   return engine === 'mysql' ? Math.round(bytes / 12_582_880) : undefined;
 }
 
-const connectionsExhausted = defineRule('database', {
+const connectionsExhausted = defineAwsCause('database', {
   id: 'rds.connections-exhausted',
   title: 'RDS connections are exhausted',
   explains: /Connection|LoginFailures|FreeableMemory/i,
@@ -108,5 +113,21 @@ const connectionsExhausted = defineRule('database', {
   },
 });
 
-/** The rules for DB instances. */
-export const rdsRules = [storageFull, unavailable, storageLow, connectionsExhausted];
+/** The causes for DB instances. */
+export const rdsCauses = [storageFull, unavailable, storageLow, connectionsExhausted];
+
+/** Leaves a quarter free after another day of growth, because storage cannot be increased again soon. */
+function sizeStorage(view: AwsView<Database>, { guardrails }: FixContext): FixValues | undefined {
+  const current = view.state.storageGiB;
+  const history = view.metrics.FreeStorageSpace ?? [];
+  const [first, last] = [history[0], history.at(-1)];
+  const days = first && last ? secondsBetween(first.at, last.at) / 86_400 : 0;
+  const dailyGiB = first && last && days > 0 ? Math.max(0, first.value - last.value) / gibibyte / days : 0;
+  const storageGiB = Math.ceil(Math.min((current + dailyGiB) / 0.75, current * guardrails.aws.maxGrowthFactor));
+  const hours = Math.round((24 * (storageGiB - current)) / dailyGiB);
+  const reason =
+    dailyGiB < 0.1
+      ? 'No growth was measured in the last hours.'
+      : `Usage grows by ${dailyGiB.toFixed(1)} GiB a day, at which rate the added space lasts ${hours} hours.`;
+  return { params: { storageGiB }, reason };
+}

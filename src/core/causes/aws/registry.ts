@@ -1,23 +1,23 @@
-import { ecsRules } from './ecs.ts';
-import { instanceGroupRules } from './instance-groups.ts';
-import { lambdaRules } from './lambda.ts';
-import { loadBalancerRules } from './load-balancers.ts';
-import { rdsRules } from './rds.ts';
-import type { AwsRule } from './rule.ts';
-import { sqsRules } from './sqs.ts';
+import type { AwsCause } from './define.ts';
+import { ecsCauses } from './ecs.ts';
+import { instanceGroupCauses } from './instance-groups.ts';
+import { lambdaCauses } from './lambda.ts';
+import { loadBalancerCauses } from './load-balancers.ts';
+import { rdsCauses } from './rds.ts';
+import { sqsCauses } from './sqs.ts';
 
-/** All rules for AWS resources. For each resource, the first one that matches and explains the alarm is reported. */
-export const awsRules: readonly AwsRule[] = [
-  ...rdsRules,
-  ...sqsRules,
-  ...lambdaRules,
-  ...loadBalancerRules,
-  ...ecsRules,
-  ...instanceGroupRules,
+/** All causes for AWS resources. For each resource, the first one that matches and explains the alarm is reported. */
+export const awsCauses: readonly AwsCause[] = [
+  ...rdsCauses,
+  ...sqsCauses,
+  ...lambdaCauses,
+  ...loadBalancerCauses,
+  ...ecsCauses,
+  ...instanceGroupCauses,
 ];
 
-/** Increase it when the facts of a rule change their meaning. That invalidates pending plans. */
-export const awsRulesVersion = 1;
+/** Increase it when the facts of a cause change their meaning. That invalidates pending plans. */
+export const awsCausesVersion = 1;
 
-/** Returns the rule for a cause, if it is an AWS cause. */
-export const getAwsRule = (id: string): AwsRule | undefined => awsRules.find((rule) => rule.id === id);
+/** Returns the AWS cause with an id, if there is one. */
+export const getAwsCause = (id: string): AwsCause | undefined => awsCauses.find((rule) => rule.id === id);

@@ -1,18 +1,22 @@
-import { sum } from '../../model/aws/metrics.ts';
+import * as z from 'zod';
+import { median, sum } from '../../model/aws/metrics.ts';
 import { getAge, getTraffic, hasBacklog, isConsuming, type Queue } from '../../model/aws/queues.ts';
-import { getLatest, isSustained, listRelated } from '../../model/aws/view.ts';
-import { defineRule } from './rule.ts';
+import type { AwsView } from '../../model/aws/view.ts';
+import { getLatest, getRecent, isSustained, listRelated } from '../../model/aws/view.ts';
+import type { FixValues } from '../fix.ts';
+import { defineAwsCause } from './define.ts';
 
 const explains = /approximate|received|deleted|backlog|depth|oldest|dlq|dead.?letter/i;
 
 const describeBacklog = ({ state }: Queue): string =>
   `${state.visible} messages are waiting and ${state.inFlight} are in flight`;
 
-const deadLetters = defineRule('queue', {
+const deadLetters = defineAwsCause('queue', {
   id: 'sqs.dead-letters',
   title: 'SQS dead-letter queue has messages',
   explains,
-  action: 'sqs.redrive',
+  facts: { sourceQueues: z.array(z.string()) },
+  fix: { action: 'sqs.redrive', derive: paceRedrive },
   detect({ state: { visible, sourceQueues = [] } }) {
     if (sourceQueues.length === 0 || visible === 0) return undefined;
     return {
@@ -29,7 +33,7 @@ const deadLetters = defineRule('queue', {
     listRelated(view, 'queue').filter(isConsuming).length === view.state.sourceQueues?.length,
 });
 
-const consumerStopped = defineRule('queue', {
+const consumerStopped = defineAwsCause('queue', {
   id: 'sqs.consumer-stopped',
   title: 'SQS consumer has stopped',
   explains,
@@ -55,7 +59,7 @@ const consumerStopped = defineRule('queue', {
   },
 });
 
-const consumerFailing = defineRule('queue', {
+const consumerFailing = defineAwsCause('queue', {
   id: 'sqs.consumer-failing',
   title: 'SQS consumer receives messages but does not finish them',
   explains,
@@ -73,7 +77,7 @@ const consumerFailing = defineRule('queue', {
   },
 });
 
-const consumerSlow = defineRule('queue', {
+const consumerSlow = defineAwsCause('queue', {
   id: 'sqs.consumer-too-slow',
   title: 'SQS messages arrive faster than they are processed',
   explains,
@@ -88,5 +92,22 @@ const consumerSlow = defineRule('queue', {
   },
 });
 
-/** The rules for queues. */
-export const sqsRules = [deadLetters, consumerStopped, consumerFailing, consumerSlow];
+/** The causes for queues. */
+export const sqsCauses = [deadLetters, consumerStopped, consumerFailing, consumerSlow];
+
+/** Requires an outage of the consumer. If only single messages failed, they would fail again. */
+function paceRedrive(view: AwsView): FixValues | undefined {
+  const sources = listRelated(view, 'queue');
+  const outage = sources.flatMap(({ metrics }) => {
+    const deleted = new Map(metrics.NumberOfMessagesDeleted?.map(({ at, value }) => [at, value]));
+    return (metrics.NumberOfMessagesReceived ?? []).filter(
+      ({ at, value }) => value >= 5 && (deleted.get(at) ?? 0) < value / 2,
+    );
+  });
+  if (outage.length < 2) return undefined;
+  const perMinute = Math.min(...sources.map((source) => median(getRecent(source, 'NumberOfMessagesDeleted')) ?? 0));
+  return {
+    params: { messagesPerSecond: Math.min(500, Math.max(1, Math.floor(perMinute / 60 / 2))) },
+    reason: `The consumer failed on most messages for ${outage.length} minutes and now finishes ${perMinute} a minute.`,
+  };
+}

@@ -1,22 +1,27 @@
+import * as z from 'zod';
 import { parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Job } from '../../../contracts/kubernetes/workloads.ts';
 import { listJobRuns, readCronJob } from '../../model/batch/runs.ts';
 import { parseSchedule, wasDue } from '../../model/batch/schedule.ts';
-import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
+import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { pickOnly } from '../fix.ts';
+import { listRuns } from '../fixes/jobs.ts';
+import { findSubject } from '../fixes/objects.ts';
 
 /** Detects a long-running Job that blocks a CronJob with `concurrencyPolicy: Forbid`. */
-export const runHangs: Analyzer & { id: 'cron.run-hangs' } = {
+export const runHangs = defineCause({
   id: 'cron.run-hangs',
   title: 'Hung Job blocks subsequent CronJob runs',
   version: 1,
   category: 'symptom',
-  failureModes: [84],
   kinds: ['CronJob'],
   requiredKinds: ['Job'],
+  facts: { schedule: z.string() },
   recommendations: ['job.recreate', 'job.set-fields'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const cron = readCronJob(candidate);
     if (cron === undefined || cron.spec.suspend === true || cron.spec.concurrencyPolicy !== 'Forbid')
       return { is: 'healthy' };
@@ -28,7 +33,7 @@ export const runHangs: Analyzer & { id: 'cron.run-hangs' } = {
     if (schedule === undefined || active === undefined || since === undefined) return { is: 'healthy' };
     if (!wasDue(schedule, since, cluster.at, 3) || isTypicalDuration(found.runs, ageSeconds(since, cluster.at) ?? 0))
       return { is: 'healthy' };
-    return createFinding(runHangs, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.8,
       evidence: [
@@ -48,7 +53,26 @@ export const runHangs: Analyzer & { id: 'cron.run-hangs' } = {
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'job.delete',
+      derive: (context) => {
+        const runs = listRuns(context);
+        const hung = pickOnly(runs.filter(({ status }) => status?.active));
+        const hasSucceeded =
+          runs.some(({ status }) => status?.completionTime) ||
+          asRecord(findSubject(context)?.status).lastSuccessfulTime;
+        // If no run has ever completed, the next one would hang too.
+        if (hung === undefined || !hasSucceeded) return undefined;
+        return {
+          target: toTarget(hung),
+          params: {},
+          reason: 'Earlier runs completed, and this one blocks all later runs.',
+        };
+      },
+    },
+  ],
+});
 
 /** Some Jobs outlast their interval by design. Up to twice the duration of an earlier run counts as typical. */
 const isTypicalDuration = (runs: readonly Job[], seconds: number): boolean =>
@@ -61,15 +85,15 @@ const isTypicalDuration = (runs: readonly Job[], seconds: number): boolean =>
 const MIN_CONCURRENT_RUNS = 5;
 
 /** Detects Jobs that accumulate under `concurrencyPolicy: Allow` without completing. */
-export const runsPileUp: Analyzer & { id: 'cron.runs-pile-up' } = {
+export const runsPileUp = defineCause({
   id: 'cron.runs-pile-up',
   title: 'CronJob runs start faster than they complete',
   version: 1,
-  failureModes: [82, 84],
   kinds: ['CronJob'],
   requiredKinds: ['Job'],
+  facts: { concurrencyPolicy: z.string() },
   recommendations: ['cron.suspend', 'job.set-fields'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const { concurrencyPolicy = 'Allow' } = (candidate.spec ?? {}) as { concurrencyPolicy?: unknown };
     if (concurrencyPolicy !== 'Allow') return { is: 'healthy' };
     const found = listJobRuns(cluster, candidate);
@@ -82,7 +106,7 @@ export const runsPileUp: Analyzer & { id: 'cron.runs-pile-up' } = {
     const lastSuccess = readCronJob(candidate)?.status?.lastSuccessfulTime ?? '';
     if (lastSuccess > since || found.runs.some(({ status }) => (status?.completionTime ?? '') > since))
       return { is: 'healthy' };
-    return createFinding(runsPileUp, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.8,
       evidence: [
@@ -101,22 +125,22 @@ export const runsPileUp: Analyzer & { id: 'cron.runs-pile-up' } = {
       ],
     });
   },
-};
+});
 
 /** Enough consecutive replacements to rule out an occasional slow run. */
 const MIN_REPLACED_RUNS = 5;
 
 /** Detects a CronJob with `concurrencyPolicy: Replace` that always has an active Job but never completes one. */
-export const runsReplaced: Analyzer & { id: 'cron.runs-replaced' } = {
+export const runsReplaced = defineCause({
   id: 'cron.runs-replaced',
   title: 'CronJob runs are replaced before they complete',
   version: 1,
   category: 'symptom',
-  failureModes: [82, 84],
   kinds: ['CronJob'],
   requiredKinds: ['Job'],
+  facts: { schedule: z.string() },
   recommendations: ['job.set-fields'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const cron = readCronJob(candidate);
     if (cron === undefined || cron.spec.suspend === true || cron.spec.concurrencyPolicy !== 'Replace')
       return { is: 'healthy' };
@@ -133,7 +157,7 @@ export const runsReplaced: Analyzer & { id: 'cron.runs-replaced' } = {
     );
     if (active === undefined || hasFinishedRun || !wasDue(schedule, since, cluster.at, MIN_REPLACED_RUNS))
       return { is: 'healthy' };
-    return createFinding(runsReplaced, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.8,
       evidence: [
@@ -152,4 +176,13 @@ export const runsReplaced: Analyzer & { id: 'cron.runs-replaced' } = {
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'job.set-fields',
+      derive: () => ({
+        params: { concurrencyPolicy: 'Forbid' },
+        reason: 'Runs take longer than the schedule interval. With Forbid, the next run waits for them to finish.',
+      }),
+    },
+  ],
+});

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { CronJob } from '../../../contracts/kubernetes/workloads.ts';
@@ -6,7 +7,10 @@ import { parseSchedule, wasDue } from '../../model/batch/schedule.ts';
 import { getObjectEvents, type NormalizedEvent } from '../../model/cluster-state/events.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { askText } from '../fix.ts';
+import { findSubject } from '../fixes/objects.ts';
 
 /** The controller syncs every ten seconds, so a shorter starting deadline is usually missed. */
 const SYNC_INTERVAL_SECONDS = 10;
@@ -24,15 +28,19 @@ interface MissedRunCause {
 }
 
 /** Detects a CronJob that is not suspended but does not create Jobs on schedule. */
-export const cronMissed: Analyzer & { id: 'cron.runs-missed' } = {
+export const cronMissed = defineCause({
   id: 'cron.runs-missed',
   title: 'CronJob is missing scheduled runs',
   version: 1,
-  failureModes: [84],
   kinds: ['CronJob'],
   requiredKinds: ['Event'],
+  facts: {
+    reason: z.enum(['unknown', 'schedule', 'deadline', 'refused']),
+    schedule: z.string(),
+    timeZone: z.string().nullable(),
+  },
   recommendations: ['job.set-fields'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const cron = readCronJob(candidate);
     if (cron === undefined || cron.spec.suspend === true || candidate.metadata.deletionTimestamp)
       return { is: 'healthy' };
@@ -42,7 +50,7 @@ export const cronMissed: Analyzer & { id: 'cron.runs-missed' } = {
     const event = events.findLast(
       ({ reason }) => INVALID_SCHEDULE_REASON.test(reason) || MISSED_RUN_REASON.test(reason),
     );
-    return createFinding(cronMissed, cluster, {
+    return createFinding({
       view: candidate,
       confidence: cause.reason === 'unknown' ? 0.6 : event === undefined ? 0.8 : 0.93,
       evidence: [
@@ -55,7 +63,27 @@ export const cronMissed: Analyzer & { id: 'cron.runs-missed' } = {
       recommendations: [{ id: 'job.set-fields', message: cause.recommendation }],
     });
   },
-};
+  fixes: [
+    {
+      action: 'job.set-fields',
+      derive: (context) => {
+        const { cluster, facts } = context;
+        if (facts.reason === 'deadline')
+          return {
+            params: { startingDeadlineSeconds: STARTING_DEADLINE_SECONDS },
+            reason: 'The controller then has time to start each run, and ignores older missed runs.',
+          };
+        if (facts.reason !== 'schedule') return undefined;
+        const cron = findSubject(context);
+        const input =
+          cron && listRecentEvents(cluster, cron).some(({ reason }) => reason === 'UnknownTimeZone')
+            ? askText('timeZone', 'An IANA time zone, such as Europe/Berlin')
+            : askText('schedule', 'The schedule in cron syntax');
+        return { params: {}, inputs: [input], reason: 'The controller rejects the current value.' };
+      },
+    },
+  ],
+});
 
 function explainMissedRuns(
   cluster: ClusterState,
@@ -109,3 +137,6 @@ function listRecentEvents(cluster: ClusterState, candidate: KubeObject): Normali
     ? []
     : found.events.filter((event) => (ageSeconds(event.last, cluster.at) ?? 0) <= RECENT_SECONDS);
 }
+
+/** Long enough for a slow controller, and shorter than the 100 missed starts at which it warns. */
+const STARTING_DEADLINE_SECONDS = 300;

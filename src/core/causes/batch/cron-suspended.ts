@@ -1,26 +1,28 @@
+import * as z from 'zod';
 import { parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { readCronJob } from '../../model/batch/runs.ts';
 import { parseSchedule, wasDue } from '../../model/batch/schedule.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { isScaledDownOnSchedule } from '../../model/workloads/scaling.ts';
+import { defineCause } from '../cause.ts';
 
 const MIN_MISSED_RUNS = 3;
 /** A longer suspension is assumed to be intentional. */
 const RETIRED_SECONDS = 30 * 86_400;
 
 /** Detects a recently suspended CronJob. One that has never run is assumed to be a template for manual runs. */
-export const cronSuspended: Analyzer & { id: 'cron.suspended' } = {
+export const cronSuspended = defineCause({
   id: 'cron.suspended',
   title: 'CronJob is suspended and missing runs',
   version: 1,
-  failureModes: [83],
   kinds: ['CronJob'],
   requiredKinds: ['Deployment', 'StatefulSet'],
+  facts: { schedule: z.string() },
   recommendations: ['cron.resume'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const cron = readCronJob(candidate);
     const last = parseInstant(cron?.status?.lastScheduleTime);
     if (cron?.spec.suspend !== true || last === undefined) return { is: 'healthy' };
@@ -28,7 +30,7 @@ export const cronSuspended: Analyzer & { id: 'cron.suspended' } = {
     if (schedule === undefined || (ageSeconds(last, cluster.at) ?? 0) > RETIRED_SECONDS) return { is: 'healthy' };
     if (!wasDue(schedule, last, cluster.at, MIN_MISSED_RUNS) || isHibernated(cluster, candidate))
       return { is: 'healthy' };
-    return createFinding(cronSuspended, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.65,
       evidence: [
@@ -41,7 +43,16 @@ export const cronSuspended: Analyzer & { id: 'cron.suspended' } = {
       recommendations: [{ id: 'cron.resume', message: 'Resume the CronJob unless the suspension is still needed' }],
     });
   },
-};
+  fixes: [
+    {
+      action: 'cron.resume',
+      derive: () => ({
+        params: {},
+        reason: 'The CronJob ran until recently and has missed several runs since.',
+      }),
+    },
+  ],
+});
 
 /** Whether a downscaler manages the CronJob, or its whole namespace is scaled to zero. */
 function isHibernated(cluster: ClusterState, candidate: KubeObject): boolean {

@@ -1,26 +1,35 @@
+import * as z from 'zod';
+import { parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import type { Job } from '../../../contracts/kubernetes/workloads.ts';
+import { listKnown } from '../../actions/edit.ts';
 import { findFailedRun } from '../../model/batch/runs.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
-import { createFinding, formatObjectRef } from '../../model/finding.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
+import { findCondition } from '../../model/pods/pod-state.ts';
 import { listFailedPodsByOwner } from '../../model/workloads/ownership.ts';
+import { defineCause } from '../cause.ts';
+import type { FixContext, FixValues } from '../fix.ts';
+import { askInteger } from '../fix.ts';
+import { listRuns } from '../fixes/jobs.ts';
 
 /** Detects a Job that was terminated by `activeDeadlineSeconds`. */
-export const jobDeadlineExceeded: Analyzer & { id: 'job.deadline-exceeded' } = {
+export const jobDeadlineExceeded = defineCause({
   id: 'job.deadline-exceeded',
   title: 'DeadlineExceeded: Job ran past its deadline',
   version: 1,
   // The deadline also expires when pods never start.
   category: 'symptom',
-  failureModes: [82],
   kinds: ['Job', 'CronJob'],
   requiredKinds: ['Job'],
+  facts: { activeDeadlineSeconds: z.number().nullable() },
   recommendations: ['job.set-fields', 'job.recreate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const run = findFailedRun(cluster, candidate);
     if (run.is === 'unknown') return run;
     if (run.is === 'healthy' || run.reason !== 'DeadlineExceeded') return { is: 'healthy' };
     const seconds = run.job.spec?.activeDeadlineSeconds;
-    return createFinding(jobDeadlineExceeded, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.85,
       evidence: [
@@ -39,26 +48,36 @@ export const jobDeadlineExceeded: Analyzer & { id: 'job.deadline-exceeded' } = {
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'job.set-fields',
+      derive: (context) => (context.analysis.object.kind === 'CronJob' ? extendDeadline(context) : undefined),
+    },
+    {
+      action: 'job.recreate',
+      derive: (context) => (context.analysis.object.kind === 'CronJob' ? undefined : extendDeadline(context)),
+    },
+  ],
+});
 
 /** Reports a failed Job as a symptom. Container analyzers determine why its pods failed. */
-export const jobFailed: Analyzer & { id: 'job.failed' } = {
+export const jobFailed = defineCause({
   id: 'job.failed',
   title: 'Job failed after its pods failed',
   version: 1,
   category: 'symptom',
-  failureModes: [81],
   kinds: ['Job', 'CronJob'],
   requiredKinds: ['Job', 'Pod'],
+  facts: { reason: z.string() },
   recommendations: ['job.recreate', 'cron.suspend'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const run = findFailedRun(cluster, candidate);
     if (run.is === 'unknown') return run;
     if (run.is === 'healthy' || run.reason === 'DeadlineExceeded') return { is: 'healthy' };
     const pods = cluster.list('Pod', candidate.metadata.namespace);
     const failedPods =
       pods.is === 'unknown' ? [] : listFailedPodsByOwner(parsePods(pods.objects).valid, 'Job', run.job.metadata.name);
-    return createFinding(jobFailed, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.75,
       evidence: [{ from: formatObjectRef(run.job), message: `Failed: ${run.reason} ${run.message.slice(0, 300)}` }],
@@ -72,4 +91,53 @@ export const jobFailed: Analyzer & { id: 'job.failed' } = {
       pods: failedPods,
     });
   },
-};
+  fixes: [
+    {
+      action: 'job.recreate',
+      derive: (context) => {
+        const [job] = listRuns(context);
+        if (job === undefined) return undefined;
+        const pods = parsePods(listKnown(context.cluster, 'Pod', job.metadata.namespace)).valid;
+        const failed = listFailedPodsByOwner(pods, 'Job', job.metadata.name);
+        if (failed.length === 0 || !failed.every(wasInterrupted)) return undefined;
+        return {
+          target: toTarget(job),
+          params: {},
+          reason: 'Every attempt was interrupted by the cluster. None failed on its own.',
+        };
+      },
+    },
+  ],
+});
+
+function getDurationSeconds({ status }: Job): number {
+  const [start, end] = [parseInstant(status?.startTime), parseInstant(status?.completionTime)];
+  return start === undefined || end === undefined ? 0 : secondsBetween(start, end);
+}
+
+function extendDeadline(context: FixContext<{ activeDeadlineSeconds: number | null }>): FixValues | undefined {
+  const deadline = context.facts.activeDeadlineSeconds;
+  if (deadline === null) return undefined;
+  const longest = Math.max(0, ...listRuns(context).map(getDurationSeconds));
+  // A run that takes far longer than earlier ones may hang, in which case no deadline is enough.
+  if (longest < deadline / 2)
+    return {
+      params: {},
+      inputs: [askInteger('activeDeadlineSeconds', `The time that a run needs, above ${deadline} seconds`)],
+      reason: 'No earlier run shows how much time is needed.',
+    };
+  return {
+    params: { activeDeadlineSeconds: Math.ceil(2 * Math.max(longest, deadline)) },
+    reason: `A successful run took ${longest} s, and the deadline is ${deadline} s.`,
+  };
+}
+
+/** Excludes kubelet evictions, which the pod's own resource use can cause. */
+function wasInterrupted({ status }: Pod): boolean {
+  const disruption = findCondition(status?.conditions, 'DisruptionTarget');
+  return (
+    status?.reason !== 'Evicted' &&
+    (disruption?.status === 'True' ||
+      /^(?:NodeShutdown|Shutdown|Terminated|NodeLost|Preempting)$/.test(status?.reason ?? ''))
+  );
+}

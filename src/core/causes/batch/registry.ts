@@ -1,4 +1,4 @@
-import type { Analyzer } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
 import { runHangs, runsPileUp, runsReplaced } from './cron-concurrency.ts';
 import { cronMissed } from './cron-missed.ts';
 import { cronSuspended } from './cron-suspended.ts';
@@ -6,7 +6,7 @@ import { jobDeadlineExceeded, jobFailed } from './job-failed.ts';
 import { sidecarBlocksCompletion } from './sidecar-blocks-completion.ts';
 
 /** Analyzers for Jobs and CronJobs. */
-export const batchAnalyzers: readonly Analyzer[] = [
+export const batchCauses: readonly Cause[] = [
   runsPileUp,
   sidecarBlocksCompletion,
   jobFailed,

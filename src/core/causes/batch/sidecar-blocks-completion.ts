@@ -1,22 +1,23 @@
+import * as z from 'zod';
 import type { Container } from '../../../contracts/kubernetes/core.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 /** Time allowed for a sidecar to exit after the main container completes. */
 const SHUTDOWN_GRACE_SECONDS = 600;
 
 /** Detects a Job whose main container has completed while a sidecar, such as a proxy, keeps the pod running. */
-export const sidecarBlocksCompletion: Analyzer & { id: 'job.sidecar-blocks-completion' } = {
+export const sidecarBlocksCompletion = defineCause({
   id: 'job.sidecar-blocks-completion',
   title: 'Sidecar prevents the Job from completing',
   version: 1,
-  failureModes: [82, 84],
   kinds: ['Job', 'CronJob'],
   requiredKinds: ['Job', 'Pod'],
+  facts: { containers: z.array(z.string()) },
   recommendations: ['job.set-fields', 'job.recreate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     for (const pod of view.pods) {
       const containers = listContainers(pod).filter(({ init }) => !init);
       const completed = containers.filter(({ status }) => status.state?.terminated?.exitCode === 0);
@@ -30,7 +31,7 @@ export const sidecarBlocksCompletion: Analyzer & { id: 'job.sidecar-blocks-compl
       if (Math.min(...completionAges) < SHUTDOWN_GRACE_SECONDS || !running.every(({ spec }) => isSidecar(view, spec)))
         continue;
       const names = running.map(({ spec }) => spec.name).sort();
-      return createFinding(sidecarBlocksCompletion, cluster, {
+      return createFinding({
         view,
         container: names[0] ?? '',
         confidence: 0.88,
@@ -53,7 +54,7 @@ export const sidecarBlocksCompletion: Analyzer & { id: 'job.sidecar-blocks-compl
     }
     return { is: 'healthy' };
   }),
-};
+});
 
 /** Containers may finish at different times by design. Only injected ones and those named like a sidecar count. */
 const isSidecar = (view: WorkloadView, { name, image = '' }: Container): boolean =>

@@ -1,15 +1,29 @@
+import * as z from 'zod';
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { Container } from '../../../contracts/kubernetes/core.ts';
+import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { listItems } from '../../actions/workloads/workload.ts';
 import type { Recommendation } from '../../model/finding.ts';
 import type { LogSignalKind } from '../../model/logs/signal.ts';
+import { listOngoingSignals } from '../../model/logs/workload-signals.ts';
 import { isForkFailure } from '../../model/nodes/fork-failures.ts';
 import type { LoggedFailure } from '../../model/pods/logged-failure.ts';
+import { findLoggedFailure } from '../../model/pods/logged-failure.ts';
 import { findMount, type Mount } from '../../model/pods/mounts.ts';
+import { mergeSecurityContexts } from '../../model/pods/pod-state.ts';
 import { findFullPvc, isSharedMemoryError } from '../../model/storage/disk-full.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { findUnavailableInjectors } from '../../model/workloads/sidecar-injection.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { RankingHints, WithFixes } from '../cause.ts';
+import { findSubjectView } from '../fixes/objects.ts';
+
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { restartPods, stopOldPodFirst } from '../fixes/rollouts.ts';
+import { askForCommand } from '../fixes/settings.ts';
+import type { WorkloadContext } from '../fixes/workloads.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** A logged failure with its workload, container spec and the volume mount involved, if any. */
 export interface ApplicationErrorContext extends LoggedFailure {
@@ -30,13 +44,20 @@ export function buildErrorContext(
   return { ...failure, view, spec, mount: mounts[0] };
 }
 
+/** The container, and what the error names if that is stable. */
+export const applicationErrorFacts = {
+  container: z.string(),
+  path: z.string().optional(),
+  name: z.string().optional(),
+  port: z.number().optional(),
+};
+
 /** Maps a kind of log signal to a cause and its recommendations. */
-export interface ApplicationErrorRule {
+export interface ApplicationErrorRule extends WithFixes<typeof applicationErrorFacts> {
   id: `pod.${string}`;
   title: string;
   signal: LogSignalKind;
-  failureModes: readonly number[];
-  category?: 'symptom';
+  ranking?: RankingHints;
   recommendations: readonly RecommendedActionId[];
   recommend(context: ApplicationErrorContext): Recommendation[];
   /** Whether the manifest supports the logged error, which raises the confidence. */
@@ -45,10 +66,7 @@ export interface ApplicationErrorRule {
   findRootCauses?(context: ApplicationErrorContext, cluster: ClusterState): Target[];
 }
 
-const getSecurityContext = ({ view, spec }: ApplicationErrorContext): Readonly<Record<string, unknown>> => ({
-  ...(view.template.spec.securityContext as object | undefined),
-  ...(spec.securityContext as object | undefined),
-});
+const getSecurityContext = ({ view, spec }: ApplicationErrorContext) => mergeSecurityContexts(view.template, spec);
 const getDirectory = (path: string): string => path.replace(/\/[^/]{0,300}$/, '') || '/';
 
 /** Causes that are visible only in application logs. */
@@ -57,7 +75,6 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
     id: 'pod.flag-unknown',
     title: 'Unknown command-line option or subcommand',
     signal: 'flag-unknown',
-    failureModes: [3, 5, 23],
     recommendations: ['workload.set-command', 'workload.roll-back'],
     recommend: ({ spec, signal }) => [
       {
@@ -68,12 +85,12 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
     isCorroborated: ({ spec, signal }) =>
       signal.name !== undefined &&
       [...(spec.command ?? []), ...(spec.args ?? [])].some((item) => item.includes(signal.name ?? '')),
+    fixes: [rollBack(templateFields.application), askForCommand],
   },
   {
     id: 'pod.library-missing',
     title: 'Required library or module is missing from the image',
     signal: 'library-missing',
-    failureModes: [3, 5, 23],
     recommendations: ['workload.roll-back', 'workload.set-image'],
     recommend: ({ spec, signal }) => [
       {
@@ -81,12 +98,12 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
         message: `Use an image for ${spec.name} that includes ${signal.name ?? 'the missing library'}`,
       },
     ],
+    fixes: [rollBack(templateFields.application)],
   },
   {
     id: 'pod.file-system-read-only',
     title: 'Application writes to a read-only file system',
     signal: 'file-system-read-only',
-    failureModes: [22],
     recommendations: ['workload.set-volumes', 'workload.set-security-context'],
     recommend: ({ spec, signal, mount }) => [
       mount?.readOnly
@@ -101,12 +118,28 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
     ],
     isCorroborated: (context) =>
       context.mount?.readOnly === true || getSecurityContext(context).readOnlyRootFilesystem === true,
+    fixes: [
+      rollBack(['securityContext', 'image', ...templateFields.volumes]),
+      {
+        action: 'workload.set-volumes',
+        derive: onWorkload((context) => {
+          const mountPath = SCRATCH_DIRECTORY.exec(context.facts.path ?? '')?.[0];
+          if (mountPath === undefined || findPathMount(context) !== undefined) return [];
+          const volume = `scratch${mountPath.toLowerCase().replaceAll(/[^a-z0-9]/g, '-')}`.slice(0, 63);
+          return [
+            {
+              params: { volume, container: context.container.name, mountPath },
+              reason: 'The application writes temporary files there. The root file system stays read-only.',
+            },
+          ];
+        }),
+      },
+    ],
   },
   {
     id: 'pod.data-locked',
     title: 'Data is locked by another instance',
     signal: 'data-locked',
-    failureModes: [72, 3],
     recommendations: ['workload.set-strategy', 'pod.delete', 'escalate'],
     recommend: ({ view: { kind, object }, podContainer }) => [
       ...(kind === 'Deployment' && (object.spec.strategy as { type?: unknown } | undefined)?.type !== 'Recreate'
@@ -123,12 +156,12 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
       },
     ],
     isCorroborated: ({ mount }) => mount !== undefined,
+    fixes: [stopOldPodFirst],
   },
   {
     id: 'pod.data-corrupted',
     title: 'Application data is corrupted',
     signal: 'data-damaged',
-    failureModes: [3, 76],
     recommendations: ['escalate'],
     recommend: ({ podContainer: { pod }, mount }) => [
       {
@@ -142,7 +175,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
     id: 'pod.disk-full',
     title: 'No space left on device',
     signal: 'disk-full',
-    failureModes: [28, 74],
+    ranking: { blocksWrites: true },
     recommendations: ['pvc.expand', 'workload.set-volumes', 'escalate'],
     recommend: ({ spec, mount, podContainer, signal }) => [
       isSharedMemoryError(signal.line)
@@ -176,7 +209,6 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
     id: 'pod.handles-exhausted',
     title: 'File descriptor, thread or process limit reached',
     signal: 'too-many-files',
-    failureModes: [59],
     recommendations: ['workload.restart', 'escalate'],
     recommend: ({ spec }) => [
       { id: 'workload.restart', message: 'Restart the workload as a temporary fix' },
@@ -184,12 +216,19 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
     ],
     findRootCauses: ({ signal, podContainer: { pod } }) =>
       isForkFailure(signal.line) && pod.spec.nodeName !== undefined ? [{ kind: 'Node', name: pod.spec.nodeName }] : [],
+    fixes: [
+      {
+        action: 'workload.restart',
+        derive: onWorkload((context) =>
+          restartPods(context, 'New pods start without the leaked handles. The leak itself remains.'),
+        ),
+      },
+    ],
   },
   {
     id: 'pod.heap-exhausted',
     title: 'Application heap is exhausted',
     signal: 'out-of-memory',
-    failureModes: [1, 27],
     recommendations: ['workload.set-env', 'workload.set-resources'],
     recommend: ({ spec }) => [
       {
@@ -198,12 +237,47 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
       },
       { id: 'workload.set-resources', message: `Raise the memory limit of ${spec.name} accordingly` },
     ],
+    fixes: [
+      rollBack(templateFields.application),
+      {
+        action: 'workload.set-env',
+        derive: onWorkload((context) => {
+          const { container } = context;
+          const view = findSubjectView(context);
+          const signal =
+            view &&
+            (findLoggedFailure(context.cluster, view).failure?.signal ??
+              listOngoingSignals(context.cluster, view, ['out-of-memory'])[0]);
+          // Errors about metaspace, threads or direct buffers are not about the heap.
+          if (!/Java heap space|GC overhead limit|JavaScript heap/.test(signal?.line ?? '')) return [];
+          const [match, other] = JSON.stringify([container.env, container.command, container.args]).matchAll(
+            HEAP_OPTION,
+          );
+          if (match === undefined || other !== undefined) return [];
+          const [option, flag, size, unit = ''] = match;
+          const variable = container.env?.find(({ value }) => value?.includes(option));
+          const doubledMib = 2 * Number(size) * (unit.toLowerCase() === 'g' ? 1024 : 1);
+          const limitMib = quantityToNumber(parseQuantity(container.resources?.limits?.memory) ?? 0n) / 2 ** 20;
+          if (variable === undefined || doubledMib > limitMib * MAX_HEAP_SHARE) return [];
+          return [
+            {
+              params: {
+                container: container.name,
+                name: variable.name,
+                replace: option,
+                value: `${flag}${2 * Number(size)}${unit}`,
+              },
+              reason: 'Twice the heap fits in the memory limit. If the application leaks memory, this only buys time.',
+            },
+          ];
+        }),
+      },
+    ],
   },
   {
     id: 'pod.permission-denied',
     title: 'Permission denied on a file, directory or port',
     signal: 'permission-denied',
-    failureModes: [113, 22],
     recommendations: ['workload.set-security-context', 'workload.set-volumes'],
     recommend({ spec, signal, mount }) {
       const message =
@@ -217,12 +291,40 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
     isCorroborated: (context) =>
       context.mount !== undefined ||
       ['runAsUser', 'runAsNonRoot', 'capabilities'].some((item) => getSecurityContext(context)[item]),
+    fixes: [
+      rollBack(['securityContext', 'image', ...templateFields.volumes]),
+      {
+        action: 'workload.set-security-context',
+        derive: onWorkload((context) => {
+          const { template, container } = context;
+          const mount = findPathMount(context);
+          const volume = listItems(template.spec.volumes).find(({ name }) => name === mount?.name);
+          const { runAsUser, runAsGroup, fsGroup } = mergeSecurityContexts(template, container);
+          const group = runAsGroup || runAsUser;
+          // The kubelet does not change the ownership of hostPath and NFS volumes.
+          if (
+            mount === undefined ||
+            mount.readOnly ||
+            volume?.hostPath ||
+            volume?.nfs ||
+            fsGroup !== undefined ||
+            typeof group !== 'number'
+          )
+            return [];
+          return [
+            {
+              params: { fsGroup: group },
+              reason: `The kubelet then gives this group access to volume ${mount.name}. A rollback does not restore file ownership.`,
+            },
+          ];
+        }),
+      },
+    ],
   },
   {
     id: 'pod.file-missing',
     title: 'Required file not found',
     signal: 'file-missing',
-    failureModes: [3, 5, 23, 73],
     recommendations: ['workload.roll-back', 'workload.set-volumes', 'workload.set-command'],
     recommend({ spec, signal, mount }) {
       const path = signal.path ?? 'the file';
@@ -234,12 +336,12 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
     },
     isCorroborated: ({ mount }) => mount !== undefined,
     findRootCauses: ({ view, podContainer }, cluster) => findUnavailableInjectors(cluster, view, podContainer.pod),
+    fixes: [rollBack(templateFields.application)],
   },
   {
     id: 'pod.configuration-invalid',
     title: 'Application configuration is invalid',
     signal: 'configuration-invalid',
-    failureModes: [3, 23],
     recommendations: ['workload.roll-back', 'configuration.set-value', 'workload.set-env'],
     recommend: ({ spec, signal, mount }) => [
       {
@@ -247,14 +349,29 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
         message: `Correct ${signal.name ?? signal.path ?? 'the setting reported in the log'} in the configuration of ${spec.name}${mount?.sourceName === undefined ? '' : `, which comes from ${mount.sourceName}`}`,
       },
     ],
+    fixes: [rollBack(templateFields.application)],
   },
   {
     id: 'pod.application-crash',
     title: 'CrashLoopBackOff: application exits with an error',
     signal: 'crashed',
-    failureModes: [3, 7, 23],
-    category: 'symptom',
+    ranking: { category: 'symptom' },
     recommendations: ['workload.set-image', 'escalate'],
     recommend: ({ spec }) => [{ id: 'escalate', message: `Send the last log lines of ${spec.name} to its developers` }],
+    fixes: [rollBack(templateFields.application)],
   },
 ];
+
+const findPathMount = ({ container, facts }: WorkloadContext<{ path: string | undefined }>) =>
+  listItems(container.volumeMounts).findLast(({ mountPath }) =>
+    `${facts.path}/`.startsWith(`${String(mountPath).replace(/\/$/, '')}/`),
+  );
+
+/** Directories whose contents are disposable. An emptyDir anywhere else could hide files of the image or lose data. */
+const SCRATCH_DIRECTORY = /^(?:\/tmp|\/var\/tmp|\/var\/(?:cache|log|run)\/[\w-]{1,63})(?=\/|$)/;
+
+/** The maximum heap of a JVM or of Node.js. Without a unit, Node.js uses mebibytes. */
+const HEAP_OPTION = /(-Xmx(?=\d+[mg])|--max[-_]old[-_]space[-_]size=)(\d{1,6})([mg]?)\b/gi;
+
+/** The rest of the memory limit is left for stacks, code and buffers. */
+const MAX_HEAP_SHARE = 0.75;

@@ -3,28 +3,34 @@ import { createFinding, type Evidence, formatPodRef } from '../../model/finding.
 import { findLastLoggedError } from '../../model/pods/log-tail.ts';
 import { findLoggedFailure, type LoggedFailure } from '../../model/pods/logged-failure.ts';
 import { getRecentTermination } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../model/workloads/revisions.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
-import { type ApplicationErrorRule, applicationErrorRules, buildErrorContext } from './application-error-rules.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import {
+  type ApplicationErrorRule,
+  applicationErrorFacts,
+  applicationErrorRules,
+  buildErrorContext,
+} from './application-error-rules.ts';
 import { isHealthyOnOtherNodes } from './failing-on-some-nodes.ts';
 import { findReadyPodFailure } from './ready-pod-errors.ts';
 
 /** Analyzers for errors in application logs. Only the most specific error of a workload is reported. */
-export const applicationErrorAnalyzers: readonly Analyzer[] = applicationErrorRules.map(createAnalyzer);
+export const applicationErrorCauses: readonly Cause[] = applicationErrorRules.map(defineRuleCause);
 
-function createAnalyzer(rule: ApplicationErrorRule): Analyzer {
-  const analyzer: Analyzer = {
+function defineRuleCause(rule: ApplicationErrorRule): Cause {
+  return defineCause({
     id: rule.id,
     title: rule.title,
     version: 1,
-    ...(rule.category === undefined ? {} : { category: rule.category }),
-    failureModes: rule.failureModes,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    facts: applicationErrorFacts,
+    ...rule.ranking,
+    fixes: rule.fixes,
     recommendations: rule.recommendations,
-    analyze: (cluster, candidate) =>
+    detect: (cluster, candidate) =>
       forWorkload((cluster, view) => {
         const isHealthy = view.problems.length === 0;
         // The same template works on other nodes, so it is not the cause.
@@ -39,7 +45,7 @@ function createAnalyzer(rule: ApplicationErrorRule): Analyzer {
         // If an earlier revision worked, `badRevision` is more useful than a generic crash finding.
         const applies =
           rule.signal === failure.signal.kind || (lastGood === undefined && isUnnamedVariableError(rule, failure));
-        if (!applies || (rule.category === 'symptom' && lastGood !== undefined)) return { is: 'healthy' };
+        if (!applies || (rule.ranking?.category === 'symptom' && lastGood !== undefined)) return { is: 'healthy' };
         const { podContainer, signal, exited } = failure;
         const context = buildErrorContext(
           failure,
@@ -53,11 +59,12 @@ function createAnalyzer(rule: ApplicationErrorRule): Analyzer {
           message: `container ${podContainer.spec.name}: ${isHealthy ? 'ready' : termination === undefined ? 'running, not ready' : `exit ${termination.exitCode}`}, ${podContainer.status.restartCount} restarts`,
         };
         const rollback = rule.recommendations.includes('workload.roll-back') ? recommendRollback(view.earlier) : [];
-        return createFinding(analyzer, cluster, {
+        return createFinding({
           view,
           container: podContainer.spec.name,
           confidence:
-            (rule.category === 'symptom' ? 0.55 : exited ? 0.84 : isHealthy ? 0.62 : 0.7) + (isCorroborated ? 0.07 : 0),
+            (rule.ranking?.category === 'symptom' ? 0.55 : exited ? 0.84 : isHealthy ? 0.62 : 0.7) +
+            (isCorroborated ? 0.07 : 0),
           evidence: [state, { from: signal.from, message: signal.line }],
           facts: { container: podContainer.spec.name, ...pickStableFacts(signal) },
           recommendations: [...rule.recommend(context), ...rollback],
@@ -65,8 +72,7 @@ function createAnalyzer(rule: ApplicationErrorRule): Analyzer {
           ...(rule.findRootCauses !== undefined && { causedBy: rule.findRootCauses(context, cluster) }),
         });
       })(cluster, candidate),
-  };
-  return analyzer;
+  });
 }
 
 /** A missing variable that cannot be identified is reported as invalid configuration. */
@@ -74,7 +80,7 @@ const isUnnamedVariableError = (rule: ApplicationErrorRule, { signal }: LoggedFa
   rule.signal === 'configuration-invalid' && signal.kind === 'variable-missing' && signal.name === undefined;
 
 /** Omits values that change on every start, such as temporary paths, addresses and process IDs. */
-function pickStableFacts({ kind, path, name, port }: LoggedFailure['signal']): Record<string, string | number> {
+function pickStableFacts({ kind, path, name, port }: LoggedFailure['signal']) {
   const isVolatile = (text: string) => /\d{5}|[0-9a-f]{8}|^\/tmp\//i.test(text);
   let stablePath = path ?? '';
   // The directory is enough to tell which file system is read-only.

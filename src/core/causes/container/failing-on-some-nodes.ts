@@ -1,22 +1,23 @@
+import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
 import { findLoggedFailure } from '../../model/pods/logged-failure.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 /** Detects a DaemonSet revision that fails on only some nodes, which points to those nodes and not the template. */
-export const failingOnSomeNodes: Analyzer & { id: 'workload.failing-on-some-nodes' } = {
+export const failingOnSomeNodes = defineCause({
   id: 'workload.failing-on-some-nodes',
   title: 'DaemonSet pods fail on some nodes only',
   version: 1,
   // Locates the failure without explaining it.
   category: 'symptom',
-  failureModes: [55],
   kinds: ['DaemonSet'],
   requiredKinds: ['Pod'],
+  facts: { nodes: z.array(z.string()) },
   recommendations: ['pod.delete', 'escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const unhealthy = view.problems.filter(({ symptom }) => symptom === 'crash' || symptom === 'not-ready');
     const [first] = unhealthy;
     if (first === undefined || !isHealthyOnOtherNodes(view)) return { is: 'healthy' };
@@ -25,7 +26,7 @@ export const failingOnSomeNodes: Analyzer & { id: 'workload.failing-on-some-node
     const logEvidence: Evidence[] =
       failure === undefined ? [] : [{ from: failure.signal.from, message: failure.signal.line }];
     const nodeList = `${nodes.slice(0, 5).join(', ')}${nodes.length > 5 ? ` and ${nodes.length - 5} more` : ''}`;
-    return createFinding(failingOnSomeNodes, cluster, {
+    return createFinding({
       view,
       confidence: 0.86,
       evidence: [
@@ -52,7 +53,7 @@ export const failingOnSomeNodes: Analyzer & { id: 'workload.failing-on-some-node
       causedBy: nodes.map((name) => ({ kind: 'Node', name })),
     });
   }),
-};
+});
 
 const getRevisionHash = (pod: Pod): string => pod.metadata.labels?.['controller-revision-hash'] ?? '';
 

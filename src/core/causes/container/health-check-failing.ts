@@ -1,11 +1,14 @@
+import * as z from 'zod';
 import { toEventEvidence } from '../../model/cluster-state/events.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { findWorkloadsInLogTail } from '../../model/pods/log-tail.ts';
 import { listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
-import { listProbeFailures, type ProbeName } from '../../model/probes/container-probes.ts';
-import type { Analyzer, UnknownResult } from '../../model/types.ts';
+import { listProbeFailures, type ProbeName, probeNames } from '../../model/probes/container-probes.ts';
+import type { UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** Failures in which the probe reached the application and got an unhealthy response or timed out. */
 const UNHEALTHY_RESPONSE =
@@ -16,16 +19,17 @@ const isExecProbeResult = ({ spec }: PodContainer, probe: ProbeName, message: st
   spec[probe]?.exec !== undefined && !/rpc error|exec failed|container (?:is )?not (?:running|created)/i.test(message);
 
 /** Reports a correctly configured probe that keeps failing. The cause is in the application or a dependency. */
-export const healthCheckFailing: Analyzer & { id: 'pod.health-check-failing' } = {
+export const healthCheckFailing = defineCause({
   id: 'pod.health-check-failing',
   title: 'Unhealthy: health check fails or times out',
+  restatesUnreadiness: true,
   version: 1,
   category: 'symptom',
-  failureModes: [8, 9],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string(), probe: z.enum(probeNames) },
   recommendations: ['escalate', 'workload.set-probe'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     let gap: UnknownResult | undefined;
     for (const podContainer of view.problems.flatMap(({ pod }) => listContainers(pod))) {
       const failures = listProbeFailures(cluster, podContainer);
@@ -39,7 +43,7 @@ export const healthCheckFailing: Analyzer & { id: 'pod.health-check-failing' } =
       );
       if (failure === undefined) continue;
       const { probe, event } = failure;
-      return createFinding(healthCheckFailing, cluster, {
+      return createFinding({
         view,
         container: podContainer.spec.name,
         confidence: 0.55,
@@ -68,4 +72,5 @@ export const healthCheckFailing: Analyzer & { id: 'pod.health-check-failing' } =
     }
     return gap ?? { is: 'healthy' };
   }),
-};
+  fixes: [rollBack([...probeNames, 'ports', ...templateFields.application])],
+});

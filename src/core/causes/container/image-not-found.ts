@@ -1,19 +1,23 @@
+import * as z from 'zod';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { findLastGoodImage, listFailedPulls } from '../../model/pods/image-pulls.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { inferImage, restoreImage } from '../fixes/images.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import type { WorkloadContext } from '../fixes/workloads.ts';
 
 /** Detects an image reference that is malformed or does not exist in the registry. */
-export const imageNotFound: Analyzer & { id: 'pod.image-not-found' } = {
+export const imageNotFound = defineCause({
   id: 'pod.image-not-found',
   title: 'ImagePullBackOff: image not found',
   version: 1,
-  failureModes: [11, 15],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { lastGoodImage: z.string().optional(), container: z.string(), image: z.string() },
   recommendations: ['workload.set-image', 'workload.roll-back'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const { pulls, unknown } = listFailedPulls(cluster, view);
     const notFound = pulls.filter((pull) => pull.errorKind === 'missing' || pull.errorKind === 'malformed');
     const first = notFound[0];
@@ -33,7 +37,7 @@ export const imageNotFound: Analyzer & { id: 'pod.image-not-found' } = {
         message: `revision ${number} ran ${lastGood.image}, ${available} of its pods are available`,
       });
     }
-    return createFinding(imageNotFound, cluster, {
+    return createFinding({
       view,
       container: first.spec.name,
       confidence:
@@ -60,4 +64,11 @@ export const imageNotFound: Analyzer & { id: 'pod.image-not-found' } = {
       pods: affected.map((pull) => pull.pod),
     });
   }),
-};
+  fixes: [
+    restoreImage('image'),
+    rollBack(['image', 'imagePullPolicy'], {
+      hasSameFault: ({ previous, facts }: WorkloadContext<{ image: string }>) => previous?.image === facts.image,
+    }),
+    inferImage('image'),
+  ],
+});

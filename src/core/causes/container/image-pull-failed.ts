@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
@@ -10,17 +11,24 @@ import {
   listFailedPulls,
   listPullSecrets,
 } from '../../model/pods/image-pulls.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { WithFixes } from '../cause.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import { addPullSecret, inferImage, restoreImage } from '../fixes/images.ts';
+import { moveFailingPods } from '../fixes/nodes.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
-interface Rule {
+const facts = { container: z.string(), image: z.string() };
+
+interface Rule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   title: string;
   errorKind: FailedPull['errorKind'];
   category?: 'symptom';
-  failureModes: readonly number[];
   confidence: number;
   recommendations: readonly RecommendedActionId[];
   recommend(pull: FailedPull, view: WorkloadView): Recommendation[];
@@ -36,7 +44,6 @@ const rules: readonly Rule[] = [
     id: 'pod.image-pull-unauthorized',
     title: 'ImagePullBackOff: registry credentials missing or rejected',
     errorKind: 'unauthorized',
-    failureModes: [12],
     confidence: 0.9,
     recommendations: ['workload.set-pull-secret', 'secret.rotate', 'workload.roll-back'],
     recommend({ image }, view) {
@@ -52,12 +59,17 @@ const rules: readonly Rule[] = [
         { id: 'workload.set-pull-secret', message: `Replace ${secrets} with a different image pull secret` },
       ];
     },
+    fixes: [
+      restoreImage('repository'),
+      rollBack(['image', 'imagePullSecrets', ...templateFields.account]),
+      addPullSecret,
+      inferImage('repository'),
+    ],
   },
   {
     id: 'pod.image-pull-rate-limited',
     title: 'ImagePullBackOff: registry rate limit reached',
     errorKind: 'rate-limited',
-    failureModes: [13],
     confidence: 0.93,
     recommendations: ['workload.set-pull-secret', 'workload.set-image', 'escalate'],
     isRegistryWide: true,
@@ -66,12 +78,12 @@ const rules: readonly Rule[] = [
       { id: 'workload.set-image', message: 'Pull the image from a mirror' },
       { id: 'escalate', message: 'Or wait: the kubelet retries automatically' },
     ],
+    fixes: [addPullSecret],
   },
   {
     id: 'pod.registry-unreachable',
     title: 'ImagePullBackOff: registry unreachable',
     errorKind: 'unreachable',
-    failureModes: [14, 112],
     confidence: 0.88,
     recommendations: ['escalate', 'workload.set-image'],
     isRegistryWide: true,
@@ -82,12 +94,18 @@ const rules: readonly Rule[] = [
       },
       { id: 'workload.set-image', message: 'Or pull the image from a registry that the nodes can reach' },
     ],
+    fixes: [
+      restoreImage('registry'),
+      rollBack(['image', 'imagePullPolicy'], {
+        hasSameFault: ({ previous, facts }) => getRegistry(previous?.image ?? '') === getRegistry(facts.image),
+      }),
+      inferImage('registry'),
+    ],
   },
   {
     id: 'pod.image-never-pulled',
     title: 'ErrImageNeverPull: image is not on the node',
     errorKind: 'never',
-    failureModes: [16],
     confidence: 0.95,
     recommendations: ['workload.set-image'],
     recommend: ({ spec, image }) => [
@@ -96,12 +114,23 @@ const rules: readonly Rule[] = [
         message: `Set imagePullPolicy of ${spec.name} to IfNotPresent, or load ${image} onto the nodes`,
       },
     ],
+    fixes: [
+      rollBack(['image', 'imagePullPolicy']),
+      {
+        action: 'workload.set-image',
+        derive: onWorkload(({ container: { name, image = '' } }) => [
+          {
+            params: { container: name, image, pullPolicy: 'IfNotPresent' },
+            reason: 'The node does not have the image, and the policy Never forbids pulling it.',
+          },
+        ]),
+      },
+    ],
   },
   {
     id: 'pod.image-pull-disk-full',
     title: 'ImagePullBackOff: node disk is full',
     errorKind: 'disk-full',
-    failureModes: [58],
     confidence: 0.9,
     recommendations: ['escalate', 'node.cordon'],
     recommend: ({ pod }) => [
@@ -111,13 +140,13 @@ const rules: readonly Rule[] = [
       },
     ],
     isNodeSpecific: true,
+    fixes: [moveFailingPods],
   },
   {
     id: 'pod.image-pull-failed',
     title: 'ImagePullBackOff: image cannot be pulled, reason unknown',
     errorKind: 'unknown',
     category: 'symptom',
-    failureModes: [11, 12, 14],
     // More specific than a bad revision or a stuck rollout, so it must rank higher.
     confidence: 0.8,
     recommendations: ['escalate', 'workload.roll-back'],
@@ -131,11 +160,12 @@ const rules: readonly Rule[] = [
         ? [{ id: 'workload.roll-back', message: 'Or roll back to the previous revision' } as const]
         : []),
     ],
+    fixes: [rollBack(['image', 'imagePullSecrets', ...templateFields.account])],
   },
 ];
 
 /** Analyzers for image pull failures other than a missing image or a platform mismatch. */
-export const imagePullAnalyzers: readonly Analyzer[] = rules.map(createAnalyzer);
+export const imagePullCauses: readonly Cause[] = rules.map(defineRuleCause);
 
 const listNodes = (pulls: readonly FailedPull[]): Target[] =>
   [...new Set(pulls.flatMap(({ pod }) => pod.spec.nodeName ?? []))].sort().map((name) => ({ kind: 'Node', name }));
@@ -158,17 +188,18 @@ function getSharedCauseKey(rule: Rule, { image, inferred }: FailedPull, view: Wo
 }
 const CLOUD_REGISTRY = /\.dkr\.ecr\.|\.azurecr\.|(?:^|\.)gcr\.io$|-docker\.pkg\.dev$/;
 
-function createAnalyzer(rule: Rule): Analyzer {
-  const analyzer: Analyzer = {
+function defineRuleCause(rule: Rule): Cause {
+  return defineCause({
     id: rule.id,
     title: rule.title,
     version: 1,
     ...(rule.category && { category: rule.category }),
-    failureModes: rule.failureModes,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    facts,
+    fixes: rule.fixes,
     recommendations: rule.recommendations,
-    analyze: forWorkload((cluster, view) => {
+    detect: forWorkload((cluster, view) => {
       const { pulls, unknown } = listFailedPulls(cluster, view);
       const matching = pulls.filter((pull) => pull.errorKind === rule.errorKind);
       const [first] = matching;
@@ -191,7 +222,7 @@ function createAnalyzer(rule: Rule): Analyzer {
       }
       if (affected.length > 1)
         evidence.push({ from: formatPodRef(first.pod), message: `${affected.length} pods are waiting for this image` });
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view,
         container: first.spec.name,
         confidence:
@@ -207,6 +238,5 @@ function createAnalyzer(rule: Rule): Analyzer {
         ...getSharedCauseKey(rule, first, view),
       });
     }),
-  };
-  return analyzer;
+  });
 }

@@ -1,26 +1,30 @@
+import * as z from 'zod';
 import { parseNodes } from '../../model/cluster-state/parse.ts';
 import { createFinding, type Evidence, type Recommendation } from '../../model/finding.ts';
 import { listFailedPulls } from '../../model/pods/image-pulls.ts';
 import { findLoggedFailure } from '../../model/pods/logged-failure.ts';
 import { listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
 import { findStartError } from '../../model/pods/start-errors.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { inferImage, restoreImage } from '../fixes/images.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** The kernel's error for a binary of another architecture, or a script without a shebang. */
 const EXEC_FORMAT_ERROR = /exec format error/i;
 
 /** Detects an image that cannot run on the node's CPU architecture or operating system. */
-export const imageWrongPlatform: Analyzer & { id: 'pod.image-wrong-platform' } = {
+export const imageWrongPlatform = defineCause({
   id: 'pod.image-wrong-platform',
   title: "Image does not match the node's architecture or OS",
   version: 1,
-  failureModes: [6],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string(), image: z.string() },
   recommendations: ['workload.set-image', 'workload.set-scheduling'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     if (view.problems.length === 0) return { is: 'healthy' };
     const found = findPlatformError(cluster, view);
     if (found === undefined || 'is' in found) return found ?? { is: 'healthy' };
@@ -34,7 +38,7 @@ export const imageWrongPlatform: Analyzer & { id: 'pod.image-wrong-platform' } =
         message: 'Or schedule the pods on nodes that match the image (label kubernetes.io/arch)',
       },
     ];
-    return createFinding(imageWrongPlatform, cluster, {
+    return createFinding({
       view,
       container: podContainer.spec.name,
       confidence: 0.92,
@@ -47,7 +51,8 @@ export const imageWrongPlatform: Analyzer & { id: 'pod.image-wrong-platform' } =
       pods: view.problems.map(({ pod }) => pod),
     });
   }),
-};
+  fixes: [restoreImage('image'), rollBack(['image', ...templateFields.placement]), inferImage('image')],
+});
 
 /** Looks for a platform mismatch in pull errors, container start errors and logs, in that order. */
 function findPlatformError(

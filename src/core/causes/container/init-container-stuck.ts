@@ -1,24 +1,27 @@
+import * as z from 'zod';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { createFinding, formatPodRef, toTarget } from '../../model/finding.ts';
 import { resolveAddress } from '../../model/network/resolve.ts';
 import { listSelectedWorkloads } from '../../model/network/services.ts';
 import { findRunningInitContainer } from '../../model/pods/health.ts';
 import { getRecentTermination, listContainers } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** Reports an init container that hangs or keeps failing. Log-based analyzers determine the cause. */
-export const initContainerStuck: Analyzer & { id: 'pod.init-container-stuck' } = {
+export const initContainerStuck = defineCause({
   id: 'pod.init-container-stuck',
   title: 'Init container does not complete',
   version: 1,
   category: 'symptom',
-  failureModes: [23],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
+  facts: { container: z.string() },
   recommendations: ['escalate', 'workload.set-command'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const stuck = view.problems.flatMap(({ pod, message }) => {
       if (pod.status?.phase !== 'Pending') return [];
       const failing = listContainers(pod).find(
@@ -31,7 +34,7 @@ export const initContainerStuck: Analyzer & { id: 'pod.init-container-stuck' } =
     if (first === undefined) return { is: 'healthy' };
     const { name, command = [], args = [] } = first.podContainer.spec;
     const commandLine = [...command, ...args].join(' ').slice(0, 200);
-    return createFinding(initContainerStuck, cluster, {
+    return createFinding({
       view,
       container: name,
       // A failing init container is more specific than a bad revision, so it must rank higher.
@@ -53,7 +56,8 @@ export const initContainerStuck: Analyzer & { id: 'pod.init-container-stuck' } =
       causedBy: findAwaitedObjects(cluster, view, commandLine),
     });
   }),
-};
+  fixes: [rollBack(['name', ...templateFields.settings])],
+});
 
 /** Finds the Jobs and Services named in a command line, and the workloads behind those Services. */
 function findAwaitedObjects(cluster: ClusterState, { namespace }: WorkloadView, commandLine: string): Target[] {

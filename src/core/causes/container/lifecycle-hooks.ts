@@ -1,25 +1,27 @@
+import * as z from 'zod';
 import { getObjectEvents, listEventsByReason, toEventEvidence } from '../../model/cluster-state/events.ts';
 import { parseEvents } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
 import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { longRunningKinds, workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../model/workloads/revisions.ts';
 import { forWorkload, isWorkloadPodName, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
 
 const POST_START_MAX_AGE_SECONDS = 900;
 
 /** Detects containers that are killed because their postStart hook fails. */
-export const postStartHookFailed: Analyzer & { id: 'pod.post-start-hook-failed' } = {
+export const postStartHookFailed = defineCause({
   id: 'pod.post-start-hook-failed',
   title: 'FailedPostStartHook: postStart hook fails',
   version: 1,
-  failureModes: [24],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string(), hook: z.string() },
   recommendations: ['workload.set-command', 'workload.roll-back'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     for (const podContainer of view.problems.flatMap(({ pod }) => listContainers(pod))) {
       const { name } = podContainer.spec;
       const hook = formatPostStartHook(findContainer(view.template, name) ?? podContainer.spec);
@@ -46,7 +48,7 @@ export const postStartHookFailed: Analyzer & { id: 'pod.post-start-hook-failed' 
       if (evidence.length === 0) continue;
       const lastGood = findLastGoodRevision(view.earlier);
       const previousHook = lastGood === undefined ? hook : formatPostStartHook(findContainer(lastGood.template, name));
-      return createFinding(postStartHookFailed, cluster, {
+      return createFinding({
         view,
         container: name,
         confidence: previousHook === hook ? 0.88 : 0.94,
@@ -64,7 +66,8 @@ export const postStartHookFailed: Analyzer & { id: 'pod.post-start-hook-failed' 
     }
     return { is: 'healthy' };
   }),
-};
+  fixes: [rollBack(['lifecycle', 'image'])],
+});
 
 /** Returns the container's postStart hook as truncated JSON, or undefined if it has none. */
 function formatPostStartHook(container: Readonly<Record<string, unknown>> | undefined): string | undefined {
@@ -79,15 +82,15 @@ const HOOK_NOT_EXECUTABLE = /exited with (?:126|127)\b|not found|no such file|pe
 const HOOK_KILLED = /exited with (?:137|143)\b/;
 
 /** Detects repeated preStop failures, which drop requests during rollouts. Uses events, since the pods are gone. */
-export const preStopHookFailed: Analyzer & { id: 'pod.pre-stop-hook-failed' } = {
+export const preStopHookFailed = defineCause({
   id: 'pod.pre-stop-hook-failed',
   title: 'FailedPreStopHook: preStop hook fails on every rollout',
   version: 1,
-  failureModes: [24],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: {},
   recommendations: ['workload.set-command'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     // No pod is unhealthy in this case, so unreadable events are not reported as an evidence gap.
     const events = parseEvents(listEventsByReason(cluster, view.namespace, 'FailedPreStopHook') ?? []).valid.filter(
       (event) =>
@@ -96,7 +99,7 @@ export const preStopHookFailed: Analyzer & { id: 'pod.pre-stop-hook-failed' } = 
         (ageSeconds(event.lastTimestamp ?? event.eventTime, cluster.at) ?? 0) <= PRE_STOP_MAX_AGE_SECONDS,
     );
     if (events.reduce((sum, { count = 1 }) => sum + count, 0) < MIN_PRE_STOP_FAILURES) return { is: 'healthy' };
-    return createFinding(preStopHookFailed, cluster, {
+    return createFinding({
       view,
       confidence: 0.72,
       evidence: events.slice(0, 3).map(({ metadata, involvedObject, message = '' }) => ({
@@ -112,7 +115,8 @@ export const preStopHookFailed: Analyzer & { id: 'pod.pre-stop-hook-failed' } = 
       ],
     });
   }),
-};
+  fixes: [rollBack(['lifecycle', 'image'])],
+});
 
 /** A hook that is still waiting when the main process exits is killed with it. This is harmless. */
 function wasInterrupted({ template }: WorkloadView, message: string): boolean {

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { toEventEvidence } from '../../model/cluster-state/events.ts';
@@ -9,12 +10,18 @@ import {
   getProbeTarget,
   isConnectFailure,
   listProbeFailures,
+  probeNames,
   resolvePort,
 } from '../../model/probes/container-probes.ts';
 import { isLoopbackOnly, parseListenPorts } from '../../model/probes/listeners.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { findOnly } from '../fix.ts';
+import { followServedPort } from '../fixes/probes.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 interface ListenMismatch {
   podContainer: PodContainer;
@@ -28,15 +35,15 @@ interface ListenMismatch {
 }
 
 /** Detects an application that logs an unexpected listen port or binds only to loopback. */
-export const listenAddressMismatch: Analyzer & { id: 'pod.listen-address-mismatch' } = {
+export const listenAddressMismatch = defineCause({
   id: 'pod.listen-address-mismatch',
   title: 'Application listens on the wrong port or address',
   version: 1,
-  failureModes: [9, 106],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string(), expectedPort: z.number(), actualPort: z.number() },
   recommendations: ['workload.set-env', 'workload.set-probe'],
-  analyze: (cluster, candidate) =>
+  detect: (cluster, candidate) =>
     forWorkload((cluster, view) => {
       if (view.problems.length === 0 && listClientErrors(cluster, candidate).length === 0) return { is: 'healthy' };
       let gap: UnknownResult | undefined;
@@ -61,7 +68,7 @@ export const listenAddressMismatch: Analyzer & { id: 'pod.listen-address-mismatc
           : portVariable === undefined
             ? `Configure ${name} to listen on ${expectedPort}`
             : `Set ${portVariable} of ${name} to ${expectedPort}, the port used by ${probe} and other clients`;
-        return createFinding(listenAddressMismatch, cluster, {
+        return createFinding({
           view,
           container: name,
           confidence: portVariable === undefined ? 0.84 : 0.92,
@@ -90,7 +97,33 @@ export const listenAddressMismatch: Analyzer & { id: 'pod.listen-address-mismatc
       }
       return gap ?? { is: 'healthy' };
     })(cluster, candidate),
-};
+  fixes: [
+    rollBack([...probeNames, 'ports', ...templateFields.application]),
+    { action: 'workload.set-probe', derive: onWorkload(followServedPort) },
+    {
+      action: 'workload.set-env',
+      derive: onWorkload(({ container, facts }) => {
+        const isLoopback = facts.actualPort === facts.expectedPort;
+        const pattern = isLoopback
+          ? new RegExp(`(?:127\\.0\\.0\\.1|localhost)(?=$|:${facts.actualPort}$)`)
+          : new RegExp(`(?<=^|:)${facts.actualPort}$`);
+        const matching = (container.env ?? []).filter(({ value }) => pattern.test(value ?? ''));
+        const own = matching.filter(({ name }) =>
+          /LISTEN|BIND|^(?:(?:HTTP|APP|SERVER|GRPC)_)?(?:PORT|HOST|ADDR(?:ESS)?)$|^ASPNETCORE_/i.test(name),
+        );
+        const variable = findOnly(own.length > 0 || isLoopback ? own : matching);
+        if (variable?.value === undefined) return [];
+        const value = variable.value.replace(pattern, isLoopback ? '0.0.0.0' : String(facts.expectedPort));
+        return [
+          {
+            params: { container: container.name, name: variable.name, value },
+            reason: `Probes and clients connect to port ${facts.expectedPort} of the pod IP.`,
+          },
+        ];
+      }),
+    },
+  ],
+});
 
 function findFromProbes(cluster: ClusterState, podContainer: PodContainer): ListenMismatch | UnknownResult | undefined {
   const failures = listProbeFailures(cluster, podContainer);

@@ -1,10 +1,16 @@
+import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
+import { formatMemoryLimit } from '../../actions/quantities.ts';
+import { getAmount } from '../../actions/workloads/resources.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { maxAmount } from '../fixes/sizing.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** Evicted pods are retained for days. Only recent evictions indicate an ongoing problem. */
 const MAX_AGE_SECONDS = 3600;
@@ -21,15 +27,15 @@ const REQUEST_EXCEEDED =
   /low on resource: ephemeral-storage.{0,200}?Container (?<container>\S{1,253}) was using (?<used>\w{1,20}), request is (?<request>\w{1,20})/;
 
 /** Detects pods that were evicted for their own ephemeral storage usage. */
-export const localStorageExceeded: Analyzer & { id: 'pod.local-storage-exceeded' } = {
+export const localStorageExceeded = defineCause({
   id: 'pod.local-storage-exceeded',
   title: 'Evicted: ephemeral storage exceeded',
   version: 1,
-  failureModes: [28],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
+  facts: { volume: z.string().optional(), container: z.string().optional(), bound: z.string() },
   recommendations: ['workload.set-resources', 'workload.set-volumes'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const evicted = [...new Set([...view.failedPods, ...view.pods])].flatMap((pod) => {
       const groups = pod.status?.reason === 'Evicted' ? parseEviction(pod.status.message ?? '') : undefined;
       return groups === undefined || !isRecentEviction(pod, cluster) ? [] : [{ pod, groups }];
@@ -42,7 +48,7 @@ export const localStorageExceeded: Analyzer & { id: 'pod.local-storage-exceeded'
       evicted.length > 1
         ? [{ from: formatPodRef(first.pod), message: `${evicted.length} pods were evicted in the last hour` }]
         : [];
-    return createFinding(localStorageExceeded, cluster, {
+    return createFinding({
       view,
       ...(container === undefined ? {} : { container }),
       confidence: (evicted.length > 1 ? 0.95 : 0.9) - (request === undefined ? 0 : 0.12),
@@ -65,7 +71,37 @@ export const localStorageExceeded: Analyzer & { id: 'pod.local-storage-exceeded'
       pods: evicted.map((eviction) => eviction.pod),
     });
   }),
-};
+  fixes: [
+    {
+      action: 'workload.set-resources',
+      derive: onWorkload((context) => {
+        const field = { side: 'limits', resource: 'ephemeral-storage' } as const;
+        const limit = getAmount(context.container, field);
+        if (limit === undefined || context.facts.volume !== undefined) return [];
+        const storageLimit = formatMemoryLimit(maxAmount(2n * limit, getAmount(context.previous, field)), 'up');
+        return [
+          {
+            params: { container: context.container.name, storageLimit },
+            reason: 'Pods are evicted at the current limit. If usage keeps growing, this only buys time.',
+          },
+        ];
+      }),
+    },
+    {
+      action: 'workload.set-volumes',
+      derive: onWorkload(({ facts: { volume, bound } }) => {
+        const size = parseQuantity(bound);
+        if (volume === undefined || size === undefined) return [];
+        return [
+          {
+            params: { volume, sizeLimit: formatMemoryLimit(2n * size, 'up') },
+            reason: `Pods are evicted at ${bound}. If usage keeps growing, this only buys time.`,
+          },
+        ];
+      }),
+    },
+  ],
+});
 
 function parseEviction(message: string): Record<string, string | undefined> | undefined {
   const groups = LIMIT_EXCEEDED.exec(message)?.groups ?? REQUEST_EXCEEDED.exec(message)?.groups;

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
 import { listKnownEvents } from '../../model/cluster-state/events.ts';
@@ -5,10 +6,12 @@ import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { getRecentTermination, type PodContainer, type Termination } from '../../model/pods/pod-state.ts';
 import { getContainerUsage, hasUnusableMemoryLimit } from '../../model/pods/resources.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { raiseMemory } from '../fixes/resources.ts';
 
 interface OomKill extends PodContainer {
   termination: Termination;
@@ -23,15 +26,15 @@ const isOomKill = (termination: Termination): boolean =>
   (/^(?:StartError|ContainerCannotRun)$/.test(termination.reason) && LIMIT_TOO_LOW.test(termination.message));
 
 /** Detects containers that are OOM-killed, or cannot start, because of their own memory limit. */
-export const memoryLimitExceeded: Analyzer & { id: 'pod.memory-limit-exceeded' } = {
+export const memoryLimitExceeded = defineCause({
   id: 'pod.memory-limit-exceeded',
   title: 'OOMKilled: memory limit too low',
   version: 2,
-  failureModes: [1, 109],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event', 'PodMetrics'],
+  facts: { lastGoodLimit: z.string().optional(), container: z.string(), memoryLimit: z.string() },
   recommendations: ['workload.set-resources'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const kills = view.unstableContainers.flatMap((podContainer) => findOomKill(podContainer, cluster));
     kills.sort(compareBySeverity);
     const worst = kills[0];
@@ -47,7 +50,7 @@ export const memoryLimitExceeded: Analyzer & { id: 'pod.memory-limit-exceeded' }
     if (usage !== undefined) evidence.push(usage);
     if (previous !== undefined)
       evidence.push({ from: previous.from, message: `ran with a memory limit of ${previous.limit}` });
-    return createFinding(memoryLimitExceeded, cluster, {
+    return createFinding({
       view,
       container: worst.spec.name,
       confidence: scoreConfidence(worst, affected.length, usage?.memoryShare),
@@ -61,7 +64,8 @@ export const memoryLimitExceeded: Analyzer & { id: 'pod.memory-limit-exceeded' }
       pods: affected.map((kill) => kill.pod),
     });
   }),
-};
+  fixes: [raiseMemory],
+});
 
 /** Returns the container's memory limit in the last working revision, if it was higher. */
 function findPreviousHigherLimit(

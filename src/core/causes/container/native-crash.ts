@@ -1,10 +1,12 @@
+import * as z from 'zod';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { getLogSignals } from '../../model/logs/workload-signals.ts';
 import { getRecentTermination, listContainers } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../model/workloads/revisions.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** Keyed by exit code, which is 128 plus the signal number. */
 const FATAL_SIGNALS: Readonly<Record<number, { name: string; message: string }>> = {
@@ -20,15 +22,15 @@ const SIGABRT_EXIT_CODE = 134;
 const UNHANDLED_EXCEPTION = /\bunhandled exception\b/i;
 
 /** Detects a process that is terminated by a fatal signal such as SIGSEGV or SIGILL. */
-export const nativeCrash: Analyzer & { id: 'pod.native-crash' } = {
+export const nativeCrash = defineCause({
   id: 'pod.native-crash',
   title: 'CrashLoopBackOff: process crashes with a fatal signal',
   version: 1,
-  failureModes: [7],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string(), signal: z.string() },
   recommendations: ['workload.roll-back', 'workload.set-image', 'workload.set-scheduling'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const crashes = view.problems.flatMap(({ pod }) =>
       listContainers(pod).flatMap((podContainer) => {
         const code = getRecentTermination(podContainer.status, cluster.at)?.exitCode ?? 0;
@@ -48,7 +50,7 @@ export const nativeCrash: Analyzer & { id: 'pod.native-crash' } = {
     const { podContainer, code, signal } = first;
     const { name } = podContainer.spec;
     const lastGood = findLastGoodRevision(view.earlier);
-    return createFinding(nativeCrash, cluster, {
+    return createFinding({
       view,
       container: name,
       confidence: (code === SIGABRT_EXIT_CODE ? 0.75 : 0.86) + (lastGood === undefined ? 0 : 0.04),
@@ -75,4 +77,5 @@ export const nativeCrash: Analyzer & { id: 'pod.native-crash' } = {
       pods: crashes.map((crash) => crash.podContainer.pod),
     });
   }),
-};
+  fixes: [rollBack(templateFields.application)],
+});

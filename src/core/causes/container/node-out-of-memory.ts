@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
@@ -8,9 +9,12 @@ import {
   type PodContainer,
   type Termination,
 } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { restoreResources } from '../fixes/resources.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** Allowed difference between the node's OOM event and the container's termination time. */
 const CLOCK_SKEW_SECONDS = 120;
@@ -23,15 +27,15 @@ interface OomKill {
 }
 
 /** Detects containers that are killed by a node-level OOM instead of their own memory limit. */
-export const nodeOutOfMemory: Analyzer & { id: 'pod.node-out-of-memory' } = {
+export const nodeOutOfMemory = defineCause({
   id: 'pod.node-out-of-memory',
   title: 'OOMKilled: node ran out of memory',
   version: 1,
-  failureModes: [2],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string() },
   recommendations: ['workload.set-resources', 'escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const kills = view.problems.flatMap(({ pod }) =>
       listContainers(pod).flatMap((podContainer) => findOomKill(cluster, podContainer)),
     );
@@ -41,7 +45,7 @@ export const nodeOutOfMemory: Analyzer & { id: 'pod.node-out-of-memory' } = {
     const limit = spec.resources?.limits?.memory;
     const request = spec.resources?.requests?.memory;
     const node = first.podContainer.pod.spec.nodeName;
-    return createFinding(nodeOutOfMemory, cluster, {
+    return createFinding({
       view,
       container: spec.name,
       confidence: first.confidence,
@@ -64,7 +68,8 @@ export const nodeOutOfMemory: Analyzer & { id: 'pod.node-out-of-memory' } = {
       ...(node === undefined ? {} : { causedBy: [{ kind: 'Node', name: node }] }),
     });
   }),
-};
+  fixes: [{ action: 'workload.set-resources', derive: onWorkload((context) => restoreResources(context, ['memory'])) }],
+});
 
 function findOomKill(cluster: ClusterState, podContainer: PodContainer): OomKill[] {
   const termination = getRecentTermination(podContainer.status, cluster.at);

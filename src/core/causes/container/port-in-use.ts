@@ -1,21 +1,23 @@
+import * as z from 'zod';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
 import { findLoggedFailure } from '../../model/pods/logged-failure.ts';
 import { getRecentTermination, listContainers } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** Detects a port conflict from a bind error in the log or from two containers that declare the same port. */
-export const portInUse: Analyzer & { id: 'pod.port-in-use' } = {
+export const portInUse = defineCause({
   id: 'pod.port-in-use',
   title: 'Listen port is already in use',
   version: 1,
-  failureModes: [93],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { port: z.number().optional(), container: z.string() },
   recommendations: ['workload.set-command', 'workload.set-env'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     if (view.problems.length === 0) return { is: 'healthy' };
     const { failure, unknown } = findLoggedFailure(cluster, view);
     // The log shows a different cause.
@@ -56,7 +58,7 @@ export const portInUse: Analyzer & { id: 'pod.port-in-use' } = {
           ? 'another process on the node'
           : 'another process in the pod'
         : `container ${conflict.name}`;
-    return createFinding(portInUse, cluster, {
+    return createFinding({
       view,
       container: name,
       confidence: failure === undefined ? 0.72 : conflict !== undefined || usesHostNetwork ? 0.92 : 0.84,
@@ -71,7 +73,8 @@ export const portInUse: Analyzer & { id: 'pod.port-in-use' } = {
       pods: view.problems.map(({ pod }) => pod),
     });
   }),
-};
+  fixes: [rollBack(templateFields.application)],
+});
 
 /** Finds another container in the pod that declares `port` or, if omitted, any port of the named container. */
 function findPortConflict(view: WorkloadView, name: string, port?: number): { name: string; port: number } | undefined {

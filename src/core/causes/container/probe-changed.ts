@@ -1,31 +1,33 @@
 import canonicalize from 'canonicalize';
+import * as z from 'zod';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding } from '../../model/finding.ts';
 import { listContainers } from '../../model/pods/pod-state.ts';
 import { matchesProbeFailure, type ProbeName, probeNames } from '../../model/probes/container-probes.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { type ChangedField, diffTemplates } from '../../model/workloads/template-diff.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
 import { probeMismatch } from './probe-mismatch.ts';
 import { probeTooAggressive } from './probe-too-aggressive.ts';
 import { probeWrongPort } from './probe-wrong-port.ts';
 
 /** These take precedence, because they identify the exact problem while probe events are available. */
-const specificAnalyzers: readonly Analyzer[] = [probeWrongPort, probeMismatch, probeTooAggressive];
+const specificCauses: readonly Cause[] = [probeWrongPort, probeMismatch, probeTooAggressive];
 const serialize = (value: unknown): string => canonicalize(value) ?? '';
 
 /** Detects a failing container whose only change since the last working revision is a probe. */
-export const probeChanged: Analyzer & { id: 'pod.probe-changed' } = {
+export const probeChanged = defineCause({
   id: 'pod.probe-changed',
   title: 'Pods fail after a probe change',
   version: 1,
-  failureModes: [8, 9, 10, 106],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string(), probe: z.enum(probeNames) },
   recommendations: ['workload.set-probe', 'workload.roll-back'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const lookup = getWorkloadView(cluster, candidate);
     if (lookup.is === 'unknown') return lookup;
     if (lookup.is === 'idle') return { is: 'healthy' };
@@ -38,9 +40,9 @@ export const probeChanged: Analyzer & { id: 'pod.probe-changed' } = {
       const [previous, current] = [findContainer(lastGood.template, name), findContainer(view.template, name)];
       const probe = findSoleProbeChange(changed, name);
       if (probe === undefined || current?.[probe] === undefined || !matchesProbeFailure(probe, podContainer)) continue;
-      if (specificAnalyzers.some((item) => item.analyze(cluster, candidate).is === 'finding')) return { is: 'healthy' };
+      if (specificCauses.some((item) => item.analyze(cluster, candidate).is === 'finding')) return { is: 'healthy' };
       const previousProbe = previous?.[probe];
-      return createFinding(probeChanged, cluster, {
+      return createFinding({
         view,
         container: name,
         confidence: 0.85,
@@ -64,7 +66,8 @@ export const probeChanged: Analyzer & { id: 'pod.probe-changed' } = {
     }
     return { is: 'healthy' };
   },
-};
+  fixes: [rollBack(probeNames)],
+});
 
 /** Returns the changed probe if it is the container's only changed field. */
 function findSoleProbeChange(changed: readonly ChangedField[], name: string): ProbeName | undefined {

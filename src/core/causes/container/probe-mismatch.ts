@@ -1,8 +1,13 @@
+import * as z from 'zod';
+import { getEndpoint } from '../../actions/workloads/containers.ts';
+import { listAllContainers } from '../../actions/workloads/workload.ts';
+import { isJsonEqual } from '../../common/json.ts';
 import { toEventEvidence } from '../../model/cluster-state/events.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { findLineInUnhealthyPods } from '../../model/logs/search.ts';
 import type { PodContainer } from '../../model/pods/pod-state.ts';
+import { listContainers } from '../../model/pods/pod-state.ts';
 import {
   getProbeTarget,
   listProbeFailures,
@@ -12,10 +17,16 @@ import {
   resolvePort,
 } from '../../model/probes/container-probes.ts';
 import { servesTls } from '../../model/probes/listeners.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { askFor, findOnly } from '../fix.ts';
+import { readLogs } from '../fixes/probes.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import type { WorkloadContext } from '../fixes/workloads.ts';
+import { listReadyNeighbors, onWorkload } from '../fixes/workloads.ts';
 
 interface ProbeContext {
   cluster: ClusterState;
@@ -154,15 +165,20 @@ interface Mismatch {
 }
 
 /** Detects a probe whose path, scheme, host, protocol or command does not match the application. */
-export const probeMismatch: Analyzer & { id: 'pod.probe-mismatch' } = {
+export const probeMismatch = defineCause({
   id: 'pod.probe-mismatch',
   title: 'Unhealthy: probe does not match the application',
   version: 1,
-  failureModes: [106, 9],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: {
+    configured: z.string().optional(),
+    container: z.string(),
+    probe: z.enum(probeNames),
+    field: z.enum(['service', 'protocol', 'path', 'command', 'scheme', 'host']),
+  },
   recommendations: ['workload.set-probe', 'workload.roll-back'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const mismatches: Mismatch[] = [];
     let gap: UnknownResult | undefined;
     for (const podContainer of view.unstableContainers) {
@@ -183,7 +199,7 @@ export const probeMismatch: Analyzer & { id: 'pod.probe-mismatch' } = {
       hasChanged && previous !== undefined && rule.field !== 'command'
         ? `; revision ${lastGood.number} used ${previous}`
         : '';
-    return createFinding(probeMismatch, cluster, {
+    return createFinding({
       view,
       container: podContainer.spec.name,
       confidence: 0.82 + (hasChanged ? 0.1 : 0) + (failure.event.count >= 3 ? 0.04 : 0),
@@ -210,7 +226,45 @@ export const probeMismatch: Analyzer & { id: 'pod.probe-mismatch' } = {
       pods: mismatches.filter((item) => item.rule === rule).map((item) => item.podContainer.pod),
     });
   }),
-};
+  fixes: [
+    rollBack(probeNames),
+    {
+      action: 'workload.set-probe',
+      derive: onWorkload((context) => {
+        const { container, facts } = context;
+        const params = { container: container.name, probe: facts.probe };
+        const wrong = getEndpoint(container[params.probe] ?? {});
+        const working = listWorkingEndpoints(context, facts.probe);
+        const reason = 'Another probe of the same image uses this endpoint and does not fail.';
+        if (facts.field === 'host') return [];
+        if (facts.field === 'scheme') {
+          const scheme = wrong.scheme === 'HTTPS' ? 'HTTP' : 'HTTPS';
+          return [{ params: { ...params, scheme }, reason: `The container answers with ${scheme}.` }];
+        }
+        if (facts.field === 'path') {
+          const { path, port } = working.find((other) => other.path !== undefined && other.path !== wrong.path) ?? {};
+          if (path !== undefined && port !== undefined) return [{ params: { ...params, path, port }, reason }];
+          const logged = findLoggedHealthPath(context, wrong.path);
+          if (logged !== undefined)
+            return [{ params: { ...params, path: logged }, reason: 'The access log shows status 200 for this path.' }];
+          return [askFor(params, { name: 'path', description: `The health check path that ${container.name} serves` })];
+        }
+        const { handler, port, path, scheme } =
+          working.find((other) => other.handler !== undefined && other.handler !== wrong.handler) ?? {};
+        if (handler !== undefined && port !== undefined)
+          return [{ params: { ...params, handler, port, ...(path && scheme && { path, scheme }) }, reason }];
+        if (wrong.port === undefined) return [];
+        return [
+          {
+            params: { ...params, handler: 'tcpSocket' },
+            reason:
+              'The port accepts connections but not this protocol. A TCP probe checks less, so replace it later with one that fits.',
+          },
+        ];
+      }),
+    },
+  ],
+});
 
 function findMismatches(
   cluster: ClusterState,
@@ -295,3 +349,38 @@ function getProbeSetting(probe: PodContainer['spec']['readinessProbe'], { handle
 }
 
 const lowercaseFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
+
+/** Lists the endpoints that work for this container: those of ready pods with its image, then its probes that do not fail. */
+function listWorkingEndpoints(context: WorkloadContext, name: ProbeName) {
+  const { container, previous, pods, cluster } = context;
+  const peers = listReadyNeighbors(context)
+    .filter((pod) => !pods.includes(pod))
+    .flatMap(listAllContainers);
+  const failing = pods
+    .flatMap(listContainers)
+    .filter(({ spec }) => spec.name === container.name)
+    .flatMap((podContainer) => {
+      const failures = listProbeFailures(cluster, podContainer);
+      // Every probe is refused for a moment after a restart.
+      return 'is' in failures
+        ? []
+        : failures.filter(({ message }) => /statuscode: 4|malformed|not implement/.test(message));
+    });
+  return [
+    ...[previous, ...peers]
+      .filter((other) => other?.image === container.image && isJsonEqual(other?.ports, container.ports))
+      .map((other) => other?.[name]),
+    ...probeNames
+      .filter((other) => other !== name && !failing.some(({ probe }) => probe === other))
+      .map((other) => container[other]),
+  ].flatMap((probe) => (probe === undefined ? [] : [getEndpoint(probe)]));
+}
+
+function findLoggedHealthPath(context: WorkloadContext, wrong: string | undefined): string | undefined {
+  const requests = readLogs(context).matchAll(/\bGET (\/[\w/-]{0,80})(?: HTTP\/[\d.]{1,3})?"? 200\b/g);
+  return findOnly(
+    [...requests]
+      .map(([, path = '']) => path)
+      .filter((path) => path !== wrong && /[/_](?:health|read[yi]|live|ping)/.test(path)),
+  );
+}

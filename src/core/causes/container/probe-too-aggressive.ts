@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { getObjectEvents, toEventEvidence } from '../../model/cluster-state/events.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
@@ -10,12 +11,18 @@ import {
   matchesProbeFailure,
   type ProbeFailure,
   type ProbeName,
+  probeNames,
   resolvePort,
 } from '../../model/probes/container-probes.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { findSubjectView } from '../fixes/objects.ts';
+import { followServedPort, relaxTiming } from '../fixes/probes.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 import { probeMismatch } from './probe-mismatch.ts';
 import { probeWrongPort } from './probe-wrong-port.ts';
 
@@ -33,23 +40,16 @@ interface ProbeKill {
 }
 
 /** Detects a liveness or startup probe that restarts a container that is only slow. */
-export const probeTooAggressive: Analyzer & { id: 'pod.probe-too-aggressive' } = {
+export const probeTooAggressive = defineCause({
   id: 'pod.probe-too-aggressive',
   title: 'Unhealthy: probe restarts the container before it can respond',
   version: 1,
-  failureModes: [8, 10],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string(), probe: z.enum(probeNames) },
   recommendations: ['workload.set-probe'],
-  analyze: forWorkload((cluster, view) => {
-    let gap: UnknownResult | undefined;
-    const kills: ProbeKill[] = [];
-    for (const podContainer of view.unstableContainers) {
-      if (podContainer.status.restartCount <= 0) continue;
-      const found = findProbeKill(cluster, podContainer, view);
-      if (found !== undefined && 'is' in found) gap ??= found;
-      else if (found !== undefined) kills.push(found);
-    }
+  detect: forWorkload((cluster, view) => {
+    const { kills, gap } = listProbeKills(cluster, view);
     const [first] = kills;
     if (first === undefined) return gap ?? { is: 'healthy' };
     // The application is waiting for a dependency, so relaxing the probe would not help.
@@ -72,7 +72,7 @@ export const probeTooAggressive: Analyzer & { id: 'pod.probe-too-aggressive' } =
         previousTiming.seconds > timing.seconds ||
         previousTiming.timeout > timing.timeout);
     const isSlow = TIMED_OUT.test(failure.message);
-    return createFinding(probeTooAggressive, cluster, {
+    return createFinding({
       view,
       container: podContainer.spec.name,
       confidence:
@@ -109,7 +109,31 @@ export const probeTooAggressive: Analyzer & { id: 'pod.probe-too-aggressive' } =
       pods: kills.map((item) => item.podContainer.pod),
     });
   }),
-};
+  fixes: [
+    rollBack(probeNames),
+
+    // A declared port that is not in the log may be an admin port that opens later.
+    {
+      action: 'workload.set-probe',
+      derive: onWorkload((context) => (context.container.ports === undefined ? followServedPort(context) : undefined)),
+    },
+    {
+      action: 'workload.set-probe',
+      derive: onWorkload((context) => {
+        const view = findSubjectView(context);
+        const [kill] = view ? listProbeKills(context.cluster, view).kills : [];
+        return relaxTiming(context, kill?.failure.message);
+      }),
+    },
+  ],
+});
+
+function listProbeKills(cluster: ClusterState, view: WorkloadView) {
+  const found = view.unstableContainers
+    .filter(({ status }) => status.restartCount > 0)
+    .flatMap((podContainer) => findProbeKill(cluster, podContainer, view) ?? []);
+  return { kills: found.filter((item) => 'failure' in item), gap: found.find((item) => 'is' in item) };
+}
 
 /** Finds a recent restart caused by a probe that targets the correct port. */
 function findProbeKill(

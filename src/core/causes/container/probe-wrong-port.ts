@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { toEventEvidence } from '../../model/cluster-state/events.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
@@ -16,10 +17,12 @@ import {
   resolvePort,
 } from '../../model/probes/container-probes.ts';
 import { parseListenPorts } from '../../model/probes/listeners.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** An undeclared port may still open late. Unless an earlier revision used another port, wait this long. */
 const GRACE_SECONDS = 30;
@@ -42,15 +45,21 @@ interface PortMismatch extends Correction {
 }
 
 /** Detects a probe that targets a closed port, and determines the correct port. */
-export const probeWrongPort: Analyzer & { id: 'pod.probe-wrong-port' } = {
+export const probeWrongPort = defineCause({
   id: 'pod.probe-wrong-port',
   title: 'Unhealthy: probe targets the wrong port',
   version: 1,
-  failureModes: [9, 106],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: {
+    container: z.string(),
+    probe: z.enum(probeNames),
+    handler: z.enum(['httpGet', 'tcpSocket', 'grpc']),
+    port: z.union([z.string(), z.number()]),
+    expectedPort: z.union([z.string(), z.number()]),
+  },
   recommendations: ['workload.set-probe'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const results = view.unstableContainers.flatMap((podContainer) =>
       probeNames.flatMap((probe) => findMismatch(cluster, view, podContainer, probe) ?? []),
     );
@@ -61,7 +70,7 @@ export const probeWrongPort: Analyzer & { id: 'pod.probe-wrong-port' } = {
     const { probe, handler, port } = first.target;
     const from = formatPodRef(pod);
     const state = `${status.state?.running ? 'running' : 'not running'}, ${status.ready ? 'ready' : 'not ready'}`;
-    return createFinding(probeWrongPort, cluster, {
+    return createFinding({
       view,
       container: spec.name,
       confidence: first.confidence,
@@ -78,7 +87,21 @@ export const probeWrongPort: Analyzer & { id: 'pod.probe-wrong-port' } = {
         .map(({ podContainer }) => podContainer.pod),
     });
   }),
-};
+  fixes: [
+    {
+      action: 'workload.set-probe',
+      derive: onWorkload((context) => {
+        const { container, probe, handler, port, expectedPort } = context.facts;
+        return [
+          {
+            params: { container, probe, handler, port: expectedPort },
+            reason: `Nothing answers on port ${port}.`,
+          },
+        ];
+      }),
+    },
+  ],
+});
 
 function findMismatch(
   cluster: ClusterState,

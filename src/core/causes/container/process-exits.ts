@@ -1,23 +1,27 @@
+import * as z from 'zod';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { keepsCompleting } from '../../model/pods/health.ts';
 import { getRunSeconds, listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { recommendRollback } from '../../model/workloads/revisions.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { askForCommand } from '../fixes/settings.ts';
 
 /** Detects a container in a long-running workload that keeps exiting with code 0. */
-export const processExits: Analyzer & { id: 'pod.process-exits' } = {
+export const processExits = defineCause({
   id: 'pod.process-exits',
   title: 'CrashLoopBackOff: process completes instead of staying up',
   version: 1,
-  failureModes: [3, 5],
   kinds: [...longRunningKinds, 'Pod'],
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string() },
   recommendations: ['workload.set-command', 'workload.roll-back', 'escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const exited = view.problems
       .flatMap(({ pod }) => listContainers(pod))
       .filter((container) => keepsCompleting(container, cluster.at));
@@ -28,7 +32,7 @@ export const processExits: Analyzer & { id: 'pod.process-exits' } = {
     const { name } = first.spec;
     const container = findContainer(view.template, name);
     const commandLine = [...(container?.command ?? []), ...(container?.args ?? [])].join(' ').slice(0, 200);
-    return createFinding(processExits, cluster, {
+    return createFinding({
       view,
       container: name,
       confidence: 0.86,
@@ -47,7 +51,8 @@ export const processExits: Analyzer & { id: 'pod.process-exits' } = {
       pods: exited.map((item) => item.pod),
     });
   }),
-};
+  fixes: [rollBack(templateFields.application), askForCommand],
+});
 
 /** A process that is stopped after a failed probe can also exit with code 0. */
 function wasStoppedByProbe(cluster: ClusterState, { pod, spec, status }: PodContainer): boolean | UnknownResult {

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import {
   getObjectEvents,
@@ -11,10 +12,16 @@ import { findDependencyErrors } from '../../model/dependencies/errors.ts';
 import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
 import type { LogSignalKind } from '../../model/logs/signal.ts';
 import { ageSeconds, findCondition, listContainers } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import { probeNames } from '../../model/probes/container-probes.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { findSubjectView } from '../fixes/objects.ts';
+import { relaxTiming } from '../fixes/probes.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** A flapping pod always has a Ready transition within this window. */
 const RECENT_TRANSITION_SECONDS = 600;
@@ -34,16 +41,16 @@ interface Transition {
 }
 
 /** Detects pods that alternate between ready and unready without restarting. */
-export const readinessFlapping: Analyzer & { id: 'pod.readiness-flapping' } = {
+export const readinessFlapping = defineCause({
   id: 'pod.readiness-flapping',
   title: 'Pod readiness is flapping',
   version: 1,
   category: 'symptom',
-  failureModes: [9, 8, 106],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string(), probe: z.literal('readinessProbe') },
   recommendations: ['workload.set-probe', 'escalate'],
-  analyze: (cluster, candidate) =>
+  detect: (cluster, candidate) =>
     forWorkload((cluster, view) => {
       const probeEvents = listEventsByReason(cluster, view.namespace, 'Unhealthy');
       if (view.problems.length > 0 || probeEvents?.length === 0) return { is: 'healthy' };
@@ -72,7 +79,7 @@ export const readinessFlapping: Analyzer & { id: 'pod.readiness-flapping' } = {
           ? []
           : [{ from: lastGood.from, message: `revision ${lastGood.number} ran with a different readinessProbe` }];
       const isTimeout = /deadline exceeded|timeout|timed? ?out|awaiting headers/i.test(failure.message);
-      return createFinding(readinessFlapping, cluster, {
+      return createFinding({
         view,
         container,
         confidence: hasProbeChanged ? 0.7 : 0.55,
@@ -84,7 +91,7 @@ export const readinessFlapping: Analyzer & { id: 'pod.readiness-flapping' } = {
           })),
           ...changed,
         ],
-        facts: { container, probe: 'readinessProbe' },
+        facts: { container, probe: 'readinessProbe' as const },
         recommendations: [
           {
             id: 'workload.set-probe',
@@ -96,7 +103,17 @@ export const readinessFlapping: Analyzer & { id: 'pod.readiness-flapping' } = {
         pods: transitions.map(({ pod }) => pod),
       });
     })(cluster, candidate),
-};
+  fixes: [
+    rollBack(probeNames),
+    {
+      action: 'workload.set-probe',
+      derive: onWorkload((context) => {
+        const transitions = findSubjectView(context)?.pods.flatMap((pod) => findTransition(context.cluster, pod) ?? []);
+        return relaxTiming(context, transitions?.find((item) => 'failure' in item)?.failure.message);
+      }),
+    },
+  ],
+});
 
 /** A readiness check may include dependencies. If those are failing, the dependency analyzers are more specific. */
 function hasDependencyErrors(cluster: ClusterState, candidate: KubeObject): boolean {

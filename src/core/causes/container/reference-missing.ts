@@ -1,5 +1,8 @@
+import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { listKnown } from '../../actions/edit.ts';
 import { getObjectEvents, toEventEvidence } from '../../model/cluster-state/events.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import {
   type ConfigReference,
@@ -10,10 +13,16 @@ import {
 import { findFailingSecretControllers } from '../../model/configuration/secret-controllers.ts';
 import { createFinding, type Evidence, formatPodRef, type Recommendation } from '../../model/finding.ts';
 import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import type { FixContext } from '../fix.ts';
+import { askText } from '../fix.ts';
+import { toSibling } from '../fixes/objects.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { listReadyNeighbors, onWorkload } from '../fixes/workloads.ts';
 
 /** Objects that are installed together, as in a Helm release, can appear a few seconds apart. */
 const GRACE_SECONDS = 10;
@@ -30,13 +39,17 @@ interface MissingReference {
 }
 
 /** Detects pods that cannot start because an object or key in their template does not exist. */
-export const referenceMissing: Analyzer & { id: 'pod.reference-missing' } = {
+export const referenceMissing = defineCause({
   id: 'pod.reference-missing',
   title: 'Referenced ConfigMap, Secret or key not found',
   version: 1,
-  failureModes: [17, 18, 19, 73],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: {
+    key: z.string().optional(),
+    kind: z.enum(['ConfigMap', 'Secret', 'ServiceAccount', 'SecretProviderClass']),
+    name: z.string(),
+  },
   recommendations: ['workload.roll-back', 'workload.set-env', 'workload.set-volumes', 'reference.create'],
   followUpQueries(cluster, candidate) {
     const lookup = getWorkloadView(cluster, candidate);
@@ -44,7 +57,7 @@ export const referenceMissing: Analyzer & { id: 'pod.reference-missing' } = {
     const usesConfigMap = listConfigReferences(lookup.view.template).some(({ kind }) => kind === 'ConfigMap');
     return usesConfigMap ? [{ verb: 'list', kind: 'ConfigMap', namespace: lookup.view.namespace }] : [];
   },
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const pods = listStuckPods(view, cluster);
     if (pods.length === 0) return { is: 'healthy' };
     let gap: UnknownResult | undefined;
@@ -60,7 +73,7 @@ export const referenceMissing: Analyzer & { id: 'pod.reference-missing' } = {
       kind === 'Secret' && key === undefined ? findFailingSecretControllers(cluster, view, name) : undefined;
     const description = key === undefined ? `${kind} ${name}` : `key ${key} in ${kind} ${name}`;
     const affected = reported.filter((item) => item.kind === kind && item.name === name && item.key === key);
-    return createFinding(referenceMissing, cluster, {
+    return createFinding({
       view,
       ...(container === undefined ? {} : { container }),
       confidence: reported.length > 0 ? 0.95 : 0.85,
@@ -79,7 +92,58 @@ export const referenceMissing: Analyzer & { id: 'pod.reference-missing' } = {
       }),
     });
   }),
-};
+  fixes: [
+    rollBack(templateFields.settings, {
+      hasSameFault: ({ facts }: FixContext<{ kind: string; name: string; key: string | undefined }>, earlier) =>
+        listConfigReferences(earlier).some(
+          ({ kind, name, key }) => kind === facts.kind && name === facts.name && key === (facts.key ?? key),
+        ),
+    }),
+    {
+      action: 'workload.set-reference',
+      derive: onWorkload((context) => {
+        const { kind, name, key } = context.facts;
+        if (kind !== 'ConfigMap' && kind !== 'Secret') return [];
+        // Secrets are never read, but those that ready pods use must exist.
+        const existing: { name: string; key?: string }[] = listReadyNeighbors(context)
+          .flatMap(listConfigReferences)
+          .filter((item) => item.kind === kind);
+        for (const { metadata, data } of kind === 'ConfigMap'
+          ? listKnown(context.cluster, kind, context.namespace)
+          : [])
+          existing.push(...Object.keys(asRecord(data)).map((item) => ({ name: metadata.name, key: item })));
+        const listKeys = (object: string) => existing.flatMap((item) => (item.name === object ? (item.key ?? []) : []));
+        const to = findSimilarName(key ?? name, [
+          ...new Set(key === undefined ? existing.map((item) => item.name) : listKeys(name)),
+        ]);
+        if (to === undefined) return [];
+        const needed = listConfigReferences(context.template).flatMap((item) =>
+          item.kind === kind && item.name === name ? (item.key ?? []) : [],
+        );
+        if (key === undefined && !needed.every((item) => listKeys(to).includes(item))) return [];
+        return [
+          {
+            params: { kind, name, ...(key !== undefined && { key }), to },
+            reason: `${to} is the only near-identical name that exists.`,
+          },
+        ];
+      }),
+    },
+    {
+      action: 'configuration.set-value',
+      derive: ({ analysis, facts }) => {
+        const { kind, name, key } = facts;
+        if (kind !== 'ConfigMap' || key === undefined) return undefined;
+        return {
+          target: toSibling(analysis, kind, name),
+          params: { key },
+          inputs: [askText('value', `The value of ${key}. Do not enter a secret`)],
+          reason: `The pods require key ${key} of ConfigMap ${name}.`,
+        };
+      },
+    },
+  ],
+});
 
 /** Lists scheduled pods that are still Pending or are in CreateContainerConfigError. */
 const listStuckPods = (view: WorkloadView, cluster: ClusterState): Pod[] =>

@@ -1,9 +1,9 @@
-import type { Analyzer } from '../../model/types.ts';
-import { applicationErrorAnalyzers } from './application-errors.ts';
+import type { Cause } from '../cause.ts';
+import { applicationErrorCauses } from './application-errors.ts';
 import { failingOnSomeNodes } from './failing-on-some-nodes.ts';
 import { healthCheckFailing } from './health-check-failing.ts';
 import { imageNotFound } from './image-not-found.ts';
-import { imagePullAnalyzers } from './image-pull-failed.ts';
+import { imagePullCauses } from './image-pull-failed.ts';
 import { imageWrongPlatform } from './image-wrong-platform.ts';
 import { initContainerStuck } from './init-container-stuck.ts';
 import { postStartHookFailed, preStopHookFailed } from './lifecycle-hooks.ts';
@@ -21,25 +21,25 @@ import { processExits } from './process-exits.ts';
 import { readinessFlapping } from './readiness-flapping.ts';
 import { referenceMissing } from './reference-missing.ts';
 import { podAddressesExhausted, sandboxFailed } from './sandbox-failed.ts';
-import { startErrorAnalyzers } from './start-failed.ts';
-import { templateChangeAnalyzers } from './template-changed.ts';
+import { startErrorCauses } from './start-failed.ts';
+import { templateChangeCauses } from './template-changed.ts';
 import { variableMissing } from './variable-missing.ts';
 
 /** Analyzers for containers that fail to start, keep running or become ready. */
-export const containerAnalyzers: readonly Analyzer[] = [
+export const containerCauses: readonly Cause[] = [
   memoryLimitExceeded,
   nodeOutOfMemory,
   localStorageExceeded,
   imageNotFound,
-  ...imagePullAnalyzers,
+  ...imagePullCauses,
   imageWrongPlatform,
   referenceMissing,
-  ...startErrorAnalyzers,
+  ...startErrorCauses,
   sandboxFailed,
   podAddressesExhausted,
   postStartHookFailed,
   variableMissing,
-  ...applicationErrorAnalyzers,
+  ...applicationErrorCauses,
   portInUse,
   nativeCrash,
   processExits,
@@ -53,5 +53,5 @@ export const containerAnalyzers: readonly Analyzer[] = [
   probeChanged,
   healthCheckFailing,
   readinessFlapping,
-  ...templateChangeAnalyzers,
+  ...templateChangeCauses,
 ];

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -8,9 +9,11 @@ import { toTargetKey } from '../../model/format.ts';
 import { getPodOwner, isNetworkPlugin, listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
 import { hasUnusableMemoryLimit } from '../../model/pods/resources.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { moveFailingPods } from '../fixes/nodes.ts';
 
 /** The kubelet retries every few seconds, so an older failure has been resolved. */
 const MAX_AGE_SECONDS = 300;
@@ -55,15 +58,15 @@ const rules: readonly Rule[] = [
 ];
 
 /** Detects sandbox creation failures caused by IP exhaustion, the CNI plugin or the container runtime. */
-export const sandboxFailed: Analyzer & { id: 'pod.sandbox-failed' } = {
+export const sandboxFailed = defineCause({
   id: 'pod.sandbox-failed',
   title: 'FailedCreatePodSandBox: cannot set up the pod network or sandbox',
   version: 1,
-  failureModes: [25],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { problem: z.enum(['addresses', 'network', 'runtime-class', 'runtime']) },
   recommendations: ['escalate', 'node.cordon', 'workload.set-scheduling'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     let gap: UnknownResult | undefined;
     const failing: { pod: Pod; event: NormalizedEvent }[] = [];
     for (const pod of view.pods.filter((item) => isWaiting(item, cluster))) {
@@ -85,7 +88,7 @@ export const sandboxFailed: Analyzer & { id: 'pod.sandbox-failed' } = {
     const rule = findRule(first?.event.message);
     if (first === undefined || rule === undefined) return gap ?? { is: 'healthy' };
     const nodes = [...new Set(failing.map(({ pod }) => pod.spec.nodeName ?? ''))].filter((item) => item !== '').sort();
-    return createFinding(sandboxFailed, cluster, {
+    return createFinding({
       view,
       confidence: 0.85,
       evidence: [
@@ -113,18 +116,19 @@ export const sandboxFailed: Analyzer & { id: 'pod.sandbox-failed' } = {
       ...(rule.is !== 'runtime-class' && { groupKey: rule.is }),
     });
   }),
-};
+  fixes: [moveFailingPods],
+});
 
 /** Detects a node on which the network plugin has no IP address for the pods of several workloads. */
-export const podAddressesExhausted: Analyzer = {
+export const podAddressesExhausted = defineCause({
   id: 'node.pod-addresses-exhausted',
   title: 'FailedCreatePodSandBox: network plugin has no IP addresses for the node',
   version: 1,
-  failureModes: [25],
   kinds: ['Node'],
   requiredKinds: ['Pod', 'Event'],
+  facts: { resource: z.string() },
   recommendations: ['escalate', 'node.cordon'],
-  analyze(cluster, node) {
+  detect(cluster, node) {
     const { name } = node.metadata;
     const listed = listPodsOnNode(cluster, name);
     const waiting = listed.is === 'found' ? listed.unready.filter((pod) => isWaiting(pod, cluster)) : [];
@@ -133,7 +137,7 @@ export const podAddressesExhausted: Analyzer = {
       return report === undefined ? [] : [{ owner: getPodOwner(pod), report }];
     });
     if (new Set(failing.map(({ owner }) => toTargetKey(owner))).size < 2) return { is: 'healthy' };
-    return createFinding(podAddressesExhausted, cluster, {
+    return createFinding({
       view: node,
       confidence: 0.88,
       evidence: failing.slice(0, 2).map(({ report }) => report),
@@ -153,7 +157,7 @@ export const podAddressesExhausted: Analyzer = {
       ],
     });
   },
-};
+});
 
 const findRule = (message = ''): Rule | undefined => rules.find(({ pattern }) => pattern.test(message));
 

@@ -1,19 +1,28 @@
+import * as z from 'zod';
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding, type Evidence, formatPodRef, type Recommendation } from '../../model/finding.ts';
 import { ageSeconds, listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
 import { findShellError, findStartError } from '../../model/pods/start-errors.ts';
-import type { Analyzer, UnknownResult } from '../../model/types.ts';
+import type { UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { WithFixes } from '../cause.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import { askFor } from '../fix.ts';
+import { moveFailingPods } from '../fixes/nodes.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { askForCommand } from '../fixes/settings.ts';
+import { onWorkload } from '../fixes/workloads.ts';
+
+const facts = { name: z.string().optional(), container: z.string() };
 
 /** Maps a container start error from the kubelet or runtime to a cause and its recommendations. */
-export interface StartErrorRule {
+export interface StartErrorRule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   title: string;
   category?: 'symptom';
-  failureModes: readonly number[];
   /** The `name` capture group becomes a fact, so it must be stable across retries. */
   pattern: RegExp;
   confidence: number;
@@ -32,7 +41,6 @@ const startErrorRules: readonly StartErrorRule[] = [
   {
     id: 'pod.run-as-user-invalid',
     title: 'Image user conflicts with runAsNonRoot or runAsUser',
-    failureModes: [21],
     pattern:
       /runAsNonRoot|breaks non-root policy|non-numeric user \((?<name>[^)]{1,100})\)|unable to find (?:user|group) (?<name2>[^\s:]{1,100})/i,
     confidence: 0.95,
@@ -44,11 +52,26 @@ const startErrorRules: readonly StartErrorRule[] = [
       },
       { id: 'workload.set-image', message: 'Or use an image with a numeric, non-zero USER; keep runAsNonRoot' },
     ],
+    fixes: [
+      rollBack(['securityContext', 'image', ...templateFields.volumes]),
+      {
+        action: 'workload.set-security-context',
+        derive: onWorkload(({ container: { name } }) => [
+          askFor(
+            { container: name },
+            {
+              name: 'runAsUser',
+              type: 'integer',
+              description: `A non-root user ID that the image of ${name} supports`,
+            },
+          ),
+        ]),
+      },
+    ],
   },
   {
     id: 'pod.profile-missing',
     title: 'Seccomp or AppArmor profile not found on the node',
-    failureModes: [21],
     pattern:
       /seccomp profile "?(?:[^\s"]{0,200}\/)?(?<name>[^\s"/]{1,200}?)"?(?:[:,\s]|$)|apparmor profile(?: not found)? "?(?<name2>[^\s":]{1,200})/i,
     confidence: 0.94,
@@ -63,11 +86,11 @@ const startErrorRules: readonly StartErrorRule[] = [
         message: `Or install ${name ?? 'the profile'} on ${pod.spec.nodeName ?? 'its node'} and all other eligible nodes`,
       },
     ],
+    fixes: [rollBack(['securityContext'])],
   },
   {
     id: 'pod.arguments-too-long',
     title: 'Environment and argument list too long',
-    failureModes: [5],
     includesShellErrors: true,
     pattern: /argument list too long|\bE2BIG\b/i,
     confidence: 0.93,
@@ -78,11 +101,11 @@ const startErrorRules: readonly StartErrorRule[] = [
         message: `Set enableServiceLinks to false, since each Service in the namespace adds variables to ${spec.name}; mount large values as files`,
       },
     ],
+    fixes: [rollBack(templateFields.application)],
   },
   {
     id: 'pod.mount-path-invalid',
     title: 'Invalid volume mountPath or subPath',
-    failureModes: [19, 22, 73],
     pattern:
       /error mounting "[^"]{1,600}" to rootfs at "(?<name>[^"]{1,300})"|mount a directory onto a file|read-only file system|(?:failed|unable) to (?:prepare|provision|create) subPath.{0,40}"(?<name2>[^"]{1,253})"|SubPath `(?<name3>[^`]{1,253})`/i,
     confidence: 0.9,
@@ -93,11 +116,11 @@ const startErrorRules: readonly StartErrorRule[] = [
         message: `Check mountPath and subPath of ${path ?? 'the mount'}: subPath must name an existing key, and a file can only be mounted over a file`,
       },
     ],
+    fixes: [rollBack(templateFields.volumes)],
   },
   {
     id: 'pod.command-not-found',
     title: 'Container command not found or not executable',
-    failureModes: [5],
     includesShellErrors: true,
     pattern:
       /exec: \\?"(?<name>[^"\\]{1,300})\\?": (?:executable file not found|stat |permission denied|is a directory|no such file|not a directory)|executable file `(?<name2>[^`]{1,300})` not found|exec (?<name3>\/\S{1,300}): (?:no such file|permission denied)|no command specified|chdir to cwd \(\\?"(?<name4>[^"\\]{1,300})|open executable/i,
@@ -112,11 +135,11 @@ const startErrorRules: readonly StartErrorRule[] = [
             : `Correct ${name} in the command of ${spec.name}: it is missing from the image or not executable`,
       },
     ],
+    fixes: [rollBack(templateFields.application), askForCommand],
   },
   {
     id: 'pod.runtime-stuck',
     title: 'CreateContainerError: container runtime is unresponsive',
-    failureModes: [20],
     pattern:
       /is reserved for|context deadline exceeded|failed to reserve container name|container runtime is (?:down|not ready)/i,
     confidence: 0.8,
@@ -134,13 +157,13 @@ const startErrorRules: readonly StartErrorRule[] = [
         message: `If new pods also hang, cordon ${pod.spec.nodeName ?? 'the node'} and restart its container runtime`,
       },
     ],
+    fixes: [moveFailingPods],
   },
   // Fallback that reports the runtime's error as is.
   {
     id: 'pod.start-failed',
     title: 'Container runtime cannot start the container',
     category: 'symptom',
-    failureModes: [20, 22],
     // Missing references, platform mismatches and low memory limits have their own analyzers.
     pattern: /^(?![\s\S]*(?:exec format error|OOM-killed|couldn't find key|\b(?:configmaps?|secrets?) "))/i,
     confidence: 0.6,
@@ -162,23 +185,24 @@ const startErrorRules: readonly StartErrorRule[] = [
 ];
 
 /** Analyzers for containers whose process never starts, one per rule. */
-export const startErrorAnalyzers: readonly Analyzer[] = startErrorRules.map(createAnalyzer);
+export const startErrorCauses: readonly Cause[] = startErrorRules.map(defineRuleCause);
 
 /** A shell may report a missing command by exit code only. That case falls back to the last of these rules. */
 const shellRules = startErrorRules.filter((rule) => rule.includesShellErrors);
 const findShellRule = (text: string) => shellRules.find(({ pattern }) => pattern.test(text)) ?? shellRules.at(-1);
 
-function createAnalyzer(rule: StartErrorRule): Analyzer {
-  const analyzer: Analyzer = {
+function defineRuleCause(rule: StartErrorRule): Cause {
+  return defineCause({
     id: rule.id,
     title: rule.title,
     version: 1,
     ...(rule.category === undefined ? {} : { category: rule.category }),
-    failureModes: rule.failureModes,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    facts,
+    fixes: rule.fixes,
     recommendations: rule.recommendations,
-    analyze: forWorkload((cluster, view) => {
+    detect: forWorkload((cluster, view) => {
       let gap: UnknownResult | undefined;
       const isPastGracePeriod = ({ pod }: PodContainer) =>
         (ageSeconds(pod.status?.startTime, cluster.at) ?? Number.POSITIVE_INFINITY) >= (rule.graceSeconds ?? 0);
@@ -211,7 +235,7 @@ function createAnalyzer(rule: StartErrorRule): Analyzer {
         affected.length > 1
           ? [{ from: formatPodRef(podContainer.pod), message: `${affected.length} pods report the same error` }]
           : [];
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view,
         container: podContainer.spec.name,
         confidence: rule.confidence,
@@ -227,8 +251,7 @@ function createAnalyzer(rule: StartErrorRule): Analyzer {
         }),
       });
     }),
-  };
-  return analyzer;
+  });
 }
 
 /** Each alternative in a pattern has its own group (`name`, `name2`, ...). Returns the one that matched. */

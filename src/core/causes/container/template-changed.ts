@@ -1,16 +1,20 @@
+import * as z from 'zod';
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import { createFinding } from '../../model/finding.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { diffTemplates } from '../../model/workloads/template-diff.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import type { WithFixes } from '../cause.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
 
-interface Rule {
+const facts = { changed: z.array(z.string()) };
+
+interface Rule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   label: string;
   fields: readonly string[];
-  failureModes: readonly number[];
   action: RecommendedActionId;
 }
 
@@ -20,47 +24,48 @@ const rules: readonly Rule[] = [
     id: 'pod.variables-changed',
     label: 'environment variables',
     fields: ['env', 'envFrom'],
-    failureModes: [3],
     action: 'workload.set-env',
+    fixes: [rollBack('any')],
   },
   {
     id: 'pod.command-changed',
     label: 'command or arguments',
     fields: ['command', 'args', 'workingDir'],
-    failureModes: [3, 5],
     action: 'workload.set-command',
+    fixes: [rollBack('any')],
   },
   {
     id: 'pod.security-changed',
     label: 'security context',
     fields: ['securityContext'],
-    failureModes: [21, 22, 113],
     action: 'workload.set-security-context',
+    fixes: [rollBack('any')],
   },
   {
     id: 'pod.volumes-changed',
     label: 'volumes or mounts',
     fields: ['volumes', 'volumeMounts'],
-    failureModes: [22, 73],
     action: 'workload.set-volumes',
+    fixes: [rollBack('any')],
   },
 ];
 
 /** Analyzers for pods that fail after a change to exactly one group of template fields. */
-export const templateChangeAnalyzers: readonly Analyzer[] = rules.map(createAnalyzer);
+export const templateChangeCauses: readonly Cause[] = rules.map(defineRuleCause);
 
-function createAnalyzer(rule: Rule): Analyzer {
-  const analyzer: Analyzer = {
+function defineRuleCause(rule: Rule): Cause {
+  return defineCause({
     id: rule.id,
     title: `Pods fail after a change to ${rule.label}`,
     version: 1,
     // Identifies the changed fields, but not what is wrong with them.
     category: 'symptom',
-    failureModes: rule.failureModes,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet'],
+    facts,
+    fixes: rule.fixes,
     recommendations: ['workload.roll-back', rule.action],
-    analyze: forWorkload((cluster, view) => {
+    detect: forWorkload((_, view) => {
       const problems = view.problems.filter(({ symptom }) => symptom === 'crash' || symptom === 'not-ready');
       const lastGood = findLastGoodRevision(view.earlier);
       // If the old pods fail too, the change is not the cause.
@@ -70,7 +75,7 @@ function createAnalyzer(rule: Rule): Analyzer {
       if (matching.length === 0 || matching.length < changed.length) return { is: 'healthy' };
       const containers = [...new Set(matching.flatMap(({ container }) => container ?? []))];
       const scope = containers.length === 0 ? 'the pod' : containers.join(', ');
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view,
         ...(containers.length === 1 && { container: containers[0] ?? '' }),
         confidence: 0.79,
@@ -92,6 +97,5 @@ function createAnalyzer(rule: Rule): Analyzer {
         pods: problems.map(({ pod }) => pod),
       });
     }),
-  };
-  return analyzer;
+  });
 }

@@ -1,31 +1,48 @@
+import * as z from 'zod';
 import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
-import { findContainer, listEnvSources } from '../../model/configuration/environment.ts';
+import { listAllContainers } from '../../actions/workloads/workload.ts';
+import { hasPlaceholder } from '../../common/redaction.ts';
+import { classifyName } from '../../common/secrets/names.ts';
+import { findContainer, getVariableNames, listEnvSources } from '../../model/configuration/environment.ts';
 import {
   findMissingVariable,
   findVariableMentions,
   type MissingVariable,
   revisionHasVariable,
 } from '../../model/configuration/missing-variable.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
 import { getRecentTermination, listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState, UnknownResult, Verdict } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import type { Revision } from '../../model/workloads/revisions.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { Detected } from '../cause.ts';
+import { defineCause } from '../cause.ts';
+import { askFor, findOnly } from '../fix.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { getValue, isNamedAfter, isServed, toHost } from '../fixes/settings.ts';
+import { listReadyNeighbors, onWorkload } from '../fixes/workloads.ts';
 import { findReadyPodFailure } from './ready-pod-errors.ts';
 
 /** Replicas log the same error, so reading more logs adds nothing. */
 const MAX_PODS_PER_CONTAINER = 2;
 
+const facts = {
+  lastGood: z.object({ number: z.number(), replicaSet: z.string() }).optional(),
+  container: z.string(),
+  variable: z.string(),
+};
+
 /** Detects an environment variable that the logs report as missing and the pod template does not set. */
-export const variableMissing: Analyzer & { id: 'pod.variable-missing' } = {
+export const variableMissing = defineCause({
   id: 'pod.variable-missing',
   title: 'Required environment variable is not set',
   version: 1,
-  failureModes: [3, 23],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts,
   recommendations: ['workload.roll-back', 'workload.set-env'],
   followUpQueries(cluster, candidate) {
     const lookup = getWorkloadView(cluster, candidate);
@@ -34,7 +51,7 @@ export const variableMissing: Analyzer & { id: 'pod.variable-missing' } = {
       [true, false].map((previous) => ({ verb: 'logs' as const, ...toLogQuery(podContainer), previous })),
     );
   },
-  analyze: (cluster, candidate) =>
+  detect: (cluster, candidate) =>
     forWorkload((cluster, view) => {
       let gap: UnknownResult | undefined;
       for (const podContainer of listCrashedContainers(view, cluster)) {
@@ -54,8 +71,40 @@ export const variableMissing: Analyzer & { id: 'pod.variable-missing' } = {
       if (listCrashedContainers(view, cluster).length > 0) gap ??= view.unknownRevisions;
       return gap ?? healthy;
     })(cluster, candidate),
-};
-const healthy: Verdict = { is: 'healthy' };
+  fixes: [
+    rollBack(templateFields.application),
+    {
+      action: 'workload.set-env',
+      derive: onWorkload((context) => {
+        const { container, facts, previous } = context;
+        const name = facts.variable;
+        // A credential belongs in a Secret, not in a plan or its audit log.
+        if (classifyName(name) === 'secret') return [];
+        const params = { container: container.name, name };
+        const toFix = (value: string | undefined, reason: string) =>
+          value && !hasPlaceholder(value) ? { params: { ...params, value }, reason } : undefined;
+        const misspelled = findSimilarName(name, [...getVariableNames(container)]);
+        const used = listReadyNeighbors(context)
+          .flatMap(listAllContainers)
+          .flatMap((other) => getValue(other, name) ?? []);
+        const address = findOnly(used.filter((value) => isNamedAfter(name, toHost(value)) && isServed(context, value)));
+        const suggestions = [...new Set([getValue(container, misspelled ?? '') ?? [], used].flat())].filter(
+          (value) => !hasPlaceholder(value),
+        );
+        return [
+          toFix(getValue(previous, name), 'The last healthy revision had this value.') ??
+            toFix(address, 'Ready pods in the namespace use this Service for the same variable.') ??
+            askFor(params, {
+              name: 'value',
+              description: `The value of ${name}. Do not enter a credential`,
+              suggestions: suggestions.slice(0, 5),
+            }),
+        ];
+      }),
+    },
+  ],
+});
+const healthy: Detected<typeof facts> = { is: 'healthy' };
 
 interface Log {
   from: string;
@@ -66,7 +115,7 @@ function analyzeLog(
   view: WorkloadView,
   podContainer: PodContainer,
   log: Log,
-): Verdict | undefined {
+): Detected<typeof facts> | undefined {
   const { name } = podContainer.spec;
   const missing = findMissingVariable(log.text, name, view);
   if (missing === undefined) return undefined;
@@ -75,7 +124,7 @@ function analyzeLog(
   );
   const hasEnvFrom = listEnvSources(findContainer(view.template, name)).length > 0;
   const crashingPods = view.pods.filter((pod) => findApplicationExit(pod, name, cluster) !== undefined);
-  return createFinding(variableMissing, cluster, {
+  return createFinding({
     view,
     container: name,
     confidence: scoreConfidence(missing.source, hasEnvFrom, podContainer),

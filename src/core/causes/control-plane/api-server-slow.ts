@@ -4,8 +4,9 @@ import { createFinding, type Evidence, toTarget } from '../../model/finding.ts';
 import { findRecentLogLines } from '../../model/logs/search.ts';
 import { listPodsWithLogs } from '../../model/logs/workload-signals.ts';
 import { listWorkloadSummaries } from '../../model/network/services.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 import { isControlPlanePod } from './components.ts';
 
 /**
@@ -28,20 +29,20 @@ interface AffectedClient {
 }
 
 /** Detects a slow API server from the logs of its clients, which also works with a managed control plane. */
-export const apiServerSlow: Analyzer & { id: 'api-server.slow' } = {
+export const apiServerSlow = defineCause({
   id: 'api-server.slow',
   title: 'API server is slow',
   version: 1,
-  failureModes: [88],
   kinds: ['Pod', 'Service', 'Node'],
   requiredKinds: ['Service', 'Pod', 'Node'],
+  facts: {},
   recommendations: ['escalate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const clients = representsApiServer(cluster, candidate) ? findAffectedClients(cluster) : [];
     if (clients.length < MIN_CLIENTS && !clients.some(({ isServerError }) => isServerError)) return { is: 'healthy' };
     const listResult = cluster.list('Pod', 'kube-system');
     const systemPods = listResult.is === 'found' ? parsePods(listResult.objects).valid : [];
-    return createFinding(apiServerSlow, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.65 + Math.min(0.2, 0.05 * clients.length),
       evidence: clients.slice(0, 4).map(({ line }) => line),
@@ -57,7 +58,7 @@ export const apiServerSlow: Analyzer & { id: 'api-server.slow' } = {
       ],
     });
   },
-};
+});
 
 /** The finding is attached to the API server pod, else the `kubernetes` Service, else the first control plane node. */
 function representsApiServer(cluster: ClusterState, candidate: KubeObject): boolean {

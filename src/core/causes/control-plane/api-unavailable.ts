@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { APIService } from '../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -6,24 +7,25 @@ import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts
 import { formatCondition } from '../../model/format.ts';
 import { selectsWorkload } from '../../model/network/services.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { defineCause } from '../cause.ts';
 
 const parseApiServices = createListParser(APIService);
 /** Allows for a rollout of the backend. */
 const GRACE_SECONDS = 60;
 
 /** Detects an aggregated API whose APIService has the condition Available=False. */
-export const apiUnavailable: Analyzer & { id: 'api.unavailable' } = {
+export const apiUnavailable = defineCause({
   id: 'api.unavailable',
   title: 'APIService is unavailable',
   version: 1,
-  failureModes: [90, 86, 77],
   kinds: ['APIService'],
   requiredKinds: ['Service'],
+  facts: { reason: z.string() },
   recommendations: ['workload.restart', 'escalate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const [api] = parseApiServices([candidate]).valid;
     const available = findCondition(api?.status?.conditions, 'Available');
     if (api === undefined || available?.status !== 'False') return { is: 'healthy' };
@@ -36,7 +38,7 @@ export const apiUnavailable: Analyzer & { id: 'api.unavailable' } = {
     const isTlsError = /x509|certificate|tls:/i.test(message);
     // Only autoscalers and `kubectl top` use the metrics API.
     const isUnused = api.spec?.group === 'metrics.k8s.io' && !hasAutoscalers(cluster);
-    return createFinding(apiUnavailable, cluster, {
+    return createFinding({
       view: candidate,
       confidence: isUnused ? 0.6 : 0.9,
       evidence: [
@@ -59,7 +61,7 @@ export const apiUnavailable: Analyzer & { id: 'api.unavailable' } = {
       ],
     });
   },
-};
+});
 
 function hasAutoscalers(cluster: ClusterState): boolean {
   const listResult = cluster.list('HorizontalPodAutoscaler', undefined);

@@ -6,14 +6,15 @@ import { createFinding, type Evidence, formatPodRef } from '../../model/finding.
 import { findRecentLogLines } from '../../model/logs/search.ts';
 import { isDaemonOrStaticPod } from '../../model/nodes/node-pods.ts';
 import { buildLogQueries } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { Detected } from '../cause.ts';
+import { type Cause, defineCause } from '../cause.ts';
 import { isControlPlanePod } from './components.ts';
 
 interface ErrorRule {
   id: string;
   title: string;
-  modes: readonly number[];
   /** Selects the pods whose logs are searched. */
   podName: RegExp;
   pattern: RegExp;
@@ -27,7 +28,6 @@ const rules: readonly ErrorRule[] = [
   {
     id: 'etcd.out-of-space',
     title: 'etcd exceeded its storage quota and rejects writes',
-    modes: [88],
     podName: /^(?:etcd|kube-apiserver)/,
     pattern: /database space exceeded|alarm:NOSPACE|"alarm":"NOSPACE"/,
     minOccurrences: 2,
@@ -39,7 +39,6 @@ const rules: readonly ErrorRule[] = [
   {
     id: 'control-plane.certificate-expired',
     title: 'Control plane certificate has expired',
-    modes: [89],
     podName: /^(?:etcd|kube-)/,
     pattern: /certificate has expired|certificate is not yet valid/,
     recommendation: {
@@ -50,7 +49,6 @@ const rules: readonly ErrorRule[] = [
   {
     id: 'etcd.no-leader',
     title: 'etcd member has no leader',
-    modes: [88],
     podName: /^etcd/,
     pattern: /etcdserver: no leader|lost leader|is starting a new election|prober detected unhealthy status/,
     recommendation: {
@@ -61,7 +59,6 @@ const rules: readonly ErrorRule[] = [
   {
     id: 'api-server.etcd-unreachable',
     title: 'API server cannot reach etcd',
-    modes: [88],
     podName: /^kube-apiserver/,
     pattern:
       /:2379\b[^\n]{0,200}(?:connection refused|deadline exceeded|i\/o timeout)|(?:connection refused|deadline exceeded)[^\n]{0,200}:2379\b/,
@@ -73,23 +70,23 @@ const rules: readonly ErrorRule[] = [
  * Analyzers for known errors in the logs of static control plane pods. For an unhealthy pod, the first matching rule
  * wins.
  */
-export const componentErrorAnalyzers: readonly Analyzer[] = rules.map((rule) => {
-  const { id, title, modes, recommendation } = rule;
-  const analyzer: Analyzer = {
+export const componentErrorCauses: readonly Cause[] = rules.map((rule) => {
+  const { id, title, recommendation } = rule;
+  return defineCause({
     id,
     title,
     version: 1,
-    failureModes: modes,
     kinds: ['Pod'],
     requiredKinds: ['Pod', 'Event'],
+    facts: {},
     recommendations: [recommendation.id],
-    analyze: forWorkload((cluster, view) => {
+    detect: forWorkload((cluster, view) => {
       const [problem] = view.problems;
       if (problem === undefined) return analyzeReadyPod(cluster, view);
       if (!isDaemonOrStaticPod(problem.pod)) return { is: 'healthy' };
       const match = findFirstMatch(cluster, problem.pod.metadata.name, rule, buildLogQueries(problem.pod));
       if (match?.rule !== rule) return { is: 'healthy' };
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view,
         confidence: 0.88,
         evidence: [match.line, { from: formatPodRef(problem.pod), message: problem.message }],
@@ -99,11 +96,10 @@ export const componentErrorAnalyzers: readonly Analyzer[] = rules.map((rule) => 
         causedBy: id === 'api-server.etcd-unreachable' ? listEtcdPods(cluster, problem.pod.spec.nodeName) : [],
       });
     }),
-  };
-  return analyzer;
+  });
 
   /** A full etcd or an API server that rejects all clients can stay ready, so repeated errors count too. */
-  function analyzeReadyPod(cluster: ClusterState, { pods: [pod] }: WorkloadView): Verdict {
+  function analyzeReadyPod(cluster: ClusterState, { pods: [pod] }: WorkloadView): Detected<Record<never, never>> {
     if (pod === undefined || !isControlPlanePod(pod, rule.podName)) return { is: 'healthy' };
     const certificates = new Set<string | undefined>();
     const match = findRecentLogLines(cluster, pod, ({ line }) => {
@@ -115,7 +111,7 @@ export const componentErrorAnalyzers: readonly Analyzer[] = rules.map((rule) => 
     // A single rejected certificate belongs to one client, such as an old kubeconfig. Cluster certificates expire
     // together.
     if (certificates.size === 1 && !certificates.has(undefined)) return { is: 'healthy' };
-    return createFinding(analyzer, cluster, {
+    return createFinding({
       view: pod,
       confidence: 0.8,
       evidence: [

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { addSeconds, parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -7,7 +8,8 @@ import { getLeaseRenewal } from '../../model/nodes/clocks.ts';
 import { getPodOwner, listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { ageSeconds, isActivePod } from '../../model/pods/pod-state.ts';
 import { listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { type Cause, defineCause } from '../cause.ts';
 import { type ControlPlaneComponent, controlPlaneComponents } from './components.ts';
 
 /** Leaders renew their lease every 2 seconds, and failover takes at most 15 seconds. */
@@ -27,24 +29,24 @@ interface Outage {
  * Analyzers that detect a stopped scheduler or controller manager. A stale Lease shows this even in managed clusters.
  * On a node, the evidence is a failed service check, or waiting pods while the component's pod is missing.
  */
-export const componentStoppedAnalyzers: readonly Analyzer[] = controlPlaneComponents.map((component) => {
-  const { id, title, modes, name, impact } = component;
-  const analyzer: Analyzer = {
+export const componentStoppedCauses: readonly Cause[] = controlPlaneComponents.map((component) => {
+  const { id, title, name, impact } = component;
+  return defineCause({
     id,
     title,
     version: 1,
-    failureModes: modes,
     kinds: ['Lease', 'Node'],
     requiredKinds: ['Pod'],
+    facts: { component: z.string() },
     recommendations: ['escalate'],
-    analyze(cluster, candidate) {
+    detect(cluster, candidate) {
       const listResult = cluster.list('Pod', undefined);
       const pods = listResult.is === 'unknown' ? [] : parsePods(listResult.objects).valid;
       const detect = candidate.kind === 'Lease' ? detectFromLease : detectFromNode;
       const outage = detect(cluster, candidate, component, pods);
       if (outage === undefined) return { is: 'healthy' };
       const waiting = listWaitingPods(cluster, component, pods);
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view: candidate,
         confidence: outage.confidence,
         evidence: [
@@ -63,8 +65,7 @@ export const componentStoppedAnalyzers: readonly Analyzer[] = controlPlaneCompon
         ],
       });
     },
-  };
-  return analyzer;
+  });
 });
 
 type OutageDetector = (

@@ -5,7 +5,6 @@ import { findCondition } from '../../model/pods/pod-state.ts';
 export interface ControlPlaneComponent {
   id: string;
   title: string;
-  modes: readonly number[];
   /** The name of its Lease in kube-system and of its host service, and the prefix of its pod names. */
   name: string;
   impact: string;
@@ -26,7 +25,6 @@ export const controlPlaneComponents: readonly ControlPlaneComponent[] = [
   {
     id: 'scheduler.stopped',
     title: 'kube-scheduler is not running',
-    modes: [98],
     name: 'kube-scheduler',
     impact: 'pods are not scheduled',
     getActivityTime: (pod) =>
@@ -37,7 +35,6 @@ export const controlPlaneComponents: readonly ControlPlaneComponent[] = [
   {
     id: 'controller-manager.stopped',
     title: 'kube-controller-manager is not running',
-    modes: [52],
     name: 'kube-controller-manager',
     impact: 'pods are not created or replaced, and node failures are not detected',
     getActivityTime: (pod) => (isControllerOwned(pod) ? pod.metadata.creationTimestamp : undefined),

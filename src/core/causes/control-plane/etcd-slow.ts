@@ -4,7 +4,8 @@ import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { findRecentLogLines } from '../../model/logs/search.ts';
 import { listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { buildLogQueries } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
 import { isControlPlanePod } from './components.ts';
 import { findLeaseLoss } from './lease-lost.ts';
 
@@ -19,19 +20,19 @@ const etcdClientError = /etcdserver: (?:request timed out|too many requests|lead
 const MIN_OCCURRENCES = 5;
 
 /** Detects an etcd member that is ready but slow, from its own logs and those of its clients. */
-export const etcdSlow: Analyzer & { id: 'etcd.slow' } = {
+export const etcdSlow = defineCause({
   id: 'etcd.slow',
   title: 'etcd is slow and delays API requests',
   version: 1,
-  failureModes: [88],
   kinds: ['Pod'],
   requiredKinds: ['Pod'],
+  facts: {},
   recommendations: ['escalate'],
   followUpQueries: (_, candidate) => {
     const [pod] = isControlPlanePod(candidate, /^(?:etcd|kube-)/) ? parsePods([candidate]).valid : [];
     return pod === undefined ? [] : buildLogQueries(pod, true).map((query) => ({ verb: 'logs', ...query }));
   },
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const [pod] = isControlPlanePod(candidate, /^etcd/) ? parsePods([candidate]).valid : [];
     if (pod === undefined) return { is: 'healthy' };
     const slow = findRecentLogLines(
@@ -46,7 +47,7 @@ export const etcdSlow: Analyzer & { id: 'etcd.slow' } = {
     const leaseLosses = clientPods.flatMap((client) => findLeaseLoss(cluster, client) ?? []);
     const isSlow = (slow?.count ?? 0) >= MIN_OCCURRENCES || (slow !== undefined && leaseLosses.length > 0);
     if (!isSlow && clientErrors.every(({ count }) => count < MIN_OCCURRENCES)) return { is: 'healthy' };
-    return createFinding(etcdSlow, cluster, {
+    return createFinding({
       view: candidate,
       confidence: isSlow ? (clientErrors.length + leaseLosses.length > 0 ? 0.92 : 0.82) : 0.76,
       evidence: [
@@ -68,7 +69,7 @@ export const etcdSlow: Analyzer & { id: 'etcd.slow' } = {
       ],
     });
   },
-};
+});
 
 /** A warning without a duration is assumed to meet the threshold. */
 function parseDurationSeconds(line: string): number {

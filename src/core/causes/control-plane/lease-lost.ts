@@ -5,7 +5,8 @@ import { parsePods } from '../../model/cluster-state/parse.ts';
 import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { findRecentLogLines } from '../../model/logs/search.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
 import { controlPlaneComponents, isControlPlanePod } from './components.ts';
 
 /** An occasional leader change is normal, for example during a node upgrade. */
@@ -26,18 +27,18 @@ export function findLeaseLoss(cluster: ClusterState, pod: Pod): Evidence | undef
 }
 
 /** Detects frequent leader changes in a control plane component, usually caused by a slow API server. */
-export const leaseLost: Analyzer & { id: 'control-plane.lease-lost' } = {
+export const leaseLost = defineCause({
   id: 'control-plane.lease-lost',
   title: 'Control plane component repeatedly loses its leader lease',
   version: 1,
-  failureModes: [88, 52],
   kinds: ['Pod', 'Lease'],
   requiredKinds: ['Pod', 'Lease', 'Event'],
+  facts: {},
   recommendations: ['escalate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const evidence = candidate.kind === 'Pod' ? detectFromPod(cluster, candidate) : detectFromLease(cluster, candidate);
     if (evidence.length === 0) return { is: 'healthy' };
-    return createFinding(leaseLost, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.78,
       evidence: [
@@ -56,7 +57,7 @@ export const leaseLost: Analyzer & { id: 'control-plane.lease-lost' } = {
       ],
     });
   },
-};
+});
 
 function detectFromPod(cluster: ClusterState, candidate: KubeObject): Evidence[] {
   const [pod] = isControlPlanePod(candidate, /^kube-/) ? parsePods([candidate]).valid : [];

@@ -1,16 +1,16 @@
-import type { Analyzer } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
 import { apiServerSlow } from './api-server-slow.ts';
 import { apiUnavailable } from './api-unavailable.ts';
-import { componentErrorAnalyzers } from './component-errors.ts';
-import { componentStoppedAnalyzers } from './component-stopped.ts';
+import { componentErrorCauses } from './component-errors.ts';
+import { componentStoppedCauses } from './component-stopped.ts';
 import { etcdSlow } from './etcd-slow.ts';
 import { leaseLost } from './lease-lost.ts';
 
 /** Analyzers for the API server, aggregated APIs, etcd, the scheduler and the controller manager. */
-export const controlPlaneAnalyzers: readonly Analyzer[] = [
+export const controlPlaneCauses: readonly Cause[] = [
   apiUnavailable,
-  ...componentStoppedAnalyzers,
-  ...componentErrorAnalyzers,
+  ...componentStoppedCauses,
+  ...componentErrorCauses,
   etcdSlow,
   leaseLost,
   apiServerSlow,

@@ -1,9 +1,11 @@
+import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { createFinding, formatPodRef, type Recommendation } from '../../model/finding.ts';
 import { findRecentLogLines } from '../../model/logs/search.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 /** A session that is named after an EC2 instance uses the role of the node. */
 const NODE_ROLE = /assumed-role\/\S{1,100}\/i-[0-9a-f]{8,17}\S{0,2} is not authorized/;
@@ -22,13 +24,16 @@ const ANY_ERROR = new RegExp(
 const MIN_ERRORS_IF_READY = 3;
 
 /** Detects pods that do not obtain their IAM role through IRSA or EKS Pod Identity. */
-export const awsIdentityUnavailable: Analyzer = {
+export const awsIdentityUnavailable = defineCause({
   id: 'pod.aws-identity-unavailable',
   title: 'Pod cannot use the IAM role of its ServiceAccount',
   version: 1,
-  failureModes: [104],
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
+  facts: {
+    problem: z.enum(['role-refused', 'agent-failed', 'ignored-by-sdk', 'not-injected', 'no-role']),
+    serviceAccount: z.string(),
+  },
   recommendations: ['workload.restart', 'escalate'],
   explains: [
     'pod.permission-denied',
@@ -41,7 +46,7 @@ export const awsIdentityUnavailable: Analyzer = {
     const error = result.is === 'found' ? findIdentityError(cluster, result.view) : undefined;
     return error === undefined ? [] : [{ verb: 'get', ...toAccountRef(error.pod) }];
   },
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const error = findIdentityError(cluster, view);
     if (error === undefined) return { is: 'healthy' };
     const { pod, line, text } = error;
@@ -60,7 +65,7 @@ export const awsIdentityUnavailable: Analyzer = {
     if (role) evidence.push({ from: `serviceaccount/${ref.namespace}/${ref.name}`, message: `names the role ${role}` });
     if (!hasIdentity(pod))
       evidence.push({ from: formatPodRef(pod), message: `has neither ${INJECTED_VARIABLES.join(' nor ')}` });
-    return createFinding(awsIdentityUnavailable, cluster, {
+    return createFinding({
       view,
       confidence: problem === 'no-role' ? 0.78 : 0.88,
       evidence,
@@ -73,7 +78,7 @@ export const awsIdentityUnavailable: Analyzer = {
       }),
     });
   }),
-};
+});
 
 const toAccountRef = ({ metadata, spec }: Pod) =>
   ({

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listKnownEvents } from '../../model/cluster-state/events.ts';
@@ -14,7 +15,8 @@ import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { getPodConstraints } from '../../model/scheduling/constraints.ts';
 import { getTopLevelOwner } from '../../model/scheduling/pending-demand.ts';
 import { listUnschedulablePods } from '../../model/scheduling/unschedulable.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { type Cause, defineCause } from '../cause.ts';
 
 /** Scheduling failures that a new node can resolve. */
 const NEEDS_NODE = [
@@ -30,16 +32,16 @@ const NEEDS_NODE = [
 ];
 
 /** Detects a custom resource of any kind whose controller keeps reporting a failure. */
-const reconcileFailed: Analyzer = {
+const reconcileFailed = defineCause({
   id: 'resource.reconcile-failed',
   title: 'Controller reports that a custom resource is failing',
   version: 1,
-  failureModes: [18, 30, 47],
   kinds: [],
   requiredKinds: ['Event'],
+  facts: { reason: z.string() },
   recommendations: ['escalate'],
   explains: ['pod.reference-missing', ...NEEDS_NODE],
-  analyze(cluster, resource) {
+  detect(cluster, resource) {
     const { kind, metadata, spec } = resource;
     if (metadata.deletionTimestamp || asRecord(spec).suspend || asRecord(spec).paused) return { is: 'healthy' };
     const reports = listControllerReports(cluster, resource);
@@ -52,7 +54,7 @@ const reconcileFailed: Analyzer = {
     // Unrelated resources that fail with the same message share a cause.
     const group = metadata.ownerReferences?.[0]?.name ?? (affects.length === 0 ? first.message : undefined);
     const scope = metadata.namespace === undefined ? '' : ` -n ${metadata.namespace}`;
-    return createFinding(reconcileFailed, cluster, {
+    return createFinding({
       view: resource,
       confidence: affects.length > 0 ? 0.88 : 0.7,
       evidence: reports.slice(0, 4),
@@ -69,7 +71,7 @@ const reconcileFailed: Analyzer = {
       ],
     });
   },
-};
+});
 
 const listPendingWorkloads = memoizeByLists((cluster, _: undefined) =>
   listUnschedulablePods(cluster)
@@ -98,16 +100,16 @@ function listWaitingForNodes(cluster: ClusterState, { kind, metadata }: KubeObje
 }
 
 /** Detects a NodePool whose limits keep Karpenter from adding a node for pending pods. */
-const nodePoolAtLimit: Analyzer = {
+const nodePoolAtLimit = defineCause({
   id: 'nodepool.limit-reached',
   title: 'Karpenter NodePool has reached its limits',
   version: 1,
-  failureModes: [30],
   kinds: [],
   requiredKinds: ['Event', 'Pod'],
+  facts: { constraint: z.string() },
   recommendations: ['escalate'],
   explains: NEEDS_NODE,
-  analyze(cluster, resource) {
+  detect(cluster, resource) {
     if (resource.kind !== 'NodePool') return { is: 'healthy' };
     const { name } = resource.metadata;
     const blocked = listPendingWorkloads(cluster, undefined).filter(
@@ -121,7 +123,7 @@ const nodePoolAtLimit: Analyzer = {
       message: key in used ? `${key}: ${used[key]} of ${limit} used` : `${key} is limited to ${limit}`,
     }));
     const message = event.message.split('; ').find((part) => listExhaustedNodePools(part).includes(name)) ?? '';
-    return createFinding(nodePoolAtLimit, cluster, {
+    return createFinding({
       view: resource,
       confidence: 0.9,
       evidence: [{ from: event.from, message: message.slice(0, 400) }, ...usage],
@@ -132,7 +134,7 @@ const nodePoolAtLimit: Analyzer = {
       ],
     });
   },
-};
+});
 
 /** Analyzers that apply to every custom resource, and therefore declare no `kinds`. */
-export const customResourceAnalyzers: readonly Analyzer[] = [reconcileFailed, nodePoolAtLimit];
+export const customResourceCauses: readonly Cause[] = [reconcileFailed, nodePoolAtLimit];

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
 import { findContainer, listEnvSecrets } from '../../model/configuration/environment.ts';
@@ -9,7 +10,8 @@ import { listBackendWorkloads } from '../../model/network/services.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import { defineClientAnalyzer, defineServerAnalyzer } from './define.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { defineClientCause, defineServerCause } from './define.ts';
 
 /** A revision with wrong credentials would fail sooner than this. */
 const MIN_AVAILABLE_SECONDS = 900;
@@ -64,10 +66,9 @@ function wasPreviouslyAvailable(cluster: ClusterState, { object, current }: Work
 }
 
 /** Detects authentication failures caused by a change in the database rather than in its clients. */
-export const databaseRejectsClients = defineServerAnalyzer({
+export const databaseRejectsClients = defineServerCause({
   id: 'database.rejects-clients',
   title: 'Database rejects clients whose configuration has not changed',
-  failureModes: [104],
   recommendations: ['secret.rotate', 'role.grant'],
   kinds: ['authentication-failed'],
   confidence: 0.78,
@@ -123,10 +124,10 @@ function formatValueSource(valueFrom: unknown): string {
 }
 
 /** Detects a workload that fails to authenticate to a dependency. */
-export const authenticationFailed = defineClientAnalyzer({
+export const authenticationFailed = defineClientCause({
   id: 'workload.authentication-failed',
   title: 'Authentication to a dependency fails',
-  failureModes: [104],
+  facts: { user: z.string().optional() },
   recommendations: ['workload.set-env', 'secret.rotate', 'workload.restart', 'workload.roll-back'],
   kinds: ['authentication-failed'],
   diagnose({ clusterState: cluster, view, signal, dependency }) {
@@ -170,13 +171,14 @@ export const authenticationFailed = defineClientAnalyzer({
       ],
     };
   },
+  fixes: [rollBack(templateFields.settings)],
 });
 
 /** Detects a workload that authenticates to a dependency but lacks a permission. */
-export const dependencyAccessDenied = defineClientAnalyzer({
+export const dependencyAccessDenied = defineClientCause({
   id: 'workload.dependency-access-denied',
   title: 'Access denied by a dependency',
-  failureModes: [104],
+  facts: { permission: z.string().optional(), user: z.string().optional() },
   recommendations: ['role.grant', 'workload.set-env'],
   kinds: ['access-denied'],
   diagnose({ signal, dependency }) {

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { detectErrorProducts, isDataStoreCall, isDataStoreTemplate } from '../../model/dependencies/data-stores.ts';
 import { identifyDependency } from '../../model/dependencies/dependency.ts';
@@ -11,10 +12,11 @@ import {
   type PodLogSignal,
 } from '../../model/logs/workload-signals.ts';
 import { listEgressPolicyTargets } from '../../model/network-policies/egress.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findWorkloadsMatching } from '../../model/workloads/operators.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 const NEXT_STEPS: Partial<Record<LogSignalKind, string>> = {
   'name-not-found': 'Check that the name is right and that its Service or DNS record exists',
@@ -35,16 +37,53 @@ const OPTIONAL_CALL =
 const ESTABLISHED = /\b(?:read|write) tcp\b|\bclient\b.{0,20}timed out/;
 
 /** Fallback for a workload that keeps failing to reach a dependency which could not be inspected. */
-export const callsFailing: Analyzer = {
+export const callsFailing = defineCause({
   id: 'workload.dependency-unreachable',
   title: 'Workload cannot resolve or reach a dependency',
   version: 1,
   category: 'unknown',
-  failureModes: [110, 4],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Service'],
+  facts: {
+    host: z.string().optional(),
+    error: z.enum([
+      'connection-refused',
+      'connection-lost',
+      'timed-out',
+      'name-not-found',
+      'lookup-failed',
+      'upstream-error',
+      'authentication-failed',
+      'access-denied',
+      'database-missing',
+      'read-only',
+      'leader-missing',
+      'too-many-connections',
+      'rate-limited',
+      'license-invalid',
+      'certificate-refused',
+      'protocol-mismatch',
+      'requests-failed',
+      'port-in-use',
+      'file-missing',
+      'command-missing',
+      'permission-denied',
+      'file-system-read-only',
+      'data-locked',
+      'data-damaged',
+      'disk-full',
+      'out-of-memory',
+      'too-many-files',
+      'flag-unknown',
+      'configuration-invalid',
+      'variable-missing',
+      'library-missing',
+      'migration-failed',
+      'crashed',
+    ]),
+  },
   recommendations: ['escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const signals =
       view.problems.length > 0
         ? getLogSignals(cluster, view, { kinds: KINDS }).signals
@@ -56,7 +95,7 @@ export const callsFailing: Analyzer = {
     const nodes = pods.map(({ spec }): Target => ({ kind: 'Node', name: spec.nodeName ?? '' }));
     const dnsServers =
       kind === 'lookup-failed' ? findWorkloadsMatching(cluster, /coredns|kube-dns|node-?local-?dns/) : [];
-    return createFinding(callsFailing, cluster, {
+    return createFinding({
       view,
       container,
       pods,
@@ -68,7 +107,7 @@ export const callsFailing: Analyzer = {
       recommendations: [{ id: 'escalate', message: `Calls to ${host ?? 'its data store'} fail. ${NEXT_STEPS[kind]}` }],
     });
   }),
-};
+});
 
 function isRequiredCall(cluster: ClusterState, view: WorkloadView, signal: PodLogSignal): boolean {
   const { kind, host, line } = signal;

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { ClientError } from '../../model/dependencies/client-errors.ts';
 import { detectErrorProducts, detectServiceProducts, isReplicaName } from '../../model/dependencies/data-stores.ts';
 import { toTarget } from '../../model/finding.ts';
@@ -5,17 +6,17 @@ import { listVisibleServices } from '../../model/network/resolve.ts';
 import { listBackendWorkloads } from '../../model/network/services.ts';
 import { listPvcReferences } from '../../model/storage/pvcs.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
-import { defineClientAnalyzer, defineServerAnalyzer } from './define.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { defineClientCause, defineServerCause } from './define.ts';
 
 /** Client pool exhaustion is weak evidence, because it also occurs when the database is slow or down. */
 const clientPoolError =
   /pool(?!er)|Connection is not available|ResourceRequest|wait_?queue|idle object|AcquireTimeout|obtain|(?:acquire|dequeue|check(?:ing)? out) a connection/i;
 
 /** Detects a database that has reached its connection limit. */
-export const connectionsExhausted = defineServerAnalyzer({
+export const connectionsExhausted = defineServerCause({
   id: 'database.connections-exhausted',
   title: 'Database connection limit reached',
-  failureModes: [102],
   recommendations: ['workload.scale', 'configuration.set-value'],
   kinds: ['too-many-connections'],
   confidence: 0.8,
@@ -34,6 +35,7 @@ export const connectionsExhausted = defineServerAnalyzer({
       message: `Raise the connection limit of ${database} if memory allows, or reduce the client pool sizes`,
     },
   ],
+  fixes: [rollBack([...templateFields.environment, ...templateFields.command])],
 });
 
 /** Lists the clients that cannot connect. Empty if only the database logged the error. */
@@ -43,10 +45,10 @@ function formatRejectedClients(errors: readonly ClientError[]): string {
 }
 
 /** Detects a workload that refers to a nonexistent resource in a data store. */
-export const databaseMissing = defineClientAnalyzer({
+export const databaseMissing = defineClientCause({
   id: 'workload.database-missing',
   title: 'Database, table, topic, queue or bucket does not exist',
-  failureModes: [104],
+  facts: { missing: z.string().optional() },
   recommendations: ['workload.set-env', 'escalate'],
   kinds: ['database-missing'],
   diagnose({ signal, dependency }) {
@@ -67,13 +69,15 @@ export const databaseMissing = defineClientAnalyzer({
       ],
     };
   },
+  fixes: [rollBack(templateFields.settings)],
 });
 
 /** Detects a replicated database or broker that has no elected leader. */
-export const databaseNoLeader = defineServerAnalyzer({
+export const databaseNoLeader = defineServerCause({
   id: 'database.no-leader',
   title: 'Database or broker cluster has no leader',
-  failureModes: [4],
+  // The reason that the primary was lost takes precedence.
+  yieldsToOtherCauses: 'unhealthy',
   recommendations: ['escalate', 'workload.restart'],
   kinds: ['leader-missing'],
   confidence: 0.76,
@@ -84,10 +88,10 @@ export const databaseNoLeader = defineServerAnalyzer({
 });
 
 /** Detects a failed or pending migration, or data written by an incompatible version. */
-export const migrationFailed = defineClientAnalyzer({
+export const migrationFailed = defineClientCause({
   id: 'workload.migration-failed',
   title: 'Database schema does not match the application',
-  failureModes: [23, 3],
+  facts: { name: z.string().optional() },
   recommendations: ['workload.roll-back', 'escalate'],
   kinds: ['migration-failed'],
   diagnose({ view, signal, dependency }) {
@@ -111,16 +115,18 @@ export const migrationFailed = defineClientAnalyzer({
       ],
     };
   },
+  fixes: [rollBack(templateFields.application)],
 });
 
 /** Replicas are read-only by design, so a client that writes to one has the wrong address. */
 const targetsReplica = ({ dependency }: ClientError): boolean => isReplicaName(dependency.name);
 
 /** Detects a database that rejects writes and is not a read replica. */
-export const databaseReadOnly = defineServerAnalyzer({
+export const databaseReadOnly = defineServerCause({
   id: 'database.read-only',
   title: 'Database is read-only',
-  failureModes: [99],
+  // The reason that the primary was lost takes precedence.
+  yieldsToOtherCauses: 'unhealthy',
   recommendations: ['escalate'],
   kinds: ['read-only'],
   confidence: 0.8,
@@ -143,13 +149,13 @@ export const databaseReadOnly = defineServerAnalyzer({
       message: `Find out why ${database} is read-only before enabling writes: a failover that left clients on a replica, a full disk, a setting, or an upgrade in progress`,
     },
   ],
+  fixes: [rollBack(['securityContext'])],
 });
 
 /** Detects a workload that sends writes to a read replica. */
-export const writesToReplica = defineClientAnalyzer({
+export const writesToReplica = defineClientCause({
   id: 'workload.writes-to-replica',
   title: 'Workload writes to a read replica',
-  failureModes: [99],
   recommendations: ['workload.set-env'],
   kinds: ['read-only'],
   diagnose({ dependency }) {
@@ -165,14 +171,51 @@ export const writesToReplica = defineClientAnalyzer({
       ],
     };
   },
+  fixes: [rollBack(templateFields.settings)],
 });
 
 /** Reports the client when its data store is external or cannot be identified. */
-export const dataStoreFailing = defineClientAnalyzer({
+export const dataStoreFailing = defineClientCause({
   id: 'workload.database-rejects-requests',
   title: 'Database of the workload is read-only or has no free connections',
   category: 'symptom',
-  failureModes: [99, 102],
+  facts: {
+    error: z.enum([
+      'connection-refused',
+      'connection-lost',
+      'timed-out',
+      'name-not-found',
+      'lookup-failed',
+      'upstream-error',
+      'authentication-failed',
+      'access-denied',
+      'database-missing',
+      'read-only',
+      'leader-missing',
+      'too-many-connections',
+      'rate-limited',
+      'license-invalid',
+      'certificate-refused',
+      'protocol-mismatch',
+      'requests-failed',
+      'port-in-use',
+      'file-missing',
+      'command-missing',
+      'permission-denied',
+      'file-system-read-only',
+      'data-locked',
+      'data-damaged',
+      'disk-full',
+      'out-of-memory',
+      'too-many-files',
+      'flag-unknown',
+      'configuration-invalid',
+      'variable-missing',
+      'library-missing',
+      'migration-failed',
+      'crashed',
+    ]),
+  },
   recommendations: ['escalate'],
   kinds: ['read-only', 'too-many-connections'],
   diagnose({ clusterState: cluster, view, isHealthy, signal, dependency }) {

@@ -1,4 +1,4 @@
-import type { Json } from '../../../contracts/common/json.ts';
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { type ClientError, listClientErrors } from '../../model/dependencies/client-errors.ts';
@@ -8,13 +8,16 @@ import { findDependencyErrors } from '../../model/dependencies/errors.ts';
 import { createFinding, type Evidence, formatObjectRef, type Recommendation, toTarget } from '../../model/finding.ts';
 import type { LogSignalKind } from '../../model/logs/signal.ts';
 import { getLogSignals, type PodLogSignal } from '../../model/logs/workload-signals.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds, workloadKinds } from '../../model/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { CauseDefinition, FactSchemas, RankingHints, ReportedFacts } from '../cause.ts';
+import { type Cause, defineCause } from '../cause.ts';
 
-interface ServerAnalyzerSpec<I extends string>
-  extends Pick<Analyzer, 'title' | 'failureModes' | 'recommendations' | 'category'> {
-  id: I;
+type Common<S extends FactSchemas> = Pick<CauseDefinition<S>, 'id' | 'title' | 'recommendations' | 'fixes'> &
+  RankingHints;
+
+interface ServerCauseDefinition extends Common<Record<never, never>> {
   kinds: readonly LogSignalKind[];
   /** The confidence with one reporting client. Each additional client raises it slightly. */
   confidence: number;
@@ -26,8 +29,8 @@ interface ServerAnalyzerSpec<I extends string>
   recommend(server: string, errors: readonly ClientError[]): readonly Recommendation[];
 }
 
-/** Creates an analyzer that reports a server, such as a database, based on the errors that its clients log. */
-export function defineServerAnalyzer<I extends string>({
+/** Defines a cause that is reported on a server, such as a database, based on the errors that its clients log. */
+export function defineServerCause({
   kinds,
   confidence,
   applies,
@@ -35,13 +38,14 @@ export function defineServerAnalyzer<I extends string>({
   checkServerLogs,
   recommend,
   ...cause
-}: ServerAnalyzerSpec<I>): Analyzer & { id: I } {
-  const analyzer: Analyzer & { id: I } = {
+}: ServerCauseDefinition): Cause {
+  return defineCause({
     ...cause,
     version: 1,
+    facts: {},
     kinds: longRunningKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
-    analyze(cluster, candidate) {
+    detect(cluster, candidate) {
       const errors = listClientErrors(cluster, candidate).filter(({ signal }) => kinds.includes(signal.kind));
       const serverErrors = checkServerLogs ? findServerErrors(cluster, candidate, kinds) : [];
       const hasEnoughClients = errors.length >= (errors.every(({ isWeak }) => isWeak) ? 2 : 1);
@@ -51,7 +55,7 @@ export function defineServerAnalyzer<I extends string>({
       // The address may be in a Secret and lead to a server outside the cluster.
       const isAssumed = serverErrors.length === 0 && errors.every(({ signal }) => signal.inferredFrom === 'protocol');
       const caveat = isAssumed ? `. First confirm that the clients use ${name}: their errors name no address` : '';
-      return createFinding<string>(analyzer, cluster, {
+      return createFinding({
         view: candidate,
         confidence: confidence + 0.04 * (Math.min(errors.length + serverErrors.length, 4) - 1) - (isAssumed ? 0.12 : 0),
         evidence: [
@@ -67,8 +71,7 @@ export function defineServerAnalyzer<I extends string>({
         affects: errors.map(({ client }) => toTarget(client)),
       });
     },
-  };
-  return analyzer;
+  });
 }
 
 /** Finds a persistent error that a ready data store logs about its own state. */
@@ -86,13 +89,15 @@ function findServerErrors(cluster: ClusterState, candidate: KubeObject, kinds: r
   return signal === undefined ? [] : [{ from: signal.from, message: signal.line }];
 }
 
+const clientFacts = { container: z.string(), dependency: z.string() };
+
 /** Describes a cause that is reported on the client that logs the error. */
-interface ClientAnalyzerSpec<I extends string>
-  extends Pick<Analyzer, 'title' | 'failureModes' | 'recommendations' | 'category'> {
-  id: I;
+interface ClientCauseDefinition<S extends FactSchemas> extends Common<S & typeof clientFacts> {
+  /** In addition to the container and the dependency. */
+  facts?: S;
   kinds: readonly LogSignalKind[];
   /** Returns the details of the finding, or undefined if the cause does not apply. */
-  diagnose(context: ClientErrorContext): ClientDiagnosis | undefined;
+  diagnose(context: ClientErrorContext): ClientDiagnosis<ReportedFacts<NoInfer<S>>> | undefined;
 }
 /** A client's primary dependency error and its context. */
 export interface ClientErrorContext {
@@ -105,27 +110,29 @@ export interface ClientErrorContext {
   dependency: Dependency;
 }
 /** The cause-specific parts of a finding. */
-export interface ClientDiagnosis {
+interface ClientDiagnosis<F> {
   confidence: number;
-  facts?: Record<string, Json>;
+  facts?: F;
   evidence?: readonly Evidence[];
   recommendations: readonly Recommendation[];
   causedBy?: readonly Target[];
   groupKey?: string;
 }
 
-/** Creates an analyzer that reports a workload whose primary dependency error is one of `kinds`. */
-export function defineClientAnalyzer<I extends string>({
+/** Defines a cause that is reported on a workload whose primary dependency error is one of `kinds`. */
+export function defineClientCause<S extends FactSchemas = Record<never, never>>({
+  facts = {} as S,
   kinds,
   diagnose,
   ...cause
-}: ClientAnalyzerSpec<I>): Analyzer & { id: I } {
-  const analyzer: Analyzer & { id: I } = {
+}: ClientCauseDefinition<S>): Cause {
+  return defineCause({
+    facts: { ...facts, ...clientFacts },
     ...cause,
     version: 1,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
-    analyze(cluster, candidate) {
+    detect(cluster, candidate) {
       const result = findDependencyErrors(cluster, candidate, kinds);
       if (result === undefined) return { is: 'healthy' };
       if ('is' in result) return result;
@@ -135,7 +142,7 @@ export function defineClientAnalyzer<I extends string>({
         ? diagnose({ clusterState: cluster, client: candidate, view, isHealthy, signal, dependency })
         : undefined;
       if (diagnosis === undefined) return { is: 'healthy' };
-      return createFinding<string>(analyzer, cluster, {
+      return createFinding({
         view,
         container: signal.container,
         // An error in a healthy workload is more likely to be harmless.
@@ -145,15 +152,16 @@ export function defineClientAnalyzer<I extends string>({
           ...describeEdge(dependency),
           ...(diagnosis.evidence ?? []),
         ],
-        facts: { container: signal.container, dependency: dependency.name, ...diagnosis.facts },
+        facts: { container: signal.container, dependency: dependency.name, ...diagnosis.facts } as ReportedFacts<
+          S & typeof clientFacts
+        >,
         recommendations: diagnosis.recommendations,
         pods: view.pods.filter((pod) => pod.metadata.name === signal.pod),
         ...(diagnosis.causedBy === undefined ? {} : { causedBy: diagnosis.causedBy }),
         ...(diagnosis.groupKey === undefined ? {} : { groupKey: diagnosis.groupKey }),
       });
     },
-  };
-  return analyzer;
+  });
 }
 
 function describeEdge({ edge }: Dependency): Evidence[] {

@@ -1,13 +1,12 @@
 import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
 import { isDataStoreCall } from '../../model/dependencies/data-stores.ts';
 import { listEgressPolicyTargets } from '../../model/network-policies/egress.ts';
-import { defineClientAnalyzer } from './define.ts';
+import { defineClientCause } from './define.ts';
 
 /** Detects connection failures and server errors from a dependency outside the cluster. */
-export const externalDependencyDown = defineClientAnalyzer({
+export const externalDependencyDown = defineClientCause({
   id: 'workload.external-dependency-down',
   title: 'External dependency is unavailable',
-  failureModes: [4],
   recommendations: ['escalate', 'workload.set-env'],
   kinds: ['connection-refused', 'timed-out', 'connection-lost', 'upstream-error', 'too-many-connections'],
   diagnose({ clusterState: cluster, client, view, isHealthy, signal, dependency }) {
@@ -32,10 +31,9 @@ export const externalDependencyDown = defineClientAnalyzer({
 });
 
 /** Detects a workload whose requests are throttled by a dependency. */
-export const rateLimited = defineClientAnalyzer({
+export const rateLimited = defineClientCause({
   id: 'workload.rate-limited',
   title: 'Workload is rate limited by a dependency',
-  failureModes: [4],
   recommendations: ['workload.scale', 'escalate'],
   kinds: ['rate-limited'],
   diagnose: ({ dependency }) => ({
@@ -54,10 +52,9 @@ export const rateLimited = defineClientAnalyzer({
 });
 
 /** Detects license, subscription and billing errors in a workload's logs. */
-export const licenseInvalid = defineClientAnalyzer({
+export const licenseInvalid = defineClientCause({
   id: 'workload.license-invalid',
   title: 'License, subscription or paid quota is expired or exhausted',
-  failureModes: [4],
   recommendations: ['escalate', 'secret.rotate'],
   kinds: ['license-invalid'],
   diagnose: ({ dependency }) => ({

@@ -1,5 +1,7 @@
+import * as z from 'zod';
 import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
-import { defineClientAnalyzer } from './define.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { defineClientCause } from './define.ts';
 
 const isLoopback = (host: string | undefined): boolean =>
   host !== undefined && /^(?:localhost|127\.\d{1,3}\.\d{1,3}\.\d{1,3}|::1)$/.test(host);
@@ -8,10 +10,10 @@ const isLoopback = (host: string | undefined): boolean =>
 const telemetryPorts: ReadonlySet<number> = new Set([4317, 4318, 6831, 8125, 8126, 9411, 14250, 14268]);
 
 /** Detects a single-container pod that calls a dependency on `localhost`, typically a leftover development default. */
-export const localhostRefused = defineClientAnalyzer({
+export const localhostRefused = defineClientCause({
   id: 'address.localhost-refused',
   title: 'Connection refused: dependency address is localhost',
-  failureModes: [110, 4],
+  facts: { port: z.number().optional() },
   recommendations: ['workload.set-env', 'workload.set-command'],
   kinds: ['connection-refused'],
   diagnose({ clusterState: cluster, client, view, isHealthy, signal, dependency }) {
@@ -36,4 +38,5 @@ export const localhostRefused = defineClientAnalyzer({
       ],
     };
   },
+  fixes: [rollBack(templateFields.settings)],
 });

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import { toNameStem } from '../../model/dependencies/attribution.ts';
 import { listConfigMapCallers, toCallerTargets } from '../../model/dependencies/edges.ts';
@@ -7,8 +8,9 @@ import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../m
 import { findRecentLogLines } from '../../model/logs/search.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
 import { listBackendWorkloads } from '../../model/network/services.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 const MIN_FAILED_REQUESTS = 3;
 
@@ -16,15 +18,15 @@ const MIN_FAILED_REQUESTS = 3;
  * Detects a Service that a proxy does not route to, although requests for the path with its name fail. Applies only to
  * proxies that name other paths after their Services.
  */
-export const proxyRouteWrong: Analyzer = {
+export const proxyRouteWrong = defineCause({
   id: 'proxy.route-wrong-backend',
   title: 'Proxy does not route a path to its Service',
   version: 1,
-  failureModes: [92],
   kinds: ['ConfigMap'],
   requiredKinds: ['ConfigMap', 'Service', 'Pod'],
+  facts: { suggested: z.string(), path: z.string().optional(), host: z.string().optional() },
   recommendations: ['configuration.set-value'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const callers = listConfigMapCallers(cluster, candidate);
     const proxies = [...new Set(callers.map(({ workload }) => workload))];
     const routes = proxies.length === 0 ? [] : getDataEntries(candidate).flatMap(([, text]) => parseProxyRoutes(text));
@@ -44,7 +46,7 @@ export const proxyRouteWrong: Analyzer = {
       if (failures.length === 0) continue;
       const observed = route ? `routes ${route.path} to ${route.host}` : `has no route to ${name}`;
       const current = route && services.get(getFirstLabel(route.host));
-      return createFinding(proxyRouteWrong, cluster, {
+      return createFinding({
         view: candidate,
         confidence: route ? 0.82 : 0.62,
         evidence: [{ from: formatObjectRef(candidate), message: observed }, ...failures.slice(0, 3)],
@@ -61,7 +63,7 @@ export const proxyRouteWrong: Analyzer = {
     }
     return { is: 'healthy' };
   },
-};
+});
 
 const getFirstLabel = (host: string): string => host.split('.')[0] ?? '';
 

@@ -13,17 +13,16 @@ import {
 import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
-import { defineServerAnalyzer } from './define.ts';
+import { defineServerCause } from './define.ts';
 
 /** Longer than the maximum backoff of five minutes, so client errors cannot date from the server's startup. */
 const MIN_READY_SECONDS = 360;
 
 /** Detects a workload whose clients log failures although its pods have been ready for several minutes. */
-export const readyButFailing = defineServerAnalyzer({
+export const readyButFailing = defineServerCause({
   id: 'workload.ready-but-failing',
   title: 'Client requests fail although the pods are ready',
   category: 'symptom',
-  failureModes: [4],
   recommendations: ['escalate', 'workload.restart', 'workload.set-probe'],
   kinds: failedCallKinds,
   confidence: 0.52,

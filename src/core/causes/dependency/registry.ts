@@ -1,4 +1,4 @@
-import type { Analyzer } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
 import { authenticationFailed, databaseRejectsClients, dependencyAccessDenied } from './authentication.ts';
 import { callsFailing } from './calls-failing.ts';
 import {
@@ -18,7 +18,7 @@ import { certificateExpired, certificateVerificationFailed, protocolMismatch } f
 import { dataStoreAddressSuspect } from './unverified-address.ts';
 
 /** Analyzers for errors between applications and their dependencies, based mainly on logs. */
-export const dependencyAnalyzers: readonly Analyzer[] = [
+export const dependencyCauses: readonly Cause[] = [
   databaseReadOnly,
   connectionsExhausted,
   databaseNoLeader,

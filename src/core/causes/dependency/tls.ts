@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
@@ -8,7 +9,8 @@ import { listContainers } from '../../model/pods/pod-state.ts';
 import { listProbeFailures } from '../../model/probes/container-probes.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import { defineClientAnalyzer, defineServerAnalyzer, toDependencyTargets } from './define.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { defineClientCause, defineServerCause, toDependencyTargets } from './define.ts';
 
 const expiredPattern = /expired|not ?after|notyetvalid|not yet valid/i;
 const failureReasons: readonly (readonly [RegExp, string, string])[] = [
@@ -31,10 +33,10 @@ const getPodNode = ({ pods }: WorkloadView, name: string): Target[] =>
   );
 
 /** Detects a workload that logs certificate verification errors for a dependency. */
-export const certificateVerificationFailed = defineClientAnalyzer({
+export const certificateVerificationFailed = defineClientCause({
   id: 'workload.certificate-verification-failed',
   title: 'TLS certificate verification fails between the workload and a dependency',
-  failureModes: [44],
+  facts: { reason: z.string() },
   recommendations: ['secret.rotate', 'workload.set-volumes', 'workload.set-env'],
   kinds: ['certificate-refused'],
   diagnose({ clusterState: cluster, client, view, isHealthy, signal, dependency }) {
@@ -57,13 +59,13 @@ export const certificateVerificationFailed = defineClientAnalyzer({
       causedBy: [...toDependencyTargets(dependency), ...(reason === 'expired' ? getPodNode(view, signal.pod) : [])],
     };
   },
+  fixes: [rollBack(templateFields.settings)],
 });
 
 /** Detects an expired certificate from client errors and attributes it to the server that presents it. */
-export const certificateExpired = defineServerAnalyzer({
+export const certificateExpired = defineServerCause({
   id: 'workload.certificate-expired',
   title: 'Server certificate has expired',
-  failureModes: [44],
   recommendations: ['secret.rotate'],
   kinds: ['certificate-refused'],
   confidence: 0.86,
@@ -79,10 +81,9 @@ export const certificateExpired = defineServerAnalyzer({
 });
 
 /** Detects a client that uses the wrong protocol, such as TLS on a plaintext port. */
-export const protocolMismatch = defineClientAnalyzer({
+export const protocolMismatch = defineClientCause({
   id: 'workload.protocol-mismatch',
   title: 'Workload and dependency use different protocols',
-  failureModes: [101],
   recommendations: ['workload.set-env'],
   kinds: ['protocol-mismatch'],
   diagnose({ clusterState: cluster, view, signal, dependency }) {
@@ -101,6 +102,7 @@ export const protocolMismatch = defineClientAnalyzer({
       causedBy: findMentionedIngresses(cluster, signal.line),
     };
   },
+  fixes: [rollBack(templateFields.settings)],
 });
 
 /** An ingress controller takes the backend protocol from the Ingress, which is then the root cause. */

@@ -1,9 +1,10 @@
+import * as z from 'zod';
 import { findContainer, listEnvSecrets } from '../../model/configuration/environment.ts';
 import { listClientErrors } from '../../model/dependencies/client-errors.ts';
 import { detectErrorProducts } from '../../model/dependencies/data-stores.ts';
 import { formatObjectRef, toTarget } from '../../model/finding.ts';
 import { listObservedBlockedConnections } from '../../model/network-policies/blocked-connections.ts';
-import { defineClientAnalyzer } from './define.ts';
+import { defineClientCause } from './define.ts';
 import { isStablyReady } from './ready-but-failing.ts';
 
 /** The variables that client libraries read by default. Secrets are never read, so their keys are unknown. */
@@ -13,10 +14,10 @@ const addressVariables: Readonly<Record<string, string>> = {
 };
 
 /** Detects the only client that cannot connect to a ready data store, when its address is not visible. */
-export const dataStoreAddressSuspect = defineClientAnalyzer({
+export const dataStoreAddressSuspect = defineClientCause({
   id: 'address.data-store-not-reached',
   title: 'Host or port of a ready data store is probably wrong in this client',
-  failureModes: [105, 110],
+  facts: { secrets: z.array(z.string()) },
   recommendations: ['workload.set-env'],
   kinds: ['connection-refused', 'timed-out', 'connection-lost'],
   diagnose({

@@ -1,9 +1,13 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, isWorkloadPodName } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { askFor } from '../fix.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 const KILL_REASONS = new Set(['ExceededGracePeriod', 'FailedKillPod']);
 /** The containers exited and only network teardown failed, which is not an application problem. */
@@ -26,15 +30,15 @@ function listKillEvents(cluster: ClusterState, namespace: string | undefined): r
 }
 
 /** Detects pods that repeatedly fail to exit within their termination grace period. */
-export const killedAtShutdown: Analyzer & { id: 'workload.killed-at-shutdown' } = {
+export const killedAtShutdown = defineCause({
   id: 'workload.killed-at-shutdown',
   title: 'Pods exceed the termination grace period and are killed',
   version: 1,
-  failureModes: [87],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'Event'],
+  facts: { terminationGracePeriodSeconds: z.number() },
   recommendations: ['workload.set-strategy', 'workload.set-command'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const events = listKillEvents(cluster, view.namespace).filter(
       (event) =>
         (ageSeconds(event.lastTimestamp ?? event.eventTime, cluster.at) ?? 0) <= RECENT_SECONDS &&
@@ -50,7 +54,7 @@ export const killedAtShutdown: Analyzer & { id: 'workload.killed-at-shutdown' } 
     if (first === undefined || killCount < MIN_KILLS) return { is: 'healthy' };
     const grace = view.template.spec.terminationGracePeriodSeconds;
     const seconds = typeof grace === 'number' ? grace : 30;
-    return createFinding(killedAtShutdown, cluster, {
+    return createFinding({
       view,
       confidence: 0.75,
       evidence: [
@@ -73,7 +77,18 @@ export const killedAtShutdown: Analyzer & { id: 'workload.killed-at-shutdown' } 
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'workload.set-grace-period',
+      derive: onWorkload(() => [
+        askFor(
+          {},
+          { name: 'seconds', type: 'integer', description: 'The seconds that the application needs to shut down' },
+        ),
+      ]),
+    },
+  ],
+});
 
 const getPodName = (event: KubeObject): string => {
   const { kind, name } = (event.involvedObject ?? {}) as { kind?: unknown; name?: unknown };

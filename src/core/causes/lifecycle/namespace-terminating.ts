@@ -4,8 +4,8 @@ import { createListParser } from '../../model/cluster-state/parse.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
 import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { isWorkloadDown } from '../../model/workloads/operators.ts';
+import { defineCause } from '../cause.ts';
 
 const Namespace = KubeObject.extend({
   status: z.looseObject({ phase: z.string().optional(), conditions: z.array(Condition).optional() }).optional(),
@@ -18,15 +18,15 @@ const GRACE_SECONDS = 180;
 const CLEANUP_GRACE_SECONDS = 600;
 
 /** Detects a namespace whose deletion is blocked, usually by finalizers or an unavailable APIService. */
-export const namespaceTerminating: Analyzer & { id: 'namespace.stuck-terminating' } = {
+export const namespaceTerminating = defineCause({
   id: 'namespace.stuck-terminating',
   title: 'Namespace is stuck in Terminating',
   version: 1,
-  failureModes: [86],
   kinds: ['Namespace'],
   requiredKinds: [],
+  facts: { conditions: z.array(z.string()) },
   recommendations: ['escalate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const namespace = readNamespaces([candidate]).valid[0];
     if (namespace?.status?.phase !== 'Terminating') return { is: 'healthy' };
     const conditions = (namespace.status.conditions ?? []).filter((condition) => condition.status === 'True');
@@ -44,7 +44,7 @@ export const namespaceTerminating: Analyzer & { id: 'namespace.stuck-terminating
       findControllersForKey(cluster, finalizer, isWorkloadDown),
     );
     const conditionTypes = conditions.map((condition) => condition.type).sort();
-    return createFinding(namespaceTerminating, cluster, {
+    return createFinding({
       view: candidate,
       confidence: conditions.length > 0 ? 0.92 : 0.75,
       evidence: [
@@ -67,4 +67,4 @@ export const namespaceTerminating: Analyzer & { id: 'namespace.stuck-terminating
       causedBy: [...apis, ...controllers],
     });
   },
-};
+});

@@ -1,21 +1,23 @@
+import * as z from 'zod';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { findCondition } from '../../model/pods/pod-state.ts';
 import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { isWorkloadDown } from '../../model/workloads/operators.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
 
 /** Detects pods with ready containers that wait for a readiness gate, typically set by a load balancer controller. */
-export const readinessGateUnmet: Analyzer & { id: 'pod.readiness-gate-unmet' } = {
+export const readinessGateUnmet = defineCause({
   id: 'pod.readiness-gate-unmet',
   title: 'ReadinessGatesNotReady: readiness gate is not satisfied',
   version: 1,
-  failureModes: [9, 35],
   kinds: longRunningKinds,
   requiredKinds: ['Pod'],
+  facts: { gates: z.array(z.string()) },
   recommendations: ['escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const blocked = view.problems.flatMap(({ pod }) => {
       if (findCondition(pod.status?.conditions, 'ContainersReady')?.status !== 'True') return [];
       const { readinessGates } = pod.spec as { readinessGates?: { conditionType?: unknown }[] | null };
@@ -31,7 +33,7 @@ export const readinessGateUnmet: Analyzer & { id: 'pod.readiness-gate-unmet' } =
       condition === undefined
         ? 'was never set'
         : `is ${condition.status}: ${(condition.message ?? condition.reason ?? '').slice(0, 300)}`;
-    return createFinding(readinessGateUnmet, cluster, {
+    return createFinding({
       view,
       confidence: 0.9,
       evidence: [{ from: formatPodRef(first.pod), message: `containers are ready, readiness gate ${gate} ${message}` }],
@@ -41,4 +43,5 @@ export const readinessGateUnmet: Analyzer & { id: 'pod.readiness-gate-unmet' } =
       causedBy: first.unmet.flatMap((type) => findControllersForKey(cluster, type, isWorkloadDown)),
     });
   }),
-};
+  fixes: [rollBack(['readinessGates'])],
+});

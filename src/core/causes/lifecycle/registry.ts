@@ -1,11 +1,11 @@
-import type { Analyzer } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
 import { killedAtShutdown } from './killed-at-shutdown.ts';
 import { namespaceTerminating } from './namespace-terminating.ts';
 import { readinessGateUnmet } from './readiness-gate-unmet.ts';
 import { stuckTerminating } from './stuck-terminating.ts';
 
 /** Analyzers for shutdown, deletion and readiness gates. */
-export const lifecycleAnalyzers: readonly Analyzer[] = [
+export const lifecycleCauses: readonly Cause[] = [
   killedAtShutdown,
   readinessGateUnmet,
   stuckTerminating,

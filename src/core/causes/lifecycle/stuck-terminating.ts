@@ -1,12 +1,13 @@
+import * as z from 'zod';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import { isOwner, workloadSelectsPod } from '../../model/workloads/ownership.ts';
+import { defineCause } from '../cause.ts';
 
 /** Measured from `deletionTimestamp`, which already includes the grace period. */
 const OVERDUE_SECONDS = 120;
@@ -19,15 +20,15 @@ const listTerminatingPods = (pods: readonly Pod[]): readonly Pod[] => {
 };
 
 /** Detects pods that still exist well after their deletion deadline. */
-export const stuckTerminating: Analyzer & { id: 'pod.stuck-terminating' } = {
+export const stuckTerminating = defineCause({
   id: 'pod.stuck-terminating',
   title: 'Pod is stuck in Terminating',
   version: 1,
-  failureModes: [85],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Event'],
+  facts: { finalizers: z.array(z.string()) },
   recommendations: ['escalate', 'pod.delete'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const listed = cluster.list('Pod', candidate.metadata.namespace);
     if (listed.is === 'unknown') return { is: 'healthy' };
     const stuck = listTerminatingPods(parsePods(listed.objects).valid).filter(
@@ -54,7 +55,7 @@ export const stuckTerminating: Analyzer & { id: 'pod.stuck-terminating' } = {
         ? []
         : [{ from: failureEvent.from, message: `${failureEvent.reason}: ${failureEvent.message.slice(0, 300)}` }]),
     ];
-    return createFinding(stuckTerminating, cluster, {
+    return createFinding({
       view: candidate,
       confidence: finalizers.length > 0 ? 0.9 : 0.75,
       evidence,
@@ -82,7 +83,7 @@ export const stuckTerminating: Analyzer & { id: 'pod.stuck-terminating' } = {
       ...(node === undefined || finalizers.length > 0 ? {} : { causedBy: [{ kind: 'Node', name: node }] }),
     });
   },
-};
+});
 
 function belongsTo(pod: Pod, candidate: KubeObject): boolean {
   if (candidate.kind === 'Pod') return pod.metadata.name === candidate.metadata.name;

@@ -1,21 +1,21 @@
 import { createFinding } from '../../model/finding.ts';
 import { classifyDegradation, forDegradedWorkload, toMetricEvidence } from '../../model/metrics/degraded-workload.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import { defineCause } from '../cause.ts';
 
 /** Detects degraded workloads whose connection pool is saturated. */
-export const connectionsExhausted: Analyzer & { id: 'workload.connections-exhausted' } = {
+export const connectionsExhausted = defineCause({
   id: 'workload.connections-exhausted',
   title: 'Connection pool is exhausted',
   version: 1,
-  failureModes: [102],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: {},
   recommendations: ['workload.set-env', 'workload.restart'],
-  analyze: forDegradedWorkload((cluster, degraded) => {
+  detect: forDegradedWorkload((cluster, degraded) => {
     if (classifyDegradation(cluster, degraded) !== 'connections') return { is: 'healthy' };
     const { view, degradation, symptoms, relatedObjects } = degraded;
-    return createFinding(connectionsExhausted, cluster, {
+    return createFinding({
       view,
       confidence: degradation.connections.length > 1 ? 0.82 : 0.7,
       evidence: [...toMetricEvidence(view, degradation.connections), ...toMetricEvidence(view, symptoms)],
@@ -30,4 +30,4 @@ export const connectionsExhausted: Analyzer & { id: 'workload.connections-exhaus
       ],
     });
   }),
-};
+});

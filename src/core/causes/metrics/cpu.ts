@@ -1,31 +1,43 @@
+import * as z from 'zod';
 import type { Container, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { unitQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { formatAmount, multiplyQuantity } from '../../actions/quantities.ts';
+import { getAmount } from '../../actions/workloads/resources.ts';
 import { hasClientImpact, listClientErrors } from '../../model/dependencies/client-errors.ts';
 import { createFinding, formatObjectRef, type Recommendation, toTarget } from '../../model/finding.ts';
 import { formatMetricChange } from '../../model/metrics/changes.ts';
 import { getDegradation } from '../../model/metrics/degradation.ts';
 import { classifyDegradation, forDegradedWorkload, toMetricEvidence } from '../../model/metrics/degraded-workload.ts';
+import { getWorkloadMetrics } from '../../model/metrics/lookup.ts';
 import { findDegradedNodes } from '../../model/metrics/node-degradation.ts';
+import { listWorkloadSummaries } from '../../model/network/services.ts';
 import { forNode } from '../../model/nodes/node-view.ts';
 import { type ContainerUsage, getContainerUsage } from '../../model/pods/resources.ts';
 import { listAutoscalers } from '../../model/scaling/autoscalers.ts';
-import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { isHorizontallyScalable } from '../../model/workloads/scaling.ts';
-import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { Detected } from '../cause.ts';
+import { defineCause } from '../cause.ts';
+import { restartPods } from '../fixes/rollouts.ts';
+import { getLimitRangeBound, maxAmount, sortAmounts } from '../fixes/sizing.ts';
+import type { WorkloadContext } from '../fixes/workloads.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** Detects degraded workloads whose CPU usage grew much faster than their request rate. */
-export const cpuSaturated: Analyzer & { id: 'workload.cpu-saturated' } = {
+export const cpuSaturated = defineCause({
   id: 'workload.cpu-saturated',
   title: 'CPU usage is much higher than traffic explains',
   version: 1,
-  failureModes: [26],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: {},
   recommendations: ['workload.restart', 'workload.set-resources'],
-  analyze: forDegradedWorkload((cluster, degraded) => {
+  detect: forDegradedWorkload((cluster, degraded) => {
     if (classifyDegradation(cluster, degraded) !== 'cpu') return { is: 'healthy' };
     const { view, degradation, symptoms } = degraded;
-    return createFinding(cpuSaturated, cluster, {
+    return createFinding({
       view,
       confidence: degradation.symptoms.length > 0 ? 0.78 : 0.6,
       evidence: [
@@ -43,22 +55,60 @@ export const cpuSaturated: Analyzer & { id: 'workload.cpu-saturated' } = {
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'workload.restart',
+      derive: onWorkload((context) =>
+        hasRequestRate(context) && !isSharedLoad(context)
+          ? restartPods(context, 'CPU usage rose without more requests, which indicates a runaway process in the pods.')
+          : undefined,
+      ),
+    },
+  ],
+});
+
+const throttlingFacts = { container: z.string(), cpuLimit: z.string() };
 
 /** Detects containers whose CPU limit degrades the workload or its callers. */
-export const cpuThrottled: Analyzer & { id: 'workload.cpu-throttled' } = {
+export const cpuThrottled = defineCause({
   id: 'workload.cpu-throttled',
   title: 'CPU throttling: CPU limit too low',
   version: 1,
-  failureModes: [26],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: throttlingFacts,
   recommendations: ['workload.set-resources', 'workload.scale'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const metricsResult = analyzeThrottlingMetrics(cluster, candidate);
     return metricsResult.is === 'healthy' ? analyzeCurrentUsage(cluster, candidate) : metricsResult;
   },
-};
+  fixes: [
+    {
+      action: 'workload.set-resources',
+      derive: onWorkload((context) => {
+        const field = { side: 'limits', resource: 'cpu' } as const;
+        const limit = getAmount(context.container, field) ?? 0n;
+        const before = getAmount(context.previous, field) ?? 0n;
+        const wanted = before > limit ? before : maxAmount(multiplyQuantity(limit, CPU_FACTOR), unitQuantity);
+        const [amount = 0n] = sortAmounts([wanted, getLimitRangeBound(context, 'max', 'cpu')]);
+        if (limit === 0n || amount <= limit) return [];
+        // A missing request defaults to the limit, and the pod may then no longer fit on a node.
+        const request = context.container.resources?.requests?.cpu === undefined && {
+          cpuRequest: formatAmount('cpu', limit, 'up'),
+        };
+        return [
+          {
+            params: { container: context.container.name, cpuLimit: formatAmount('cpu', amount, 'up'), ...request },
+            reason:
+              amount === before
+                ? 'The last healthy revision had this limit.'
+                : 'Throttling hides the real demand, so the value is an estimate.',
+          },
+        ];
+      }),
+    },
+  ],
+});
 
 const analyzeThrottlingMetrics = forDegradedWorkload((cluster, degraded) => {
   // Throttling is common and often harmless, so it is reported only if it has an impact.
@@ -69,7 +119,7 @@ const analyzeThrottlingMetrics = forDegradedWorkload((cluster, degraded) => {
     limited.find(({ name }) => name === degradation.throttled[0]?.metric.labels.container) ?? limited[0];
   if (throttled === undefined) return { is: 'healthy' };
   const limit = getCpuLimit(throttled) ?? '';
-  return createFinding(cpuThrottled, cluster, {
+  return createFinding({
     view,
     container: throttled.name,
     confidence: degradation.symptoms.length > 0 ? 0.86 : symptoms.length > 0 ? 0.72 : 0.52,
@@ -97,7 +147,7 @@ const AT_LIMIT_RATIO = 0.95;
 /**
  * Falls back to metrics-server data if there are no time series. Requires all pods at their limit and affected callers.
  */
-const analyzeCurrentUsage = (cluster: ClusterState, candidate: KubeObject): Verdict =>
+const analyzeCurrentUsage = (cluster: ClusterState, candidate: KubeObject): Detected<typeof throttlingFacts> =>
   forWorkload((_, view) => {
     if (view.problems.length > 0 || cluster.signals('metrics', view.namespace).is === 'found') return { is: 'healthy' };
     const saturated: { container: Container; usage: ContainerUsage }[] = [];
@@ -113,7 +163,7 @@ const analyzeCurrentUsage = (cluster: ClusterState, candidate: KubeObject): Verd
     const [throttled] = saturated;
     if (throttled === undefined || !hasClientImpact(cluster, candidate, view)) return { is: 'healthy' };
     const limit = getCpuLimit(throttled.container) ?? '';
-    return createFinding(cpuThrottled, cluster, {
+    return createFinding({
       view,
       container: throttled.container.name,
       confidence: 0.75,
@@ -147,22 +197,22 @@ const getCpuLimit = ({ resources }: Container): string | undefined =>
 const NODE_SATURATION_PERCENT = 90;
 
 /** Detects a node at 90% CPU or more that runs degraded workloads. */
-export const nodeCpuSaturated: Analyzer & { id: 'node.cpu-saturated' } = {
+export const nodeCpuSaturated = defineCause({
   id: 'node.cpu-saturated',
   title: 'Node CPU is saturated',
   version: 1,
-  failureModes: [],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Service'],
+  facts: {},
   recommendations: ['pod.evict', 'node.cordon', 'escalate'],
-  analyze: forNode((cluster, { candidate, name }) => {
+  detect: forNode((cluster, { candidate, name }) => {
     const degradation = findDegradedNodes(cluster).get(name);
     const saturation = degradation?.cpu.find(({ metric }) => (metric.current ?? 0) >= NODE_SATURATION_PERCENT);
     if (degradation === undefined || saturation === undefined || degradation.degradedWorkloads.length === 0)
       return { is: 'healthy' };
     // A workload whose own CPU usage rose is the root cause.
     const noisyNeighbors = degradation.degradedWorkloads.filter((view) => getDegradation(cluster, view).cpu.length > 0);
-    return createFinding(nodeCpuSaturated, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.8,
       evidence: [
@@ -185,4 +235,24 @@ export const nodeCpuSaturated: Analyzer & { id: 'node.cpu-saturated' } = {
       ],
     });
   }),
-};
+});
+
+/** Throttling hides the real demand, and an unused CPU limit reserves nothing, so the step is large. */
+const CPU_FACTOR = 4;
+
+/** If CPU usage also rose in another workload, the cause is more likely the work than one process. */
+const isSharedLoad = ({ cluster, namespace, workload }: WorkloadContext): boolean =>
+  [namespace, undefined]
+    .flatMap((scope) => listWorkloadSummaries(cluster, scope))
+    .some(({ object }) => {
+      const result = object === workload.object ? undefined : getWorkloadView(cluster, object);
+      return result?.is === 'found' && getDegradation(cluster, result.view).cpu.length > 0;
+    });
+
+/** Without a request rate, higher CPU usage may only mean more work. */
+function hasRequestRate({ cluster, workload }: WorkloadContext): boolean {
+  const result = getWorkloadView(cluster, workload.object);
+  return (
+    result.is === 'found' && getWorkloadMetrics(cluster, result.view).some(({ name }) => name === 'requests_per_second')
+  );
+}

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { createFinding, formatPodRef, type Recommendation } from '../../model/finding.ts';
 import { formatBytes } from '../../model/format.ts';
@@ -9,25 +10,27 @@ import { detectGrowth, type Growth, getPodMemoryLimit } from '../../model/metric
 import type { Metric } from '../../model/metrics/metric.ts';
 import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
 import { findRecurringOomKill, type RecurringOomKill } from '../../model/pods/resources.ts';
-import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { Detected } from '../cause.ts';
+import { defineCause } from '../cause.ts';
+import { raiseMemory } from '../fixes/resources.ts';
 
 /** Slower growth is not urgent. */
 const MAX_HOURS_TO_LIMIT = 24;
 
 /** Detects memory leaks from sustained growth in metrics or from OOM kills at regular intervals. */
-export const memoryLeak: Analyzer & { id: 'workload.memory-leak' } = {
+export const memoryLeak = defineCause({
   id: 'workload.memory-leak',
   title: 'Memory leak: usage is growing toward the limit',
   version: 1,
-  failureModes: [27],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: {},
   recommendations: ['workload.restart', 'workload.roll-back', 'escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const oomKills = findRecurringOomKill(view, cluster.at);
-    if (oomKills !== undefined && view.problems.length === 0) return reportRepeatedOomKills(cluster, view, oomKills);
+    if (oomKills !== undefined && view.problems.length === 0) return reportRepeatedOomKills(view, oomKills);
     const metrics = cluster.signals('metrics', view.namespace);
     if (metrics.is === 'unknown') return metrics;
     const limit = getPodMemoryLimit(view);
@@ -47,7 +50,7 @@ export const memoryLeak: Analyzer & { id: 'workload.memory-leak' } = {
       { from: `metrics/${view.namespace ?? ''}/${view.name}`, message: formatGrowth(growth, limit, hours) },
     ];
     if (killed !== undefined) evidence.push({ from: formatPodRef(killed), message: 'last terminated with OOMKilled' });
-    return createFinding(memoryLeak, cluster, {
+    return createFinding({
       view,
       confidence: 0.62 + (killed === undefined ? 0 : 0.22) + Math.min(0.1, 0.05 * growth.resets),
       evidence,
@@ -55,7 +58,7 @@ export const memoryLeak: Analyzer & { id: 'workload.memory-leak' } = {
       recommendations: recommendLeakFixes(view.name),
     });
   }),
-};
+});
 
 /** Heaps and caches normally grow for a while after startup. */
 const WARMUP_SECONDS = 3600;
@@ -87,11 +90,10 @@ const recommendLeakFixes = (name: string): Recommendation[] => [
 
 /** Regular OOM kills indicate a leak even without memory metrics. */
 const reportRepeatedOomKills = (
-  cluster: ClusterState,
   view: WorkloadView,
   { podContainer, restarts, intervalSeconds, last }: RecurringOomKill,
-): Verdict =>
-  createFinding(memoryLeak, cluster, {
+): Detected<Record<never, never>> =>
+  createFinding({
     view,
     container: podContainer.spec.name,
     confidence: 0.8,
@@ -123,20 +125,21 @@ const NEAR_LIMIT_RATIO = 0.85;
 const MIN_UPTIME_SECONDS = 3600;
 
 /** Detects memory usage that rose close to the limit without an increase in traffic. */
-export const memoryNearLimit: Analyzer & { id: 'workload.memory-near-limit' } = {
+export const memoryNearLimit = defineCause({
   id: 'workload.memory-near-limit',
   title: 'Memory usage rose sharply and is near the limit',
   version: 1,
-  failureModes: [27, 1],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  // Not reported: re-planning sets them to a limit that has been tried.
+  facts: { memoryLimit: z.string().optional(), lastGoodLimit: z.string().optional() },
   recommendations: ['workload.set-resources', 'workload.restart'],
-  analyze: forDegradedWorkload((cluster, { view, degradation, symptoms }) => {
+  detect: forDegradedWorkload((cluster, { view, degradation, symptoms }) => {
     const limit = getPodMemoryLimit(view);
     const nearLimit = degradation.memory.filter((change) => getLimitRatio(change, limit) >= NEAR_LIMIT_RATIO);
     const isWarm = view.pods.every((pod) => (ageSeconds(pod.status?.startTime, cluster.at) ?? 0) > MIN_UPTIME_SECONDS);
     if (nearLimit.length === 0 || !isWarm || degradation.load?.direction === 'up') return { is: 'healthy' };
-    return createFinding(memoryNearLimit, cluster, {
+    return createFinding({
       view,
       confidence: symptoms.length > 0 ? 0.68 : 0.58,
       evidence: [...toMetricEvidence(view, nearLimit), ...toMetricEvidence(view, symptoms)],
@@ -147,7 +150,8 @@ export const memoryNearLimit: Analyzer & { id: 'workload.memory-near-limit' } = 
       ],
     });
   }),
-};
+  fixes: [raiseMemory],
+});
 
 function getLimitRatio({ metric }: MetricChange, limit: number | undefined): number {
   const usage = metric.current ?? 0;

@@ -11,20 +11,22 @@ import { findDegradedNodes, type NodeDegradation } from '../../model/metrics/nod
 import { listServingWorkloads } from '../../model/metrics/serving-workloads.ts';
 import { toCallEvidence } from '../../model/metrics/traces.ts';
 import { forNode } from '../../model/nodes/node-view.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { vacateNode } from '../fixes/nodes.ts';
 
 /** Detects packet loss on a workload, or latency that nothing but the network explains. */
-export const networkDegraded: Analyzer & { id: 'workload.network-degraded' } = {
+export const networkDegraded = defineCause({
   id: 'workload.network-degraded',
   title: 'Network latency or packet loss on the workload',
   version: 1,
-  failureModes: [91],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: {},
   recommendations: ['pod.delete', 'escalate'],
-  analyze: forDegradedWorkload((cluster, degraded) => {
+  detect: forDegradedWorkload((cluster, degraded) => {
     const cause = classifyDegradation(cluster, degraded);
     if (cause !== 'network' && cause !== 'latency') return { is: 'healthy' };
     const { view, degradation, symptoms, degradedCalls, relatedObjects, indirectCauses } = degraded;
@@ -34,7 +36,7 @@ export const networkDegraded: Analyzer & { id: 'workload.network-degraded' } = {
     const observations = ['its pods are ready', 'its dependencies are healthy', cpuObservation].filter(
       (observation) => observation !== undefined,
     );
-    return createFinding(networkDegraded, cluster, {
+    return createFinding({
       view,
       confidence: getNetworkConfidence(degraded),
       evidence: [
@@ -57,7 +59,7 @@ export const networkDegraded: Analyzer & { id: 'workload.network-degraded' } = {
       ],
     });
   }),
-};
+});
 
 /** Measured packet loss is direct evidence. Unexplained latency points to the network only by elimination. */
 function getNetworkConfidence({ degradation, degradedCalls }: DegradedWorkload): number {
@@ -70,15 +72,15 @@ function getNetworkConfidence({ degradation, degradedCalls }: DegradedWorkload):
 const MIN_COLOCATED_WORKLOADS = 3;
 
 /** Detects network problems that are specific to one node. */
-export const nodeNetworkDegraded: Analyzer & { id: 'node.network-degraded' } = {
+export const nodeNetworkDegraded = defineCause({
   id: 'node.network-degraded',
   title: 'Network latency or packet loss on the node',
   version: 1,
-  failureModes: [103],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Service'],
+  facts: {},
   recommendations: ['node.cordon', 'escalate'],
-  analyze: forNode((cluster, { candidate, name }) => {
+  detect: forNode((cluster, { candidate, name }) => {
     const degradation = findDegradedNodes(cluster).get(name);
     if (
       degradation === undefined ||
@@ -94,7 +96,7 @@ export const nodeNetworkDegraded: Analyzer & { id: 'node.network-degraded' } = {
       return { is: 'healthy' };
     const from = formatObjectRef(candidate);
     const names = degradation.degradedWorkloads.map((view) => view.name);
-    return createFinding(nodeNetworkDegraded, cluster, {
+    return createFinding({
       view: candidate,
       confidence: (degradation.network.length > 0 ? 0.8 : 0.6) + Math.min(0.12, 0.03 * localized.length),
       evidence: [
@@ -121,7 +123,8 @@ export const nodeNetworkDegraded: Analyzer & { id: 'node.network-degraded' } = {
       ],
     });
   }),
-};
+  fixes: vacateNode,
+});
 
 /** Excludes retransmissions, because retransmitted packets still arrive. */
 const hasPacketErrors = ({ network }: NodeDegradation): boolean =>

@@ -1,8 +1,14 @@
+import * as z from 'zod';
 import type { ExternalCheck } from '../../../contracts/diagnosis/signals.ts';
-import { createFinding } from '../../model/finding.ts';
+import { createFinding, toTarget } from '../../model/finding.ts';
+import { isKubeProxy, listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { forNode, getNodeCondition } from '../../model/nodes/node-view.ts';
+import { isReady } from '../../model/pods/pod-state.ts';
 import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { pickOnly } from '../fix.ts';
+import { vacateNode } from '../fixes/nodes.ts';
+import { findSubject } from '../fixes/objects.ts';
 
 /** Essential node daemons. */
 const daemons = [
@@ -17,15 +23,15 @@ const daemonsByPort: Readonly<Record<string, string>> = { 10256: 'kube-proxy', 1
 const getDaemonName = ({ target }: ExternalCheck): string => target.service ?? daemonsByPort[target.port ?? ''] ?? '';
 
 /** Detects a stopped kube-proxy, container runtime, kubelet or network plugin from node checks. */
-export const nodeDaemonStopped: Analyzer & { id: 'node.daemon-stopped' } = {
+export const nodeDaemonStopped = defineCause({
   id: 'node.daemon-stopped',
   title: 'Required node daemon is not running',
   version: 1,
-  failureModes: [100, 108],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
+  facts: { daemon: z.enum(['runtime', 'proxy', 'kubelet', 'network plugin']) },
   recommendations: ['escalate', 'node.cordon'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     const checks = listObjectChecks(cluster, view.candidate);
     const stopped = filterFailingChecks(checks);
     const daemon = daemons.find(({ pattern }) => stopped.some((check) => pattern.test(getDaemonName(check))));
@@ -36,7 +42,7 @@ export const nodeDaemonStopped: Analyzer & { id: 'node.daemon-stopped' } = {
     // A host service check fails on every node if the daemon runs as a pod instead.
     if (isFailingOnAllNodes(cluster, daemon.pattern)) return { is: 'healthy' };
     const service = (failedChecks[0] && getDaemonName(failedChecks[0])) ?? daemon.is;
-    return createFinding(nodeDaemonStopped, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: 0.88,
       evidence: failedChecks.slice(0, 3).map(toCheckEvidence),
@@ -47,7 +53,30 @@ export const nodeDaemonStopped: Analyzer & { id: 'node.daemon-stopped' } = {
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'pod.evict',
+      derive: (context) => {
+        const { analysis, facts, cluster } = context;
+        const listed = listPodsOnNode(cluster, analysis.object.name);
+        if (facts.daemon !== 'proxy' || listed.is === 'unknown') return undefined;
+        // A proxy that reports itself unhealthy is already retrying, so the obstacle is on the host.
+        const node = findSubject(context);
+        const failing = node === undefined ? [] : filterFailingChecks(listObjectChecks(cluster, node));
+        if (failing.some(({ message = '' }) => /healthz.{0,20}\b503\b/.test(message))) return undefined;
+        const proxy = pickOnly(listed.pods.filter(isKubeProxy));
+        // The kubelet has already restarted a proxy that crashes.
+        if (proxy === undefined || !isReady(proxy)) return undefined;
+        return {
+          target: toTarget(proxy),
+          params: { pods: [proxy.metadata.name] },
+          reason: 'kube-proxy is running but fails its health check. It rebuilds all routing rules when it starts.',
+        };
+      },
+    },
+    ...vacateNode,
+  ],
+});
 
 function isFailingOnAllNodes(cluster: Parameters<typeof listObjectChecks>[0], pattern: RegExp): boolean {
   const checks = cluster.signals('checks', undefined);

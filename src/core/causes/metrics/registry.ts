@@ -1,4 +1,4 @@
-import type { Analyzer } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
 import { connectionsExhausted } from './connection-pool.ts';
 import { cpuSaturated, cpuThrottled, nodeCpuSaturated } from './cpu.ts';
 import { memoryLeak, memoryNearLimit } from './memory.ts';
@@ -10,7 +10,7 @@ import { serviceCheckFailing } from './service-checks.ts';
 import { serviceProxyFailing, servicesUnreachable } from './service-routing.ts';
 
 /** Analyzers for problems that appear in metrics, traces or connectivity checks while pods are ready. */
-export const metricAnalyzers: readonly Analyzer[] = [
+export const metricCauses: readonly Cause[] = [
   networkDegraded,
   cpuThrottled,
   cpuSaturated,

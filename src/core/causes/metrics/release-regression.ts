@@ -1,3 +1,5 @@
+import * as z from 'zod';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { dependencyErrorKinds, findDependencyErrors } from '../../model/dependencies/errors.ts';
 import { createFinding } from '../../model/finding.ts';
 import { getLogSignals } from '../../model/logs/workload-signals.ts';
@@ -9,25 +11,32 @@ import {
   forDegradedWorkload,
   toMetricEvidence,
 } from '../../model/metrics/degraded-workload.ts';
-import type { Analyzer } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import type { Detected } from '../cause.ts';
+import { defineCause } from '../cause.ts';
 import { findReadyPodFailure } from '../container/ready-pod-errors.ts';
+import { rollBack } from '../fixes/rollback.ts';
+
+const facts = { revision: z.number(), before: z.number() };
 
 /** Detects a Deployment whose latency or error rate increased after a recent rollout. */
-export const releaseDegraded: Analyzer & { id: 'workload.release-degraded' } = {
+export const releaseDegraded = defineCause({
   id: 'workload.release-degraded',
   title: 'Latency or errors increased after the latest rollout',
+  yieldsToOtherCauses: 'always',
   version: 1,
-  failureModes: [114],
   kinds: ['Deployment'],
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts,
   recommendations: ['workload.roll-back'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const metricsResult = analyzeMetrics(cluster, candidate);
     const logsResult = metricsResult.is === 'finding' ? metricsResult : analyzeLogs(cluster, candidate);
     return logsResult.is === 'finding' ? logsResult : metricsResult;
   },
-};
+  fixes: [rollBack('any', { blamesRevision: true })],
+});
 
 const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
   if (classifyDegradation(cluster, degraded) !== 'release') return { is: 'healthy' };
@@ -36,7 +45,7 @@ const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
   const [previous] = view.earlier;
   if (release === undefined || previous === undefined) return { is: 'healthy' };
   const changes = [...degradation.symptoms, ...degradation.cpu, ...degradation.memory];
-  return createFinding(releaseDegraded, cluster, {
+  return createFinding({
     view,
     confidence: 0.72 + Math.min(0.12, 0.04 * changes.length),
     evidence: [
@@ -59,7 +68,7 @@ const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
 });
 
 /** Attributes logged request errors to a recent revision, unless the logs point to a dependency. */
-const analyzeLogs: Analyzer['analyze'] = (cluster, candidate) =>
+const analyzeLogs = (cluster: ClusterState, candidate: KubeObject): Detected<typeof facts> =>
   forWorkload((_, view) => {
     const [previous] = view.earlier;
     const release = view.problems.length > 0 ? undefined : findRecentRelease(cluster, view);
@@ -72,7 +81,7 @@ const analyzeLogs: Analyzer['analyze'] = (cluster, candidate) =>
     const { failure } = findReadyPodFailure(cluster, candidate, view);
     // A specific cause in the logs takes precedence.
     if (failure !== undefined && failure.signal.kind !== 'crashed') return { is: 'healthy' };
-    return createFinding(releaseDegraded, cluster, {
+    return createFinding({
       view,
       confidence: 0.66,
       evidence: [

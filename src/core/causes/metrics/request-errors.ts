@@ -3,25 +3,26 @@ import { createFinding, toTarget } from '../../model/finding.ts';
 import { classifyDegradation, forDegradedWorkload, toMetricEvidence } from '../../model/metrics/degraded-workload.ts';
 import { toCallEvidence } from '../../model/metrics/traces.ts';
 import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 /** Detects workloads with ready pods whose requests fail or have stopped, based on metrics or checks. */
-export const requestErrors: Analyzer & { id: 'workload.request-errors' } = {
+export const requestErrors = defineCause({
   id: 'workload.request-errors',
   title: 'Requests fail or have stopped although pods are ready',
+  yieldsToOtherCauses: 'always',
   version: 1,
-  failureModes: [],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: {},
   recommendations: ['escalate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const metricsResult = analyzeMetrics(cluster, candidate);
     const checksResult = metricsResult.is === 'finding' ? metricsResult : analyzeChecks(cluster, candidate);
     return checksResult.is === 'finding' ? checksResult : metricsResult;
   },
-};
+});
 
 const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
   const { view, degradation, degradedCalls, relatedObjects, indirectCauses } = degraded;
@@ -32,7 +33,7 @@ const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
   const message = cause === 'errors' ? 'its pods are ready' : 'its pods are ready but receive no requests';
   const logged = findDependencyErrors(cluster, view.object, dependencyErrorKinds);
   const servers = logged === undefined || 'is' in logged ? [] : logged.primary.dependency.workloads;
-  return createFinding(requestErrors, cluster, {
+  return createFinding({
     view,
     confidence: 0.45,
     evidence: [
@@ -57,7 +58,7 @@ const analyzeChecks = forWorkload((cluster, view) => {
   const targets = [{ ...view.object, kind: view.kind }, ...view.pods.map((pod) => ({ ...pod, kind: 'Pod' }))];
   const failing = targets.flatMap((target) => filterFailingChecks(listObjectChecks(cluster, target)));
   if (failing.length === 0) return { is: 'healthy' };
-  return createFinding(requestErrors, cluster, {
+  return createFinding({
     view,
     confidence: 0.55,
     evidence: failing.slice(0, 4).map(toCheckEvidence),
@@ -72,20 +73,20 @@ const analyzeChecks = forWorkload((cluster, view) => {
 });
 
 /** Reports a workload whose degradation is a symptom of another unhealthy workload. */
-export const dependencyDegraded: Analyzer & { id: 'workload.dependency-degraded' } = {
+export const dependencyDegraded = defineCause({
   id: 'workload.dependency-degraded',
   title: 'Requests are slow or failing because of another workload',
   version: 1,
   category: 'symptom',
-  failureModes: [],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: {},
   recommendations: ['escalate'],
-  analyze: forDegradedWorkload((cluster, { view, degradation, degradedDependencies, relatedObjects }) => {
+  detect: forDegradedWorkload((_, { view, degradation, degradedDependencies, relatedObjects }) => {
     const changes = [...degradation.symptoms, ...degradation.noTraffic];
     const [dependency] = degradedDependencies;
     if (dependency === undefined || changes.length === 0) return { is: 'healthy' };
-    return createFinding(dependencyDegraded, cluster, {
+    return createFinding({
       view,
       confidence: 0.4,
       evidence: [
@@ -100,4 +101,4 @@ export const dependencyDegraded: Analyzer & { id: 'workload.dependency-degraded'
       recommendations: [{ id: 'escalate', message: `Investigate ${dependency.kind} ${dependency.name} first` }],
     });
   }),
-};
+});

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Service } from '../../../contracts/kubernetes/core.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
 import { createFinding, toTarget } from '../../model/finding.ts';
@@ -5,20 +6,21 @@ import { listCallees, listCallers } from '../../model/metrics/call-graph.ts';
 import { listServingWorkloads } from '../../model/metrics/serving-workloads.ts';
 import { selectsWorkload } from '../../model/network/services.ts';
 import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 /** Detects a Service that fails DNS, TCP or HTTP checks. */
-export const serviceCheckFailing: Analyzer & { id: 'service.check-failing' } = {
+export const serviceCheckFailing = defineCause({
   id: 'service.check-failing',
   title: 'Service fails connectivity checks',
   version: 1,
   category: 'symptom',
-  failureModes: [],
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod', 'ReplicaSet'],
+  facts: { fails: z.string() },
   recommendations: ['escalate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const failing = filterFailingChecks(listObjectChecks(cluster, candidate));
     if (failing.length === 0) return { is: 'healthy' };
     const { namespace, name } = candidate.metadata;
@@ -34,7 +36,7 @@ export const serviceCheckFailing: Analyzer & { id: 'service.check-failing' } = {
       backends.some(({ view }) => view !== undefined && hasFailingDependency(cluster, view, services))
     )
       return { is: 'healthy' };
-    return createFinding(serviceCheckFailing, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.55,
       evidence: failing.slice(0, 4).map(toCheckEvidence),
@@ -53,7 +55,7 @@ export const serviceCheckFailing: Analyzer & { id: 'service.check-failing' } = {
       ],
     });
   },
-};
+});
 
 /** Whether a dependency also fails its checks. Mutual dependencies are ignored, because either could be the cause. */
 const hasFailingDependency = (cluster: ClusterState, view: WorkloadView, services: readonly Service[]): boolean =>

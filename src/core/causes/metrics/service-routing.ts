@@ -12,8 +12,10 @@ import { isServiceProxy, listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { forNode } from '../../model/nodes/node-view.ts';
 import { buildLogQueries } from '../../model/pods/pod-state.ts';
 import { toCheckEvidence } from '../../model/probes/checks.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { forWorkload, getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { vacateNode } from '../fixes/nodes.ts';
 import { nodeDaemonStopped } from './node-daemons.ts';
 
 const MAX_COMPARED_PODS = 3;
@@ -69,22 +71,22 @@ function findProxyErrors(cluster: ClusterState, pod: Pod): Evidence[] {
 }
 
 /** Detects a node that cannot reach Services that other nodes can reach. */
-export const servicesUnreachable: Analyzer & { id: 'node.services-unreachable' } = {
+export const servicesUnreachable = defineCause({
   id: 'node.services-unreachable',
   title: 'Services are unreachable from this node only',
   version: 1,
-  failureModes: [100],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
+  facts: {},
   recommendations: ['pod.delete', 'escalate'],
   followUpQueries: (cluster, { metadata }) => getComparisonLogQueries(cluster, metadata.name),
-  analyze: forNode((cluster, { candidate, name }) => {
+  detect: forNode((cluster, { candidate, name }) => {
     const { failing, elsewhere } = findNodeSpecificCheckFailures(cluster, name);
     const { lines: logEvidence, affected } = findNodeSpecificLogErrors(cluster, name);
     if (failing.length + logEvidence.length === 0) return { is: 'healthy' };
     // A stopped proxy is the more specific finding.
     if (nodeDaemonStopped.analyze(cluster, candidate).is === 'finding') return { is: 'healthy' };
-    return createFinding(servicesUnreachable, cluster, {
+    return createFinding({
       view: candidate,
       confidence: failing.length + logEvidence.length > 1 ? 0.85 : 0.7,
       evidence: [
@@ -106,7 +108,8 @@ export const servicesUnreachable: Analyzer & { id: 'node.services-unreachable' }
       ],
     });
   }),
-};
+  fixes: vacateNode,
+});
 
 /** Lists the DaemonSets that implement Service routing on the node. */
 function listProxyDaemonSets(cluster: ClusterState, node: string): Target[] {
@@ -139,21 +142,22 @@ function findNodeSpecificCheckFailures(
 }
 
 /** Detects unhealthy kube-proxy or network plugin pods and the workloads that they disconnect. */
-export const serviceProxyFailing: Analyzer & { id: 'daemonset.service-proxy-failing' } = {
+export const serviceProxyFailing = defineCause({
   id: 'daemonset.service-proxy-failing',
   title: 'Service proxy or network plugin is failing on some nodes',
+  yieldsToOtherCauses: 'always',
   version: 1,
-  failureModes: [100, 55],
   kinds: ['DaemonSet'],
   requiredKinds: ['Pod'],
+  facts: {},
   recommendations: ['pod.delete', 'escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const unhealthy = view.problems.filter(({ pod }) => isServiceProxy(pod));
     const [first] = unhealthy;
     if (first === undefined) return { is: 'healthy' };
     const nodes = [...new Set(unhealthy.flatMap(({ pod }) => pod.spec.nodeName ?? []))];
     const failing = listFailedServiceChecks(cluster, nodes);
-    return createFinding(serviceProxyFailing, cluster, {
+    return createFinding({
       view,
       // A failed check is independent confirmation.
       confidence: failing.length > 0 ? 0.92 : 0.87,
@@ -177,7 +181,7 @@ export const serviceProxyFailing: Analyzer & { id: 'daemonset.service-proxy-fail
       ],
     });
   }),
-};
+});
 
 const connectionErrorKinds: readonly LogSignalKind[] = ['connection-refused', 'timed-out', 'lookup-failed'];
 /** Lists workloads that fail only on these nodes and log connection errors. */

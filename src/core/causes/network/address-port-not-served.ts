@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import {
   areCallersUnaffected,
@@ -9,9 +10,14 @@ import {
 import { type Caller, type DependencyEdge, toCallerTargets } from '../../model/dependencies/edges.ts';
 import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { listSelectedWorkloads } from '../../model/network/services.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import type { FixContext } from '../fix.ts';
+import { correctConfiguredAddress } from '../fixes/configuration.ts';
+import { mentionsWord, rollBack, templateFields } from '../fixes/rollback.ts';
+import { correctArgumentAddress, correctVariableAddress, keepHost } from '../fixes/settings.ts';
 import {
   findPreviousAddress,
   groupByAddress,
@@ -45,20 +51,20 @@ const listBackends = (cluster: ClusterState, service: Service): KubeObject[] =>
   listSelectedWorkloads(cluster, service).map((workload) => workload.object);
 
 /** Detects a configured address with a port that its Service does not expose. */
-export const addressPortNotServed: Analyzer = {
+export const addressPortNotServed = defineCause({
   id: 'address.port-not-served',
   title: 'Configured address uses a port that the Service does not expose',
   version: 1,
-  failureModes: [105, 92],
   kinds: [...workloadKinds, 'ConfigMap'],
   requiredKinds: ['Service', 'Pod', 'ConfigMap'],
+  facts: { suggested: z.number().optional(), location: z.string(), host: z.string(), port: z.number() },
   recommendations: ['workload.set-env', 'configuration.set-value', 'workload.set-command'],
   followUpQueries: (cluster, candidate) =>
     buildCallerLogQueries(
       cluster,
       findSuspectAddresses(cluster, candidate).flatMap((suspect) => suspect.calls),
     ),
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const assessments = findSuspectAddresses(cluster, candidate)
       .flatMap((suspect) => {
         const errors = findCallerErrors(cluster, suspect.calls, unreachableKinds);
@@ -72,7 +78,7 @@ export const addressPortNotServed: Analyzer = {
     const { edge, service, errors, previous } = strongest;
     const ports = (service.spec.ports ?? []).map((port) => port.port);
     const suggested = ports.length === 1 ? ports[0] : undefined;
-    return createFinding(addressPortNotServed, cluster, {
+    return createFinding({
       view: candidate,
       ...(edge.container === undefined || candidate.kind === 'ConfigMap' ? {} : { container: edge.container }),
       confidence: strongest.confidence,
@@ -106,7 +112,16 @@ export const addressPortNotServed: Analyzer = {
       ],
     });
   },
-};
+  fixes: [
+    correctVariableAddress(keepHost),
+    rollBack(templateFields.settings, {
+      hasSameFault: ({ facts }: FixContext<{ host: string; port: number }>, earlier) =>
+        mentionsWord(earlier, `${facts.host}:${facts.port}`),
+    }),
+    correctArgumentAddress(keepHost),
+    { action: 'configuration.set-value', derive: (context) => correctConfiguredAddress(context, context.facts.port) },
+  ],
+});
 
 /** An explicit port in a variable or argument is strong evidence. One in a file may be an example or unused. */
 function computeConfidence(

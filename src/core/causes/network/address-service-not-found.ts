@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
@@ -18,9 +19,13 @@ import {
 import { LOG_LOCATION } from '../../model/dependencies/inferred-edges.ts';
 import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { type Destination, getServicesByName } from '../../model/network/resolve.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { correctConfiguredAddress } from '../fixes/configuration.ts';
+import { rollBack, templateFields, usesSameHost } from '../fixes/rollback.ts';
+import { correctArgumentAddress, correctVariableAddress, findIntendedHost } from '../fixes/settings.ts';
 import {
   findPreviousAddress,
   groupByAddress,
@@ -45,20 +50,20 @@ const findSuspectAddresses = (cluster: ClusterState, definedIn: KubeObject): Sus
  * Detects a configured address whose Service does not exist. Optional dependencies are often not installed, so this
  * requires an affected caller, a recent change or an apparent misspelling.
  */
-export const addressServiceNotFound: Analyzer = {
+export const addressServiceNotFound = defineCause({
   id: 'address.service-not-found',
   title: 'Configured address refers to a Service that does not exist',
   version: 1,
-  failureModes: [110, 92, 4],
   kinds: [...workloadKinds, 'ConfigMap'],
   requiredKinds: ['Service', 'Pod', 'ConfigMap'],
+  facts: { suggested: z.string().optional(), location: z.string(), host: z.string() },
   recommendations: ['workload.set-env', 'configuration.set-value', 'workload.set-command', 'reference.create'],
   followUpQueries: (cluster, candidate) =>
     findSuspectAddresses(cluster, candidate).flatMap(({ calls, destination }) => {
       const hasSimilarService = suggestService(cluster, destination, candidate.metadata.namespace) !== undefined;
       return buildCallerLogQueries(cluster, calls, hasSimilarService ? 'likely' : 'unlikely');
     }),
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const assessments = findSuspectAddresses(cluster, candidate)
       .flatMap((suspect) => assessAddress(cluster, suspect) ?? [])
       .sort((a, b) => b.confidence - a.confidence);
@@ -69,7 +74,7 @@ export const addressServiceNotFound: Analyzer = {
       destination.missing === 'namespace'
         ? `namespace ${destination.namespace}`
         : `Service ${destination.name} in namespace ${destination.namespace}`;
-    return createFinding(addressServiceNotFound, cluster, {
+    return createFinding({
       view: candidate,
       ...(edge.container === undefined || edge.definedIn !== candidate || candidate.kind === 'ConfigMap'
         ? {}
@@ -100,7 +105,13 @@ export const addressServiceNotFound: Analyzer = {
       ],
     });
   },
-};
+  fixes: [
+    correctVariableAddress(findIntendedHost),
+    rollBack(templateFields.settings, { hasSameFault: usesSameHost }),
+    correctArgumentAddress(findIntendedHost),
+    { action: 'configuration.set-value', derive: correctConfiguredAddress },
+  ],
+});
 
 /** Ingress controllers call addresses from annotations, such as an external authentication URL. */
 function findReferencingIngresses(cluster: ClusterState, { address, location }: DependencyEdge): Target[] {

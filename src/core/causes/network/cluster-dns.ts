@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { ExternalCheck } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -10,24 +11,26 @@ import { listServicePods, listWorkloadSummaries } from '../../model/network/serv
 import { listEgressPolicyTargets } from '../../model/network-policies/egress.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { toCheckEvidence } from '../../model/probes/checks.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import { findScaleToZeroEvent } from '../../model/workloads/scaling.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { scaleUp } from '../fixes/rollouts.ts';
 
 /** Lookup failures in a single workload are more likely a problem with that workload. */
 const MIN_FAILING_WORKLOADS = 2;
 
 /** Detects a cluster DNS Deployment with zero replicas. */
-export const dnsScaledToZero: Analyzer = {
+export const dnsScaledToZero = defineCause({
   id: 'cluster-dns.scaled-to-zero',
   title: 'CoreDNS is scaled to zero',
   version: 1,
-  failureModes: [46, 95],
   kinds: ['Deployment'],
   requiredKinds: ['Service', 'Pod', 'Event'],
+  facts: { service: z.string() },
   recommendations: ['workload.scale'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const parsed = normalizeWorkload(candidate);
     if ('reason' in parsed || parsed.value.spec.replicas !== 0) return { is: 'healthy' };
     const service = findDnsServiceForWorkload(cluster, candidate);
@@ -37,7 +40,7 @@ export const dnsScaledToZero: Analyzer = {
     const failures = findLookupFailures(cluster);
     const event = findScaleToZeroEvent(cluster, candidate);
     if (failures.length === 0 && event === undefined) return { is: 'healthy' };
-    return createFinding(dnsScaledToZero, cluster, {
+    return createFinding({
       view: candidate,
       confidence: failures.length === 0 ? 0.9 : 0.97,
       evidence: [
@@ -53,18 +56,19 @@ export const dnsScaledToZero: Analyzer = {
       affects: failures.map((failure) => toTarget(failure.workload)),
     });
   },
-};
+  fixes: [scaleUp],
+});
 
 /** Detects cluster DNS failures from a forwarding loop, client logs or failed DNS checks. */
-export const dnsLookupsFailing: Analyzer = {
+export const dnsLookupsFailing = defineCause({
   id: 'cluster-dns.lookups-failing',
   title: 'Cluster DNS lookups are failing',
   version: 1,
-  failureModes: [46],
   kinds: ['Deployment', 'DaemonSet'],
   requiredKinds: ['Service', 'Pod'],
+  facts: { loop: z.boolean() },
   recommendations: ['workload.restart', 'configuration.set-value'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const service = findDnsServiceForWorkload(cluster, candidate);
     const viewResult = service === undefined ? undefined : getWorkloadView(cluster, candidate);
     if (service === undefined || viewResult?.is !== 'found') return { is: 'healthy' };
@@ -77,7 +81,7 @@ export const dnsLookupsFailing: Analyzer = {
     // If no DNS pod is ready, one failing client is enough.
     const threshold = isDown ? 1 : MIN_FAILING_WORKLOADS;
     if (loop === undefined && failures.length < threshold && checks.length < threshold) return { is: 'healthy' };
-    return createFinding(dnsLookupsFailing, cluster, {
+    return createFinding({
       view,
       confidence: loop !== undefined ? 0.95 : isDown ? 0.93 : 0.85,
       evidence: [
@@ -113,7 +117,7 @@ export const dnsLookupsFailing: Analyzer = {
       ),
     });
   },
-};
+});
 
 /** An egress policy that applies to all failing workloads may be blocking DNS, and would be the root cause. */
 function findSharedEgressPolicies(cluster: ClusterState, workloads: readonly KubeObject[]): Target[] {

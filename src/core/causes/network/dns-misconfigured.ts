@@ -1,22 +1,25 @@
+import * as z from 'zod';
 import { getRecentLogSignals } from '../../model/dependencies/caller-errors.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../model/network/dns.ts';
 import { resolveAddress } from '../../model/network/resolve.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** Detects a workload that calls Services by name but whose DNS settings cannot resolve them. */
-export const dnsMisconfigured: Analyzer = {
+export const dnsMisconfigured = defineCause({
   id: 'workload.dns-misconfigured',
   title: 'Pod DNS settings cannot resolve cluster names',
   version: 1,
-  failureModes: [94],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Service'],
+  facts: { message: z.string() },
   recommendations: ['workload.use-cluster-dns', 'workload.roll-back'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const problem = findDnsSettingsProblem(cluster, view);
     // The cluster DNS pods use the node's resolvers by design.
     if (problem === undefined || findDnsServiceForWorkload(cluster, view.object) !== undefined)
@@ -39,7 +42,7 @@ export const dnsMisconfigured: Analyzer = {
       (serviceEdge !== undefined &&
         view.problems.some(({ symptom }) => symptom === 'crash' || symptom === 'not-ready'));
     if (!hasImpact && (serviceEdge === undefined || !problem.certain)) return { is: 'healthy' };
-    return createFinding(dnsMisconfigured, cluster, {
+    return createFinding({
       view,
       confidence: signal !== undefined ? 0.94 : hasImpact ? 0.86 : 0.75,
       evidence: [
@@ -63,4 +66,13 @@ export const dnsMisconfigured: Analyzer = {
       ],
     });
   }),
-};
+  fixes: [
+    rollBack(['dnsPolicy', 'dnsConfig', 'hostNetwork']),
+    {
+      action: 'workload.use-cluster-dns',
+      derive: onWorkload(() => [
+        { params: {}, reason: 'The pods call Services by name, and only the cluster DNS resolves those names.' },
+      ]),
+    },
+  ],
+});

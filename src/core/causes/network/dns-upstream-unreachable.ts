@@ -1,6 +1,9 @@
+import * as z from 'zod';
 import type { EvidenceQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { splitAtToken } from '../../actions/objects/configuration.ts';
 import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
 import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
@@ -8,8 +11,11 @@ import { findRecentLogLines } from '../../model/logs/search.ts';
 import { listDnsServices, listReferencedConfigMaps } from '../../model/network/dns.ts';
 import { listBackendWorkloads, listServicePods, listWorkloadSummaries } from '../../model/network/services.ts';
 import { buildLogQueries } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { askText, pickOnly } from '../fix.ts';
+import { findSubject } from '../fixes/objects.ts';
 
 /** Matches the CoreDNS `errors` plugin: `2 bank.example. A: read udp 10.1.0.4:41022->10.0.0.99:53: i/o timeout`. */
 const upstreamError =
@@ -25,21 +31,21 @@ interface UpstreamFailure {
  * Detects an upstream DNS server that does not respond to CoreDNS. Occasional timeouts are normal, so this requires an
  * affected workload that depends on the failing name.
  */
-export const dnsUpstreamUnreachable: Analyzer & { id: 'cluster-dns.upstream-unreachable' } = {
+export const dnsUpstreamUnreachable = defineCause({
   id: 'cluster-dns.upstream-unreachable',
   title: 'Upstream DNS server is unreachable',
   version: 1,
-  failureModes: [46],
   kinds: ['ConfigMap', 'Deployment', 'DaemonSet'],
   requiredKinds: ['Service', 'Pod', 'ConfigMap'],
+  facts: { server: z.string() },
   recommendations: ['configuration.set-value', 'escalate'],
   followUpQueries: (cluster, candidate) => (isDnsWorkload(cluster, candidate) ? buildDnsLogQueries(cluster) : []),
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const failure =
       isDnsWorkload(cluster, candidate) || candidate.kind === 'ConfigMap' ? getUpstreamFailure(cluster) : undefined;
     if (failure === undefined || findObjectToChange(cluster, failure) !== candidate) return { is: 'healthy' };
     const { server, message: evidence, affected } = failure;
-    return createFinding(dnsUpstreamUnreachable, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.9,
       evidence: [
@@ -58,7 +64,23 @@ export const dnsUpstreamUnreachable: Analyzer & { id: 'cluster-dns.upstream-unre
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'configuration.set-value',
+      derive: (context) => {
+        const replace = context.facts.server;
+        const entries = Object.entries(asRecord(findSubject(context)?.data));
+        const [key] = pickOnly(entries.filter(([, text]) => splitAtToken(String(text), replace).length > 1)) ?? [];
+        if (key === undefined) return undefined;
+        return {
+          params: { key, replace },
+          inputs: [askText('value', 'The address of a reachable DNS server')],
+          reason: `${replace} does not answer.`,
+        };
+      },
+    },
+  ],
+});
 
 const listDnsWorkloads = (cluster: ClusterState): readonly KubeObject[] =>
   listDnsServices(cluster, undefined).flatMap((service) => listBackendWorkloads(cluster, service));

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { getRecentLogSignals } from '../../model/dependencies/caller-errors.ts';
 import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
@@ -7,21 +8,23 @@ import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { createFinding, type Evidence, formatObjectRef } from '../../model/finding.ts';
 import { listOngoingSignals } from '../../model/logs/workload-signals.ts';
 import { listWorkloadSummaries } from '../../model/network/services.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack, templateFields, usesSameHost } from '../fixes/rollback.ts';
 
 /** Detects a failing workload that cannot resolve an external hostname. A cluster DNS finding takes precedence. */
-export const externalHostNotFound: Analyzer & { id: 'workload.external-host-not-found' } = {
+export const externalHostNotFound = defineCause({
   id: 'workload.external-host-not-found',
   title: 'External hostname does not resolve',
   version: 1,
   category: 'symptom',
-  failureModes: [4, 110],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Service'],
+  facts: { suggested: z.string().optional(), host: z.string() },
   recommendations: ['workload.set-env', 'escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const isReady = view.problems.length === 0;
     const error = (isReady ? listOngoingSignals : getRecentLogSignals)(cluster, view, ['name-not-found']).find(
       (signal) => signal.host !== undefined && identifyDependency(cluster, view.object, signal).scope === 'outside',
@@ -36,7 +39,7 @@ export const externalHostNotFound: Analyzer & { id: 'workload.external-host-not-
         ? []
         : [{ from: formatObjectRef(edge.definedIn), message: `${edge.location} = ${edge.address.text}` }];
     const similar = findSimilarName(host, listExternalHosts(cluster, view.namespace));
-    return createFinding(externalHostNotFound, cluster, {
+    return createFinding({
       view,
       container: error.container,
       confidence: similar === undefined ? 0.7 : 0.85,
@@ -55,7 +58,8 @@ export const externalHostNotFound: Analyzer & { id: 'workload.external-host-not-
       ],
     });
   }),
-};
+  fixes: [rollBack(templateFields.settings, { hasSameFault: usesSameHost })],
+});
 
 /** Lists the external hosts configured in a namespace, as candidates for a spelling correction. */
 const listExternalHosts = (cluster: ClusterState, namespace: string | undefined): string[] => [

@@ -1,20 +1,23 @@
+import * as z from 'zod';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
-import { getServicesByName, resolveAddress } from '../../model/network/resolve.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { getServicesByName, listVisibleServices, resolveAddress } from '../../model/network/resolve.ts';
+import { defineCause } from '../cause.ts';
+import { askText } from '../fix.ts';
+import { isServing } from '../fixes/objects.ts';
 import { forService } from './service-helpers.ts';
 
 /** Detects an ExternalName Service that points to a nonexistent Service. Names outside the cluster are not checked. */
-export const externalNameUnknown: Analyzer = {
+export const externalNameUnknown = defineCause({
   id: 'service.external-name-unknown',
   title: 'ExternalName points to a Service that does not exist',
   version: 1,
-  failureModes: [110],
   kinds: ['Service'],
   requiredKinds: ['Service'],
+  facts: { externalName: z.string() },
   recommendations: ['configuration.set-value', 'reference.create'],
-  analyze: forService((cluster, service) => {
+  detect: forService((cluster, service) => {
     const { externalName } = service.spec as { externalName?: unknown };
     if (service.spec.type !== 'ExternalName' || typeof externalName !== 'string') return { is: 'healthy' };
     const host = externalName.toLowerCase().replace(/\.$/, '');
@@ -26,7 +29,7 @@ export const externalNameUnknown: Analyzer = {
       ...(getServicesByName(cluster, destination.namespace)?.keys() ?? []),
     ]);
     const isCalled = findServiceCallers(cluster, service).length > 0;
-    return createFinding(externalNameUnknown, cluster, {
+    return createFinding({
       view: service,
       confidence: isCalled ? 0.92 : 0.8,
       evidence: [
@@ -47,4 +50,29 @@ export const externalNameUnknown: Analyzer = {
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'service.set-external-name',
+      derive: ({ analysis, facts, cluster }) => {
+        const [name = '', namespace = '', ...domain] = facts.externalName.split('.');
+        const services = listVisibleServices(cluster, analysis.object.namespace).filter(
+          (service) => service.spec.type !== 'ExternalName' && isServing(cluster, service),
+        );
+        const similar = findSimilarName(
+          name,
+          services.filter(({ metadata }) => metadata.namespace === namespace).map(({ metadata }) => metadata.name),
+        );
+        if (similar === undefined)
+          return {
+            params: {},
+            inputs: [askText('externalName', 'The DNS name to point to')],
+            reason: `No Service in ${namespace} has a similar name.`,
+          };
+        return {
+          params: { externalName: [similar, namespace, ...domain].join('.') },
+          reason: `${similar} is the only Service with a nearly identical name.`,
+        };
+      },
+    },
+  ],
+});

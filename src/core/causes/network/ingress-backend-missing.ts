@@ -1,11 +1,20 @@
+import * as z from 'zod';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import { exposesPort } from '../../actions/objects/routes.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { getServicesByName, isKnownNamespace } from '../../model/network/resolve.ts';
 import { getRouteBackends, type RouteBackend } from '../../model/network/routes.ts';
+import type { WorkloadSummary } from '../../model/network/services.ts';
 import { listWorkloadSummaries } from '../../model/network/services.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import type { FixContext } from '../fix.ts';
+import { askInteger, askText, pickOnly } from '../fix.ts';
+import { findSubject, isServing, toSibling } from '../fixes/objects.ts';
+import { deriveService, listServicesOf } from '../fixes/services.ts';
+import { auxiliaryPortPattern } from './service-helpers.ts';
 
 /** A route is often applied just before its Service. */
 const GRACE_SECONDS = 60;
@@ -43,15 +52,15 @@ const hasPort = ({ spec }: Service, port: RouteBackend['port']): boolean =>
   spec.ports.some((candidate) => candidate.port === port || candidate.name === port);
 
 /** Detects an Ingress or HTTPRoute whose backend Service does not exist. */
-export const ingressBackendMissing: Analyzer = {
+export const ingressBackendMissing = defineCause({
   id: 'ingress.backend-missing',
   title: 'Route backend Service does not exist',
   version: 1,
-  failureModes: [41, 48],
   kinds: ['Ingress', 'HTTPRoute'],
   requiredKinds: ['Service'],
+  facts: { suggested: z.string().optional(), service: z.string(), namespace: z.string() },
   recommendations: ['ingress.set-backend', 'reference.create'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const invalid = findInvalidBackend(cluster, candidate, 'service');
     if (invalid === undefined) return { is: 'healthy' };
     const { service, namespace, path, services } = invalid;
@@ -59,7 +68,7 @@ export const ingressBackendMissing: Analyzer = {
     const hasWorkload = listWorkloadSummaries(cluster, namespace).some(
       (workload) => workload.object.metadata.name === service,
     );
-    return createFinding(ingressBackendMissing, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.93,
       evidence: [
@@ -88,18 +97,68 @@ export const ingressBackendMissing: Analyzer = {
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'service.create',
+      derive: (context) => {
+        const { analysis, facts, cluster } = context;
+        const workload = findNamesake(context);
+        if (
+          workload === undefined ||
+          facts.namespace !== analysis.object.namespace ||
+          listServicesOf(cluster, workload).length > 0
+        )
+          return undefined;
+        const { name } = workload.object.metadata;
+        const fix = deriveService(cluster, name, workload, []);
+        return fix && { ...fix, target: toSibling(analysis, 'Service', name) };
+      },
+    },
+    {
+      action: 'ingress.set-backend',
+      derive: (context) => {
+        const {
+          facts,
+          analysis: { object },
+        } = context;
+        const route = findSubject(context);
+        if (route === undefined || facts.namespace !== object.namespace) return undefined;
+        const from = { service: facts.service };
+        const intended = findIntendedService(context, route, from.service);
+        if (intended === undefined)
+          return {
+            params: { from },
+            inputs: [askText('service', `The Service to use instead of ${from.service}`)],
+            reason: 'No running Service is a clear replacement.',
+          };
+        const service = intended.metadata.name;
+        const keepsPort = getRouteBackends(route).every(
+          (backend) => backend.service !== from.service || exposesPort(intended, backend.port),
+        );
+        const port = keepsPort ? undefined : pickOnly(intended.spec.ports ?? [])?.port;
+        return {
+          params: { from, service, ...(port !== undefined && { port }) },
+          reason: `${service} is the only running Service that matches the name of the backend, its workload or the route.`,
+        };
+      },
+    },
+  ],
+});
 
 /** Detects an Ingress or HTTPRoute whose backend port is not defined on the Service. */
-export const ingressPortMissing: Analyzer = {
+export const ingressPortMissing = defineCause({
   id: 'ingress.backend-port-missing',
   title: 'Route uses a port that the Service does not expose',
   version: 1,
-  failureModes: [42, 48],
   kinds: ['Ingress', 'HTTPRoute'],
   requiredKinds: ['Service'],
+  facts: {
+    suggested: z.union([z.string(), z.number()]).optional(),
+    service: z.string(),
+    port: z.union([z.string(), z.number()]),
+  },
   recommendations: ['ingress.set-backend'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const invalid = findInvalidBackend(cluster, candidate, 'port');
     if (invalid?.resolved === undefined || invalid.port === undefined) return { is: 'healthy' };
     const { service, port, path, resolved } = invalid;
@@ -115,7 +174,7 @@ export const ingressPortMissing: Analyzer = {
     const declared = ports
       .map((item) => (item.name === undefined ? `${item.port}` : `${item.name} ${item.port}`))
       .join(', ');
-    return createFinding(ingressPortMissing, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.94,
       evidence: [
@@ -132,4 +191,59 @@ export const ingressPortMissing: Analyzer = {
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'ingress.set-backend',
+      derive: ({ analysis, facts, cluster }) => {
+        const { port: wrong, suggested } = facts;
+        const service = facts.service;
+        const ports = getServicesByName(cluster, analysis.object.namespace)?.get(service)?.spec.ports ?? [];
+        const intended =
+          pickOnly(ports.filter(({ targetPort }) => targetPort === wrong)) ??
+          pickOnly(ports.filter(({ name = '' }) => !auxiliaryPortPattern.test(name)));
+        const port = suggested ?? intended?.port;
+        const params = { from: { service, port: wrong }, service };
+        if (port === undefined)
+          return {
+            params,
+            inputs: [askInteger('port', `One of the ports ${ports.map((item) => item.port).join(', ')}`)],
+            reason: `${service} has several application ports.`,
+          };
+        return { params: { ...params, port }, reason: `Service ${service} exposes the application on port ${port}.` };
+      },
+    },
+  ],
+});
+
+const stripRole = (name: string): string => name.replace(/-(?:svc|service|api|server|app|http)$/, '');
+
+const findNamesake = ({ analysis, cluster, facts }: FixContext<{ service: string }>): WorkloadSummary | undefined =>
+  listWorkloadSummaries(cluster, analysis.object.namespace).find(
+    ({ object, hasReplicas }) => hasReplicas && object.metadata.name === facts.service,
+  );
+
+function findIntendedService(
+  context: FixContext<{ service: string; suggested: string | undefined }>,
+  route: KubeObject,
+  missing: string,
+): Service | undefined {
+  const { cluster, facts } = context;
+  const namesake = findNamesake(context);
+  const candidates =
+    namesake === undefined
+      ? [...(getServicesByName(cluster, route.metadata.namespace)?.values() ?? [])]
+      : listServicesOf(cluster, namesake);
+  const services = candidates.filter((service) => isServing(cluster, service));
+  if (namesake !== undefined) return pickOnly(services);
+  const findByName = (name: string) =>
+    pickOnly(services.filter(({ metadata }) => stripRole(metadata.name) === stripRole(name)));
+  const others = getRouteBackends(route).filter(({ service }) => service !== missing);
+  // A route that uses both api-v1 and api-v2 does not misspell either.
+  const isOtherVersion = /\d$/.test(missing) && others.some(({ service }) => service === facts.suggested);
+  if (isOtherVersion) return undefined;
+  return (
+    services.find(({ metadata }) => metadata.name === facts.suggested) ??
+    findByName(missing) ??
+    (others.length === 0 ? findByName(route.metadata.name.replace(/-(?:ingress|route)$/, '')) : undefined)
+  );
+}

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { getObjectEvents, toEventEvidence } from '../../model/cluster-state/events.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
@@ -8,7 +9,8 @@ import { listServicePods } from '../../model/network/services.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
 import { toCheckEvidence } from '../../model/probes/checks.ts';
 import { listFailingRouteChecks } from '../../model/probes/route-checks.ts';
-import type { Analyzer, ClusterState, LogQuery } from '../../model/types.ts';
+import type { ClusterState, LogQuery } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
 
 const toArray = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
 const filterStrings = (values: readonly unknown[]): string[] => values.filter((item) => typeof item === 'string');
@@ -44,13 +46,13 @@ const failureKeywords =
 /**
  * Detects an invalid Ingress certificate from checks, controller logs and cert-manager events. Secrets are never read.
  */
-export const ingressCertificateInvalid: Analyzer = {
+export const ingressCertificateInvalid = defineCause({
   id: 'ingress.certificate-invalid',
   title: 'Ingress certificate is missing, expired or issued for another host',
   version: 1,
-  failureModes: [44],
   kinds: ['Ingress'],
   requiredKinds: ['Service', 'Pod'],
+  facts: { expired: z.boolean() },
   recommendations: ['secret.rotate'],
   followUpQueries: (cluster, candidate) =>
     listTlsNames(candidate).length === 0
@@ -59,7 +61,7 @@ export const ingressCertificateInvalid: Analyzer = {
           .slice(0, 1)
           .flatMap(buildLogQueries)
           .map((query) => ({ verb: 'logs', ...query })),
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const names = listTlsNames(candidate);
     const error =
       findFailedTlsCheck(cluster, candidate) ??
@@ -69,7 +71,7 @@ export const ingressCertificateInvalid: Analyzer = {
     if (error === undefined) return { is: 'healthy' };
     const isExpired = /expired/i.test(error.message);
     const { name } = candidate.metadata;
-    return createFinding(ingressCertificateInvalid, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.92,
       evidence: [
@@ -85,7 +87,7 @@ export const ingressCertificateInvalid: Analyzer = {
       ],
     });
   },
-};
+});
 
 function findFailedTlsCheck(cluster: ClusterState, ingress: KubeObject): Evidence | undefined {
   const failed = listFailingRouteChecks(cluster, ingress).find(

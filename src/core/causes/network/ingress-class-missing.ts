@@ -1,8 +1,11 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { listKnown } from '../../actions/edit.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { askText } from '../fix.ts';
 
 const GRACE_SECONDS = 300;
 
@@ -20,17 +23,17 @@ const hasAddress = ({ status }: KubeObject): boolean => {
 /**
  * Detects an Ingress with a nonexistent class. Ingresses without a class are skipped: any controller may serve them.
  */
-export const ingressClassMissing: Analyzer = {
+export const ingressClassMissing = defineCause({
   id: 'ingress.class-missing',
   title: 'IngressClass does not exist',
   version: 1,
-  failureModes: [43],
   kinds: ['Ingress'],
   requiredKinds: [],
+  facts: { suggested: z.string().optional(), class: z.string() },
   recommendations: ['ingress.set-backend'],
   followUpQueries: (_cluster, candidate) =>
     getIngressClass(candidate) === undefined || hasAddress(candidate) ? [] : [{ verb: 'list', kind: 'IngressClass' }],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const requested = getIngressClass(candidate);
     const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS;
     if (requested === undefined || hasAddress(candidate) || age < GRACE_SECONDS) return { is: 'healthy' };
@@ -44,7 +47,7 @@ export const ingressClassMissing: Analyzer = {
     if (usesAnnotation && similar === undefined) return { is: 'healthy' };
     const suggested = similar ?? (names.length === 1 ? names[0] : undefined);
     const { name } = candidate.metadata;
-    return createFinding(ingressClassMissing, cluster, {
+    return createFinding({
       view: candidate,
       confidence: names.length === 0 ? 0.75 : 0.93,
       evidence: [
@@ -64,4 +67,25 @@ export const ingressClassMissing: Analyzer = {
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'ingress.set-class',
+      derive: ({ facts, cluster }) => {
+        const { suggested, class: requested } = facts;
+        const names = listKnown(cluster, 'IngressClass', undefined).map(({ metadata }) => metadata.name);
+        if (names.length === 0) return undefined;
+        const isPrivate = (name: unknown) => /internal|private|vpn/.test(String(name));
+        if (suggested === undefined || (isPrivate(requested) && !isPrivate(suggested)))
+          return {
+            params: {},
+            inputs: [askText('className', `One of the classes ${names.slice(0, 10).join(', ')}`)],
+            reason: 'The class decides who can reach the route.',
+          };
+        return {
+          params: { className: suggested },
+          reason: `${suggested} is the only class, or the only one with a nearly identical name.`,
+        };
+      },
+    },
+  ],
+});

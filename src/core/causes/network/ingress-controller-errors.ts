@@ -1,47 +1,94 @@
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { NGINX_PREFIX } from '../../actions/objects/routes.ts';
 import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
 import { parseLogEntries } from '../../model/logs/entries.ts';
 import { mentionsHost } from '../../model/network/address.ts';
-import { findIngressControllerServices, getRouteHosts } from '../../model/network/routes.ts';
+import { findIngressControllerServices, getRouteBackends, getRouteHosts } from '../../model/network/routes.ts';
 import { listServicePods } from '../../model/network/services.ts';
 import { ageSeconds, buildLogQueries } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import type { Fix, FixContext } from '../fix.ts';
+import { askInteger, askText } from '../fix.ts';
+import { findSubject } from '../fixes/objects.ts';
 
 interface ErrorRule {
+  fixes?: readonly Fix[];
   id: `ingress.${string}`;
   title: string;
-  modes: readonly number[];
   pattern: RegExp;
   /** Fewer occurrences are treated as noise. */
   minOccurrences: number;
   recommend(name: string): string;
 }
 
+const protocolError =
+  /upstream sent no valid HTTP\/[\d.]{1,3} header|SSL_do_handshake\(\) failed.{0,200} to upstream|HTTP request was sent to (?:an )?HTTPS/;
+
 /** Sources: ingress-nginx 1.0 to 1.12, Traefik 2 and 3. */
 const rules: readonly ErrorRule[] = [
   {
     id: 'ingress.protocol-mismatch',
     title: 'Ingress and backend use different protocols',
-    modes: [101, 48],
-    pattern:
-      /upstream sent no valid HTTP\/[\d.]{1,3} header|SSL_do_handshake\(\) failed.{0,200} to upstream|HTTP request was sent to (?:an )?HTTPS/,
+    pattern: protocolError,
     minOccurrences: 3,
     recommend: (name) =>
       `Set the backend protocol of ${name} to HTTP, HTTPS, GRPC or GRPCS (backend-protocol annotation or Service scheme)`,
+    fixes: [
+      {
+        action: 'ingress.set-proxy',
+        derive: (context) => {
+          const route = findSubject(context);
+          const log = (route && findControllerErrors(context.cluster, route, protocolError)?.line.message) ?? '';
+          const backends = new Set(route && getRouteBackends(route).map(({ service }) => service));
+          // Only nginx reads the annotation, and it would also change backends that work.
+          if (backends.size !== 1 || !log.includes('upstream')) return undefined;
+          const current = readNginxSetting(context, 'backend-protocol')?.toUpperCase() ?? 'HTTP';
+          if (current.endsWith('S') && /wrong version number|packet length too long/.test(log))
+            return {
+              params: { protocol: current.slice(0, -1) },
+              reason: 'The backend answers the TLS handshake in plain text.',
+            };
+          if (current === 'HTTP' && /sent to (?:an )?HTTPS/.test(log))
+            return { params: { protocol: 'HTTPS' }, reason: 'The backend reports that it expects HTTPS.' };
+          return {
+            params: {},
+            inputs: [askText('protocol', 'The protocol of the backend: HTTP, HTTPS, GRPC or GRPCS')],
+            reason: `The backend does not speak ${current}.`,
+          };
+        },
+      },
+    ],
   },
   {
     id: 'ingress.response-headers-too-large',
     title: 'Response headers exceed the ingress controller buffer',
-    modes: [48],
     pattern: /upstream sent too big header/,
     minOccurrences: 3,
     recommend: (name) => `Increase proxy-buffer-size on ${name}, or reduce the cookies that the application sets`,
+    fixes: [
+      {
+        action: 'ingress.set-proxy',
+        derive: (context) => {
+          const current = readNginxSetting(context, 'proxy-buffer-size');
+          if (current === undefined)
+            return {
+              params: { bufferKiB: 16 },
+              reason: 'The response headers exceed the default buffer, which is 4k unless the controller overrides it.',
+            };
+          return {
+            params: {},
+            inputs: [askInteger('bufferKiB', 'The size of the largest response headers, in KiB')],
+            reason: `The response headers exceed ${current}.`,
+          };
+        },
+      },
+    ],
   },
   {
     id: 'ingress.invalid-annotation',
     title: 'Ingress annotation refers to a resource that does not exist',
-    modes: [48],
     pattern:
       /\b(?:middleware|serversTransport|TLS options?|entryPoint)\b.{1,200} (?:does(?: not|n't) exist|not found|unknown)|could not be resolved \(3: /i,
     minOccurrences: 1,
@@ -50,22 +97,23 @@ const rules: readonly ErrorRule[] = [
 ];
 
 /** Analyzers for Ingress problems that appear only in the ingress controller's logs. */
-export const ingressControllerErrorAnalyzers: readonly Analyzer[] = rules.map((rule) => {
-  const analyzer: Analyzer = {
+export const ingressControllerErrorCauses: readonly Cause[] = rules.map((rule) => {
+  return defineCause({
     id: rule.id,
     title: rule.title,
     version: 1,
-    failureModes: rule.modes,
     kinds: ['Ingress'],
     requiredKinds: ['Service', 'Pod'],
+    facts: {},
+    fixes: rule.fixes,
     recommendations: ['ingress.set-backend'],
-    analyze(cluster, candidate) {
+    detect(cluster, candidate) {
       const matches = findControllerErrors(cluster, candidate, rule.pattern);
       // A DNS error can be transient, whereas a configuration error is logged only once.
       const minOccurrences = /could not be resolved/.test(matches?.line.message ?? '') ? 3 : rule.minOccurrences;
       if (matches === undefined || matches.count < minOccurrences) return { is: 'healthy' };
       const { name } = candidate.metadata;
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view: candidate,
         confidence: 0.88,
         evidence: [
@@ -79,8 +127,7 @@ export const ingressControllerErrorAnalyzers: readonly Analyzer[] = rules.map((r
         recommendations: [{ id: 'ingress.set-backend', message: rule.recommend(name) }],
       });
     },
-  };
-  return analyzer;
+  });
 });
 
 function findControllerErrors(
@@ -123,3 +170,6 @@ const mentionsIngress = (line: string, ingress: KubeObject): boolean =>
     const { namespace, name } = ingress.metadata;
     return mentionsHost(line, host) || line.includes(`${namespace}-${name}-${host.replaceAll('.', '-')}`);
   });
+
+const readNginxSetting = (context: FixContext, name: string): string | undefined =>
+  findSubject(context)?.metadata.annotations?.[`${NGINX_PREFIX}${name}`];

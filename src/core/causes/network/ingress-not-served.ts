@@ -1,25 +1,26 @@
+import * as z from 'zod';
 import { listControllerReports } from '../../model/controllers/reports.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { getLoadBalancerAddresses } from '../../model/network/routes.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
 
 /** Detects an Ingress that its controller keeps failing to provision or update, such as for subnets, permissions or quotas. */
-export const ingressNotServed: Analyzer & { id: 'ingress.not-served' } = {
+export const ingressNotServed = defineCause({
   id: 'ingress.not-served',
   title: 'Ingress controller cannot provision the Ingress',
   version: 1,
   category: 'symptom',
-  failureModes: [47, 43],
   kinds: ['Ingress'],
   requiredKinds: ['Event'],
+  facts: { reason: z.string() },
   recommendations: ['escalate', 'ingress.set-backend'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const hasAddress = getLoadBalancerAddresses(candidate).length > 0;
     const warning = listControllerReports(cluster, candidate).find(
       ({ isPersistent, reason }) => isPersistent && (!hasAddress || /Fail|Error|Rejected/.test(reason)),
     );
     if (warning === undefined) return { is: 'healthy' };
-    return createFinding(ingressNotServed, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.86,
       evidence: hasAddress ? [warning] : [{ from: formatObjectRef(candidate), message: 'has no address' }, warning],
@@ -32,4 +33,4 @@ export const ingressNotServed: Analyzer & { id: 'ingress.not-served' } = {
       ],
     });
   },
-};
+});

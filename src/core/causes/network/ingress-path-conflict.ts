@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
@@ -5,7 +6,8 @@ import { getServicesByName } from '../../model/network/resolve.ts';
 import { getRouteBackends, type RouteBackend } from '../../model/network/routes.ts';
 import { listServicePods } from '../../model/network/services.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
 
 const getIngressClass = ({ spec, metadata }: KubeObject): string =>
   String(asRecord(spec).ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'] ?? '');
@@ -24,15 +26,15 @@ function hasReadyPods(cluster: ClusterState, { namespace, service }: RouteBacken
 }
 
 /** Detects two Ingresses with the same host and path but different backends. Controllers serve the older one. */
-export const ingressPathConflict: Analyzer & { id: 'ingress.path-conflict' } = {
+export const ingressPathConflict = defineCause({
   id: 'ingress.path-conflict',
   title: 'Ingress host and path conflict with an older Ingress',
   version: 1,
-  failureModes: [48],
   kinds: ['Ingress'],
   requiredKinds: ['Service'],
+  facts: { path: z.string() },
   recommendations: ['ingress.set-backend'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     if (isShared(candidate) || getIngressClass(candidate) === '') return { is: 'healthy' };
     for (const ownBackend of getRouteBackends(candidate)) {
       // Skip catch-all rules and default backends.
@@ -47,7 +49,7 @@ export const ingressPathConflict: Analyzer & { id: 'ingress.path-conflict' } = {
           [backend, ownBackend].every((item) => hasReadyPods(cluster, item)),
       );
       if (older === undefined) continue;
-      return createFinding(ingressPathConflict, cluster, {
+      return createFinding({
         view: candidate,
         confidence: 0.82,
         evidence: [
@@ -68,7 +70,7 @@ export const ingressPathConflict: Analyzer & { id: 'ingress.path-conflict' } = {
     }
     return { is: 'healthy' };
   },
-};
+});
 
 interface PathRule {
   route: KubeObject;

@@ -1,9 +1,11 @@
+import * as z from 'zod';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
 import { listControllerReports } from '../../model/controllers/reports.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
 import { forService } from './service-helpers.ts';
 
 /** Cloud providers take a few minutes to provision a load balancer. */
@@ -18,15 +20,16 @@ const countAddresses = (status: unknown): number => {
  * Detects a load balancer that cannot be provisioned or updated. Pending is normal in clusters without a load balancer
  * controller, so this requires a controller's report or another Service that has an address.
  */
-export const loadBalancerPending: Analyzer = {
+export const loadBalancerPending = defineCause({
   id: 'service.load-balancer-pending',
   title: 'Load balancer is pending or out of date',
+  isPeripheral: true,
   version: 1,
-  failureModes: [47],
   kinds: ['Service'],
   requiredKinds: ['Service', 'Event'],
+  facts: { refused: z.boolean() },
   recommendations: ['escalate'],
-  analyze: forService((cluster, service) => {
+  detect: forService((cluster, service) => {
     if (service.spec.type !== 'LoadBalancer') return { is: 'healthy' };
     const hasAddress = countAddresses(service.status) > 0;
     const warning = listControllerReports(cluster, service).find(({ isPersistent }) => isPersistent || !hasAddress);
@@ -37,7 +40,7 @@ export const loadBalancerPending: Analyzer = {
     if (warning === undefined && (age < GRACE_SECONDS || !hasProvisionedLoadBalancer(cluster)))
       return events.is === 'unknown' ? events : { is: 'healthy' };
     const { name } = service.metadata;
-    return createFinding(loadBalancerPending, cluster, {
+    return createFinding({
       view: service,
       confidence: warning === undefined ? 0.65 : 0.92,
       evidence: [
@@ -57,7 +60,7 @@ export const loadBalancerPending: Analyzer = {
       ],
     });
   }),
-};
+});
 
 function hasProvisionedLoadBalancer(cluster: ClusterState): boolean {
   const listResult = cluster.list('Service', undefined);

@@ -1,21 +1,22 @@
+import * as z from 'zod';
 import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { listMeshRoutingErrors } from '../../model/network/mesh.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
 import { forService } from './service-helpers.ts';
 
 /** A few errors are normal while a new Service propagates to the sidecars. */
 const MIN_OCCURRENCES = 3;
 
 /** Detects a Service that sidecar proxies repeatedly fail to route to. */
-export const meshRouteInvalid: Analyzer & { id: 'service.mesh-route-invalid' } = {
+export const meshRouteInvalid = defineCause({
   id: 'service.mesh-route-invalid',
   title: 'Service mesh routes to a host, port or subset that does not exist',
   version: 1,
-  failureModes: [48, 92],
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod'],
+  facts: { subset: z.string().optional() },
   recommendations: ['configuration.set-value'],
-  analyze: forService((cluster, service) => {
+  detect: forService((cluster, service) => {
     const errors = listMeshRoutingErrors(cluster).filter(
       (error) => error.count >= MIN_OCCURRENCES && formatObjectRef(error.service) === formatObjectRef(service),
     );
@@ -23,7 +24,7 @@ export const meshRouteInvalid: Analyzer & { id: 'service.mesh-route-invalid' } =
     if (first === undefined) return { is: 'healthy' };
     const { name } = service.metadata;
     const { subset } = first;
-    return createFinding(meshRouteInvalid, cluster, {
+    return createFinding({
       view: service,
       confidence: 0.88,
       evidence: errors.slice(0, 3).map(({ line }) => line),
@@ -40,4 +41,4 @@ export const meshRouteInvalid: Analyzer & { id: 'service.mesh-route-invalid' } =
       ],
     });
   }),
-};
+});

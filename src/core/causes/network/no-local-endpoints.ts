@@ -6,20 +6,21 @@ import { getLogSignals } from '../../model/logs/workload-signals.ts';
 import { resolveAddress } from '../../model/network/resolve.ts';
 import { listServicePods } from '../../model/network/services.ts';
 import { buildLogQueries, isReady } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 import { forService, parseService } from './service-helpers.ts';
 
 const MAX_QUERIED_PODS = 3;
 
 /** Detects traffic that is dropped because `internalTrafficPolicy` is Local and the caller's node has no endpoint. */
-export const noLocalEndpoints: Analyzer & { id: 'service.no-local-endpoints' } = {
+export const noLocalEndpoints = defineCause({
   id: 'service.no-local-endpoints',
   title: 'Service with internalTrafficPolicy Local has no endpoints on a client node',
   version: 1,
-  failureModes: [100, 40],
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod'],
+  facts: {},
   recommendations: ['service.set-traffic', 'workload.set-scheduling'],
   followUpQueries(cluster, candidate): EvidenceQuery[] {
     const service = parseService(candidate);
@@ -30,13 +31,13 @@ export const noLocalEndpoints: Analyzer & { id: 'service.no-local-endpoints' } =
         buildLogQueries(pod, true).flatMap((query) => (query.previous ? [] : [{ verb: 'logs', ...query }])),
       );
   },
-  analyze: forService((cluster, service) => {
+  detect: forService((cluster, service) => {
     const remoteCallers = findRemoteCallers(cluster, service);
     const unreadyPods = remoteCallers.flatMap((remote) => (isReady(remote.pod) ? [] : [formatPodRef(remote.pod)]));
     const errors = remoteCallers.flatMap((remote) => findConnectionError(cluster, service, remote));
     if (errors.length === 0) return { is: 'healthy' };
     const { name } = service.metadata;
-    return createFinding(noLocalEndpoints, cluster, {
+    return createFinding({
       view: service,
       confidence: 0.92,
       evidence: [
@@ -60,7 +61,16 @@ export const noLocalEndpoints: Analyzer & { id: 'service.no-local-endpoints' } =
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'service.set-traffic',
+      derive: () => ({
+        params: { internalTrafficPolicy: 'Cluster' },
+        reason: 'The Service has ready pods, but not on the nodes of the failing clients.',
+      }),
+    },
+  ],
+});
 
 interface RemoteCaller {
   caller: Caller;

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { NetworkPolicy } from '../../../contracts/kubernetes/network-policy.ts';
 import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
@@ -25,8 +26,10 @@ import {
   matchesPolicyPeer,
 } from '../../model/network-policies/evaluate.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { allowBlockedTraffic } from '../fixes/network-policies.ts';
 import { isCallerUnhealthy } from './address-helpers.ts';
 
 /** A policy newer than this counts as a recent change. An older one may block traffic on purpose. */
@@ -94,20 +97,20 @@ function isAttributedTo(
  * Detects a NetworkPolicy that blocks a workload from a Service it depends on. Default-deny policies are normal, so
  * this requires an affected caller or a new policy.
  */
-export const policyBlocksClient: Analyzer = {
+export const policyBlocksClient = defineCause({
   id: 'network-policy.blocks-client',
   title: 'NetworkPolicy blocks traffic from a workload to a Service',
   version: 1,
-  failureModes: [45],
   kinds: ['NetworkPolicy'],
   requiredKinds: ['NetworkPolicy', 'Namespace', 'Service', 'Pod', 'APIService'],
+  facts: { direction: z.enum(['ingress', 'egress']), service: z.string(), caller: z.string() },
   recommendations: ['network-policy.set-peers'],
   followUpQueries: (cluster, { metadata }) =>
     buildCallerLogQueries(
       cluster,
       listBlockedByPolicy(cluster, metadata.name, metadata.namespace).map((connection) => connection.caller),
     ),
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const { name, namespace } = candidate.metadata;
     const configured = listBlockedByPolicy(cluster, name, namespace);
     const isKnown = ({ caller }: BlockedConnection) =>
@@ -157,7 +160,7 @@ export const policyBlocksClient: Analyzer = {
       .join(',');
     const namespaceSuffix =
       peerPod.metadata.namespace === candidate.metadata.namespace ? '' : ` in namespace ${peerPod.metadata.namespace}`;
-    return createFinding(policyBlocksClient, cluster, {
+    return createFinding({
       view: candidate,
       confidence: errors.length > 0 ? 0.94 : unhealthy ? 0.87 : failures.length > 0 ? 0.82 : 0.75,
       evidence,
@@ -171,4 +174,7 @@ export const policyBlocksClient: Analyzer = {
       affects: toCallerTargets(blocked.map((connection) => connection.caller)),
     });
   },
-};
+  fixes: [
+    { action: 'network-policy.set-peers', derive: (context) => allowBlockedTraffic(context, context.facts.caller) },
+  ],
+});

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
 import { getRecentLogSignals } from '../../model/dependencies/caller-errors.ts';
@@ -9,8 +10,12 @@ import { getServiceSelector, listWorkloadSummaries } from '../../model/network/s
 import { allowsExternalEgress, listEgressPolicies } from '../../model/network-policies/egress.ts';
 import type { DestinationPort } from '../../model/network-policies/evaluate.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { askInteger, askText } from '../fix.ts';
+import { isolatesMorePods } from '../fixes/network-policies.ts';
+import { getStableLabels } from '../fixes/objects.ts';
 
 interface BlockedEgress {
   workload: KubeObject;
@@ -22,20 +27,20 @@ interface BlockedEgress {
  * Detects timeouts to the API server or an external host that an egress policy blocks. Only a rule with an `ipBlock` or
  * without peers allows such traffic.
  */
-export const policyBlocksExternalEgress: Analyzer & { id: 'network-policy.blocks-external-egress' } = {
+export const policyBlocksExternalEgress = defineCause({
   id: 'network-policy.blocks-external-egress',
   title: 'NetworkPolicy blocks egress to an external address',
   version: 1,
-  failureModes: [45],
   kinds: ['NetworkPolicy'],
   requiredKinds: ['NetworkPolicy', 'Service', 'Pod'],
+  facts: { peer: z.string(), caller: z.string() },
   recommendations: ['network-policy.set-peers'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const blocked = findBlockedEgress(cluster, candidate);
     const [first] = blocked;
     if (first === undefined) return { is: 'healthy' };
     const { workload, signal, dependency } = first;
-    return createFinding(policyBlocksExternalEgress, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.88,
       evidence: [
@@ -55,7 +60,31 @@ export const policyBlocksExternalEgress: Analyzer & { id: 'network-policy.blocks
       ],
     });
   },
-};
+  fixes: [
+    // An address in a log line is not a reason to open egress to it, so the approver always gives the range.
+    {
+      action: 'network-policy.allow-egress',
+      derive: ({ cluster, analysis, facts }) => {
+        const { namespace = '' } = analysis.object;
+        const { caller, peer } = facts;
+        const workload = listWorkloadSummaries(cluster, namespace).find(
+          ({ object }) => object.metadata.name === caller,
+        );
+        if (workload === undefined) return undefined;
+        const subject = { namespace, labels: getStableLabels(workload.object) };
+        if (isolatesMorePods(cluster, { subject, direction: 'egress' })) return undefined;
+        return {
+          params: { labels: subject.labels },
+          inputs: [
+            askText('cidr', `The address range of ${peer}, such as 203.0.113.7/32`),
+            askInteger('port', `The TCP port of ${peer}`),
+          ],
+          reason: `No rule allows ${caller} to reach ${peer}.`,
+        };
+      },
+    },
+  ],
+});
 
 /** A policy newer than this counts as a recent change. */
 const NEW_POLICY_SECONDS = 24 * 3600;

@@ -1,4 +1,4 @@
-import type { Analyzer } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
 import { addressPortNotServed } from './address-port-not-served.ts';
 import { addressServiceNotFound } from './address-service-not-found.ts';
 import { dnsLookupsFailing, dnsScaledToZero } from './cluster-dns.ts';
@@ -9,7 +9,7 @@ import { externalNameUnknown } from './external-name-unknown.ts';
 import { ingressBackendMissing, ingressPortMissing } from './ingress-backend-missing.ts';
 import { ingressCertificateInvalid } from './ingress-certificate-invalid.ts';
 import { ingressClassMissing } from './ingress-class-missing.ts';
-import { ingressControllerErrorAnalyzers } from './ingress-controller-errors.ts';
+import { ingressControllerErrorCauses } from './ingress-controller-errors.ts';
 import { ingressNotServed } from './ingress-not-served.ts';
 import { ingressPathConflict } from './ingress-path-conflict.ts';
 import { loadBalancerPending } from './load-balancer-pending.ts';
@@ -28,7 +28,7 @@ import { serviceWithoutWorkload } from './service-without-workload.ts';
 import { targetPortNotServed } from './target-port-not-served.ts';
 
 /** Analyzers for Services, configured addresses, Ingresses, Gateways, NetworkPolicies and DNS. */
-export const networkAnalyzers: readonly Analyzer[] = [
+export const networkCauses: readonly Cause[] = [
   selectorMatchesNothing,
   targetPortNotServed,
   noLocalEndpoints,
@@ -48,7 +48,7 @@ export const networkAnalyzers: readonly Analyzer[] = [
   ingressCertificateInvalid,
   ingressNotServed,
   ingressPathConflict,
-  ...ingressControllerErrorAnalyzers,
+  ...ingressControllerErrorCauses,
   routeNotAccepted,
   routeCheckFailing,
   policyBlocksClient,

@@ -1,24 +1,29 @@
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { EditableRoute } from '../../actions/objects/routes.ts';
+import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
 import { findIngressControllerServices, getRouteBackends } from '../../model/network/routes.ts';
 import { listSelectedWorkloads } from '../../model/network/services.ts';
 import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
 import { listFailingRouteChecks } from '../../model/probes/route-checks.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { pickOnly } from '../fix.ts';
+import { findSubject } from '../fixes/objects.ts';
 
 /** Reports a failed external check of a route. Findings on its backends or controller take precedence. */
-export const routeCheckFailing: Analyzer = {
+export const routeCheckFailing = defineCause({
   id: 'route.check-failing',
   title: 'External check of a route fails although its backends are healthy',
   version: 1,
   category: 'symptom',
-  failureModes: [92],
   kinds: ['Ingress', 'HTTPRoute'],
   requiredKinds: ['Service', 'Pod', 'ReplicaSet'],
+  facts: {},
   recommendations: ['ingress.set-backend', 'escalate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const failing = listFailingRouteChecks(cluster, candidate);
     if (failing.length === 0) return { is: 'healthy' };
     const backends = listBackendServices(cluster, candidate);
@@ -32,7 +37,7 @@ export const routeCheckFailing: Analyzer = {
       ],
     );
     const rules = getRouteBackends(candidate).map(({ path, service, port }) => `${path} to ${service}:${port ?? '?'}`);
-    return createFinding(routeCheckFailing, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.5,
       evidence: [
@@ -51,7 +56,35 @@ export const routeCheckFailing: Analyzer = {
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'ingress.set-path',
+      derive: (context) => {
+        const object = findSubject(context);
+        if (object?.kind !== 'Ingress') return undefined;
+        const rules = EditableRoute.safeParse(object).data?.spec.rules ?? [];
+        const urls = listFailingRouteChecks(context.cluster, object)
+          .filter((check) => /\b404\b/.test(check.message ?? ''))
+          .flatMap(({ target }) => URL.parse(target.name) ?? []);
+        const fixes = urls.flatMap(({ hostname: host, pathname }) =>
+          rules
+            .filter((rule) => rule.host === host)
+            .flatMap(({ http }) => http?.paths ?? [])
+            .flatMap(({ path: from = '/' }) => {
+              const path = pathname.split('/').slice(0, from.split('/').length).join('/');
+              // Paths that differ in a number are different API versions.
+              const isTypo =
+                findSimilarName(from, [path]) !== undefined && from.replace(/\D/g, '') === path.replace(/\D/g, '');
+              return isTypo
+                ? [{ params: { host, from, path }, reason: `${pathname} returns 404 and nearly matches this rule.` }]
+                : [];
+            }),
+        );
+        return pickOnly(fixes);
+      },
+    },
+  ],
+});
 
 const listBackendServices = (cluster: ClusterState, route: KubeObject) =>
   [

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -5,8 +6,9 @@ import { asRecord, type UnknownRecord } from '../../model/cluster-state/parse.ts
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { findWorkloadsMatching, isWorkloadDown } from '../../model/workloads/operators.ts';
+import { defineCause } from '../cause.ts';
 
 /** Allows time for the controller to reconcile and for referenced objects to be created. */
 const GRACE_SECONDS = 60;
@@ -91,17 +93,17 @@ function listMissingParents(cluster: ClusterState, { kind, metadata, spec }: Kub
 const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
 
 /** Detects a Gateway or HTTPRoute that is rejected because of its parent, backend, certificate or class. */
-export const routeNotAccepted: Analyzer = {
+export const routeNotAccepted = defineCause({
   id: 'route.not-accepted',
   title: 'Gateway or HTTPRoute is not accepted',
   version: 1,
   // A more specific finding, such as a missing backend, takes precedence.
   category: 'symptom',
-  failureModes: [48, 44],
   kinds: ['HTTPRoute', 'Gateway'],
   requiredKinds: ['Gateway'],
+  facts: { condition: z.string(), reason: z.string() },
   recommendations: ['ingress.set-backend', 'secret.rotate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const rejections = [...listMissingParents(cluster, candidate), ...listRejections(candidate, cluster.at)];
     // An unresolved reference is more specific than the rejection it causes.
     const rejection =
@@ -111,7 +113,7 @@ export const routeNotAccepted: Analyzer = {
     if (rejection === undefined) return { is: 'healthy' };
     const { type, reason, message, source } = rejection;
     const isCertificate = /certificate/i.test(reason);
-    return createFinding(routeNotAccepted, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.92,
       evidence: [
@@ -131,4 +133,4 @@ export const routeNotAccepted: Analyzer = {
       ],
     });
   },
-};
+});

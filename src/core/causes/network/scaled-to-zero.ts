@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import { isBlueGreenStandby } from '../../model/dependencies/blue-green.ts';
@@ -15,25 +16,27 @@ import { isMultiClusterService, listServicePods, matchesServiceSelector } from '
 import { ageSeconds } from '../../model/pods/pod-state.ts';
 import { toCheckEvidence } from '../../model/probes/checks.ts';
 import { listFailingIngressChecks } from '../../model/probes/route-checks.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import { findScaleToZeroEvent, isScaledDownOnSchedule } from '../../model/workloads/scaling.ts';
+import { defineCause } from '../cause.ts';
+import { scaleUp } from '../fixes/rollouts.ts';
 
 /**
  * Detects a workload that is scaled to zero while in use. Scaling to zero is often intentional, so this requires a
  * running caller, or a route together with a recent scale-down or a failed check.
  */
-export const scaledToZero: Analyzer = {
+export const scaledToZero = defineCause({
   id: 'workload.scaled-to-zero',
   title: 'Workload is scaled to zero but still has clients',
   version: 1,
-  failureModes: [95],
   kinds: ['Deployment', 'StatefulSet'],
   requiredKinds: ['Service', 'Pod', 'Event'],
+  facts: { service: z.string() },
   recommendations: ['workload.scale'],
   followUpQueries: (cluster, candidate) =>
     buildCallerLogQueries(cluster, findServiceInUse(cluster, candidate)?.callers ?? []),
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const usage = findServiceInUse(cluster, candidate);
     if (usage === undefined || isScaledByKeda(cluster, candidate)) return { is: 'healthy' };
     const { service, callers, routes } = usage;
@@ -57,7 +60,7 @@ export const scaledToZero: Analyzer = {
     const isInferred =
       callers.length > 0 &&
       callers.every(({ edge }) => edge.location === LOG_LOCATION && edge.address.port === undefined);
-    return createFinding(scaledToZero, cluster, {
+    return createFinding({
       view: candidate,
       confidence:
         errors.length > 0 && !isInferred ? 0.94 : callers.length === 0 ? 0.7 : event === undefined ? 0.78 : 0.88,
@@ -84,7 +87,8 @@ export const scaledToZero: Analyzer = {
       ],
     });
   },
-};
+  fixes: [scaleUp],
+});
 
 function findServiceInUse(
   cluster: ClusterState,

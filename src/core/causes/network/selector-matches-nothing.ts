@@ -1,4 +1,6 @@
-import type { Service } from '../../../contracts/kubernetes/core.ts';
+import * as z from 'zod';
+import { Service } from '../../../contracts/kubernetes/core.ts';
+import { readObject } from '../../actions/objects/define.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { findRecentFieldChange } from '../../model/cluster-state/recent-changes.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
@@ -18,8 +20,11 @@ import {
   type WorkloadSummary,
 } from '../../model/network/services.ts';
 import { isActivePod } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { listCustomRevisionLabels } from '../../model/workloads/custom-workloads.ts';
+import { defineCause } from '../cause.ts';
+import { getStableLabels } from '../fixes/objects.ts';
+import { listServicesOf, mayServe, pickExclusiveSelector } from '../fixes/services.ts';
 import { forService, parseService } from './service-helpers.ts';
 
 /** The workload that a Service's selector was probably intended to match. */
@@ -97,13 +102,13 @@ const hasOtherService = (cluster: ClusterState, workload: WorkloadSummary, servi
   );
 
 /** Detects a Service whose selector matches no pods but almost matches one workload. */
-export const selectorMatchesNothing: Analyzer = {
+export const selectorMatchesNothing = defineCause({
   id: 'service.selector-matches-nothing',
   title: 'Service selector does not match the pod labels',
   version: 1,
-  failureModes: [37],
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service', 'EndpointSlice', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
+  facts: { selector: z.record(z.string(), z.string()), labels: z.record(z.string(), z.string()) },
   recommendations: ['service.set-selector'],
   followUpQueries(cluster, candidate) {
     const service = parseService(candidate);
@@ -111,7 +116,7 @@ export const selectorMatchesNothing: Analyzer = {
       return [];
     return buildCallerLogQueries(cluster, findServiceCallers(cluster, service));
   },
-  analyze: forService((cluster, service) => {
+  detect: forService((cluster, service) => {
     const selector = getServiceSelector(service);
     if (selector.length === 0 || hasMatchingWorkload(cluster, service)) return { is: 'healthy' };
     const closest = findClosestWorkload(cluster, service);
@@ -131,7 +136,7 @@ export const selectorMatchesNothing: Analyzer = {
           ([key, value]) => [key, differences.find((difference) => difference.key === key)?.actual ?? value] as const,
         )
       : Object.entries(workload.labels);
-    return createFinding(selectorMatchesNothing, cluster, {
+    return createFinding({
       view: service,
       confidence: 0.84 + (hasSameName ? 0.06 : 0) + (isCalled ? 0.03 : 0) + (errors.length > 0 ? 0.04 : 0),
       evidence: [
@@ -154,4 +159,34 @@ export const selectorMatchesNothing: Analyzer = {
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'service.set-selector',
+      derive: ({ analysis, cluster }) => {
+        const service = readObject(cluster, analysis.object, Service);
+        const closest = service && findClosestWorkload(cluster, service);
+        if (service === undefined || closest === undefined || !mayServe(closest.workload, service)) return undefined;
+        const { workload, differences, hasSameName } = closest;
+        const isTypo = differences.every(
+          ({ expected, actual = '' }) => findSimilarName(expected, [actual]) !== undefined,
+        );
+        const isRelated =
+          hasSameName || isTypo || workload.object.metadata.name.startsWith(`${service.metadata.name}-`);
+        // A sibling component with a Service of its own does not replace a deleted workload.
+        if (!isRelated && listServicesOf(cluster, workload).length > 0) return undefined;
+        const sameKeys = Object.fromEntries(
+          Object.entries(workload.labels).filter(([key]) => key in (service.spec.selector ?? {})),
+        );
+        const withStable = { ...sameKeys, ...getStableLabels(workload.object) };
+        const hasAllKeys = differences.every(({ actual }) => actual !== undefined);
+        const selector = pickExclusiveSelector(cluster, workload, hasAllKeys ? [sameKeys, withStable] : [withStable]);
+        return (
+          selector && {
+            params: { selector },
+            reason: `These labels select only the pods of ${workload.object.metadata.name}.`,
+          }
+        );
+      },
+    },
+  ],
+});

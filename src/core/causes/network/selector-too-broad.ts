@@ -1,9 +1,14 @@
-import type { Pod, Service } from '../../../contracts/kubernetes/core.ts';
+import * as z from 'zod';
+import { type Pod, Service } from '../../../contracts/kubernetes/core.ts';
+import { readObject } from '../../actions/objects/define.ts';
 import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { getServiceSelector, listSelectedWorkloads, type WorkloadSummary } from '../../model/network/services.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
-import { forService, listDeclaredPorts } from './service-helpers.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { getStableLabels } from '../fixes/objects.ts';
+import { listPorts, mayServe, selectWorkloads } from '../fixes/services.ts';
+import { forService, isApplicationPort, listDeclaredPorts } from './service-helpers.ts';
 
 /** Ignores tags and digests so that versions of one application compare equal. */
 const listImageRepositories = ({ template }: WorkloadSummary): string[] =>
@@ -45,15 +50,15 @@ function findUnrelatedWorkload(
 }
 
 /** Detects a Service that sends part of its traffic to an unrelated application. */
-export const selectorTooBroad: Analyzer = {
+export const selectorTooBroad = defineCause({
   id: 'service.selector-too-broad',
   title: 'Service selector also matches an unrelated workload',
   version: 1,
-  failureModes: [37, 39],
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
+  facts: { intended: z.string(), unrelated: z.string() },
   recommendations: ['service.set-selector'],
-  analyze: forService((cluster, service) => {
+  detect: forService((cluster, service) => {
     // Headless Services are used for discovery and do not balance traffic.
     if (getServiceSelector(service).length === 0 || (service.spec as { clusterIP?: unknown }).clusterIP === 'None')
       return { is: 'healthy' };
@@ -63,7 +68,7 @@ export const selectorTooBroad: Analyzer = {
     const [key, value] =
       Object.entries(intended.labels).find(([item, labelValue]) => unrelated.labels[item] !== labelValue) ?? [];
     const label = key === undefined ? 'a label unique to the intended pods' : `${key}=${value}`;
-    return createFinding(selectorTooBroad, cluster, {
+    return createFinding({
       view: service,
       confidence: findServiceCallers(cluster, service).length > 0 ? 0.85 : 0.7,
       evidence: [
@@ -85,4 +90,32 @@ export const selectorTooBroad: Analyzer = {
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'service.set-selector',
+      derive: ({ analysis, facts, cluster }) => {
+        const service = readObject(cluster, analysis.object, Service);
+        if (service === undefined) return undefined;
+        const intended = listSelectedWorkloads(cluster, service).filter(
+          (workload) =>
+            workload.hasReplicas && listPorts(workload).some(isApplicationPort) && mayServe(workload, service),
+        );
+        const [first] = intended;
+        if (first === undefined) return undefined;
+        // Every workload that serves the port stays selected, including a canary.
+        const selector = Object.entries({ ...getStableLabels(first.object), ...first.labels })
+          .filter(
+            ([key, value]) => !/version$|chart$/.test(key) && intended.every(({ labels }) => labels[key] === value),
+          )
+          .map(([key, value]) => ({ ...service.spec.selector, [key]: value }))
+          .find((labels) => selectWorkloads(cluster, service, labels).length === intended.length);
+        return (
+          selector && {
+            params: { selector },
+            reason: `The added label excludes ${facts.unrelated}, which does not serve the port.`,
+          }
+        );
+      },
+    },
+  ],
+});

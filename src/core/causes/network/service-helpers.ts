@@ -1,15 +1,16 @@
 import type { Container, KubeObject, Pod, Service } from '../../../contracts/kubernetes/core.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
+import type { Detection, NoFinding } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 
 /** The pods of a new Service may not have been created yet. */
 const GRACE_SECONDS = 60;
 
 /** Adapts a Service check to an analyzer function. New, terminating and malformed Services are skipped. */
 export const forService =
-  (analyze: (cluster: ClusterState, service: Service) => Verdict): Analyzer['analyze'] =>
-  (cluster, candidate) => {
+  <R extends Detection>(analyze: (cluster: ClusterState, service: Service) => R) =>
+  (cluster: ClusterState, candidate: KubeObject): R | NoFinding => {
     const service = parseService(candidate);
     if (service === undefined || candidate.metadata.deletionTimestamp) return { is: 'healthy' };
     const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at);

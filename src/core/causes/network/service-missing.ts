@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import {
   areCallersUnaffected,
@@ -19,8 +20,10 @@ import {
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
 import { listWorkloadSummaries, matchesServiceSelector, type WorkloadSummary } from '../../model/network/services.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { deriveService } from '../fixes/services.ts';
 import { listDeclaredPorts } from './service-helpers.ts';
 
 function findCallers(cluster: ClusterState, { metadata: { namespace, name } }: KubeObject): readonly Caller[] {
@@ -51,13 +54,13 @@ function findOrphanedWorkload(cluster: ClusterState, { metadata }: KubeObject): 
  * Detects a Service that should exist, because its workload is still running or several callers use its name. A single
  * caller without such evidence is reported as having a wrong address instead.
  */
-export const serviceMissing: Analyzer = {
+export const serviceMissing = defineCause({
   id: 'service.missing',
   title: 'Service has clients but does not exist',
   version: 1,
-  failureModes: [110, 41, 4, 54, 107],
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
+  facts: { workload: z.string().nullable() },
   recommendations: ['reference.create'],
   followUpQueries(cluster, candidate) {
     const callers = findCallers(cluster, candidate);
@@ -68,7 +71,7 @@ export const serviceMissing: Analyzer = {
       findOrphanedWorkload(cluster, candidate) === undefined ? 'unlikely' : 'likely',
     );
   },
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const callers = findCallers(cluster, candidate);
     if (callers.length === 0) return { is: 'healthy' };
     const errors = findCallerErrors(cluster, callers);
@@ -91,7 +94,7 @@ export const serviceMissing: Analyzer = {
     const [pod] = viewResult?.is === 'found' ? viewResult.view.pods : [];
     const containerPorts = pod === undefined ? [] : listDeclaredPorts(pod).map((port) => port.number);
     const target = containerPorts.length === 0 ? '' : `, targetPort ${containerPorts.join(' or ')}`;
-    return createFinding(serviceMissing, cluster, {
+    return createFinding({
       view: candidate,
       confidence: (orphan === undefined ? 0.82 : 0.87) + (errors.length > 0 ? 0.07 : 0),
       evidence: [
@@ -112,4 +115,29 @@ export const serviceMissing: Analyzer = {
       affects: toCallerTargets(callers),
     });
   },
-};
+  fixes: [
+    {
+      action: 'service.create',
+      derive: ({ analysis, facts, cluster }) => {
+        const { namespace, name } = analysis.object;
+        const workload = listWorkloadSummaries(cluster, namespace).find(
+          ({ object }) => object.metadata.name === facts.workload,
+        );
+        const logged = listLoggedCallersOfMissingServices(cluster, namespace).filter(
+          ({ edge: { destination } }) =>
+            destination.to === 'missing' && destination.name === name && destination.namespace === namespace,
+        );
+        const callers = [...listCallersOfMissingService(cluster, namespace, name), ...logged];
+        return (
+          workload &&
+          deriveService(
+            cluster,
+            name,
+            workload,
+            callers.flatMap(({ edge }) => edge.address.port ?? []),
+          )
+        );
+      },
+    },
+  ],
+});

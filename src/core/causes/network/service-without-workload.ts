@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import {
   areCallersUnaffected,
   buildCallerLogQueries,
@@ -8,18 +9,18 @@ import { describeCallers, findServiceCallers } from '../../model/dependencies/in
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { listRoutesToService } from '../../model/network/routes.ts';
 import { getServiceSelector, isMultiClusterService } from '../../model/network/services.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
 import { findClosestWorkload, hasMatchingWorkload, isOperatorManaged } from './selector-matches-nothing.ts';
 import { forService, parseService } from './service-helpers.ts';
 
 /** Detects a Service whose workload was removed. Reported only if the Service still has callers or routes. */
-export const serviceWithoutWorkload: Analyzer = {
+export const serviceWithoutWorkload = defineCause({
   id: 'service.no-workload',
   title: 'Service is in use but has no backing workload',
   version: 1,
-  failureModes: [95, 37],
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
+  facts: { selector: z.record(z.string(), z.string()) },
   recommendations: ['reference.create', 'escalate'],
   followUpQueries(cluster, candidate) {
     const service = parseService(candidate);
@@ -27,7 +28,7 @@ export const serviceWithoutWorkload: Analyzer = {
       return [];
     return buildCallerLogQueries(cluster, findServiceCallers(cluster, service));
   },
-  analyze: forService((cluster, service) => {
+  detect: forService((cluster, service) => {
     const selector = getServiceSelector(service);
     if (
       selector.length === 0 ||
@@ -46,7 +47,7 @@ export const serviceWithoutWorkload: Analyzer = {
     if (errors.length + routes.length === 0 && areCallersUnaffected(cluster, callers)) return { is: 'healthy' };
     const labels = selector.map(([key, value]) => `${key}=${value}`).join(',');
     const { name, namespace = '' } = service.metadata;
-    return createFinding(serviceWithoutWorkload, cluster, {
+    return createFinding({
       view: service,
       confidence: errors.length > 0 ? 0.92 : 0.75,
       evidence: [
@@ -68,4 +69,4 @@ export const serviceWithoutWorkload: Analyzer = {
       ],
     });
   }),
-};
+});

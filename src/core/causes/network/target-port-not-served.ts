@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Pod, Service } from '../../../contracts/kubernetes/core.ts';
 import { findRecentFieldChange } from '../../model/cluster-state/recent-changes.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
@@ -10,7 +11,10 @@ import { listRoutesToService } from '../../model/network/routes.ts';
 import { getServiceSelector, listServicePods, matchesServiceSelector } from '../../model/network/services.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { getProbeTarget, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
-import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import type { Detected } from '../cause.ts';
+import { defineCause } from '../cause.ts';
+import { askInteger } from '../fix.ts';
 import { findRefusedPort } from './refused-port.ts';
 import {
   type DeclaredPort,
@@ -33,14 +37,21 @@ interface Mismatch {
   isCertain: boolean;
 }
 
+const facts = {
+  suggestedProtocol: z.string().optional(),
+  suggestedPort: z.union([z.string(), z.number()]).optional(),
+  port: z.number(),
+  targetPort: z.union([z.string(), z.number()]),
+};
+
 /** Detects a Service whose `targetPort` or protocol does not match what its pods listen on. */
-export const targetPortNotServed: Analyzer = {
+export const targetPortNotServed = defineCause({
   id: 'service.target-port-not-served',
   title: 'Service targetPort does not match a container port',
   version: 1,
-  failureModes: [39, 101],
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service'],
+  facts,
   recommendations: ['service.set-port'],
   followUpQueries(cluster, candidate) {
     const service = parseService(candidate);
@@ -49,7 +60,7 @@ export const targetPortNotServed: Analyzer = {
       ? []
       : buildCallerLogQueries(cluster, findServiceCallers(cluster, service));
   },
-  analyze: forService((cluster, service) => {
+  detect: forService((cluster, service) => {
     const callers = findServiceCallers(cluster, service);
     const mismatch = findMismatch(cluster, service);
     if (mismatch === undefined) return analyzeRefusedConnections(cluster, service, callers);
@@ -96,7 +107,7 @@ export const targetPortNotServed: Analyzer = {
     const message = protocol
       ? `Set the protocol of port ${port.port} of ${service.metadata.name} to ${suggested?.protocol}, which its pods use on port ${suggested?.number}`
       : `Set targetPort of port ${port.port} of ${service.metadata.name} to ${suggestedPort ?? 'the port its pods listen on'}${suggestedPort === undefined ? '' : ', which its pods expose'}`;
-    return createFinding(targetPortNotServed, cluster, {
+    return createFinding({
       view: service,
       confidence: (isCertain ? 0.94 : 0.84) + (errors.length > 0 ? 0.06 : 0),
       evidence,
@@ -120,18 +131,44 @@ export const targetPortNotServed: Analyzer = {
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'service.set-port',
+      derive: ({ facts }) => {
+        const { port, suggestedPort, suggestedProtocol } = facts;
+        if (suggestedPort === undefined)
+          return {
+            params: { port },
+            inputs: [askInteger('targetPort', 'The port that the pods listen on')],
+            reason: 'The evidence does not show which port the pods serve.',
+          };
+        return {
+          params: {
+            port,
+            targetPort: suggestedPort,
+            ...(suggestedProtocol !== undefined && { protocol: suggestedProtocol }),
+          },
+          reason: `The pods serve port ${suggestedPort}.`,
+        };
+      },
+    },
+  ],
+});
 
 /** Errors from callers of other ports are not evidence about this port. */
 const filterCallersByPort = (callers: readonly Caller[], port: number): Caller[] =>
   callers.filter(({ edge }) => (edge.address.port ?? port) === port);
 
-function analyzeRefusedConnections(cluster: ClusterState, service: Service, callers: readonly Caller[]): Verdict {
+function analyzeRefusedConnections(
+  cluster: ClusterState,
+  service: Service,
+  callers: readonly Caller[],
+): Detected<typeof facts> {
   const refused = findRefusedPort(cluster, service);
   if (refused === undefined) return { is: 'healthy' };
   const { port, target, pod, suggested, refusals } = refused;
   const portFacts = suggested === undefined ? {} : { suggestedPort: suggested.number };
-  return createFinding(targetPortNotServed, cluster, {
+  return createFinding({
     view: service,
     confidence: suggested === undefined ? 0.62 : 0.9,
     evidence: [

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { memoizeByLists } from '../../model/cluster-state/list-cache.ts';
@@ -5,7 +6,9 @@ import { parseLeases } from '../../model/cluster-state/parse.ts';
 import { createFinding, type Evidence, formatObjectRef } from '../../model/finding.ts';
 import { getClockOffsets, getNodeHeartbeatTime, median, NODE_LEASE_NAMESPACE } from '../../model/nodes/clocks.ts';
 import { forNode, getNodeCondition } from '../../model/nodes/node-view.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { vacateNode } from '../fixes/nodes.ts';
 
 /** More than tokens and databases usually tolerate, and more than a slow API server delays events. */
 const SKEW_SECONDS = 120;
@@ -16,15 +19,15 @@ interface Skew {
 }
 
 /** Detects a node whose clock differs from the other nodes, which breaks token and certificate validation. */
-export const clockSkewed: Analyzer & { id: 'node.clock-skewed' } = {
+export const clockSkewed = defineCause({
   id: 'node.clock-skewed',
   title: 'Node clock is skewed',
   version: 1,
-  failureModes: [],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Event', 'Lease'],
+  facts: { direction: z.string() },
   recommendations: ['escalate', 'node.cordon'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     // An unresponsive node has stale timestamps that would look like skew.
     if (getNodeCondition(view, 'Ready')?.status !== 'True') return { is: 'healthy' };
     const skews = [findLeaseSkew(cluster, view.name), findEventSkew(cluster, view.name)].filter(
@@ -33,7 +36,7 @@ export const clockSkewed: Analyzer & { id: 'node.clock-skewed' } = {
     const [skew] = skews;
     if (skew === undefined) return { is: 'healthy' };
     const direction = skew.offsetSeconds > 0 ? 'ahead' : 'behind';
-    return createFinding(clockSkewed, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: skews.length > 1 ? 0.92 : 0.8,
       evidence: skews.map(({ evidence }) => evidence),
@@ -47,7 +50,8 @@ export const clockSkewed: Analyzer & { id: 'node.clock-skewed' } = {
       ],
     });
   }),
-};
+  fixes: vacateNode,
+});
 
 const formatOffset = (offsetSeconds: number): string =>
   `${Math.round(Math.abs(offsetSeconds))} s ${offsetSeconds > 0 ? 'ahead of' : 'behind'} that of other nodes`;

@@ -4,7 +4,8 @@ import { createFinding, type Evidence } from '../../model/finding.ts';
 import { listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { forNode } from '../../model/nodes/node-view.ts';
 import { buildLogQueries, isActivePod } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
 
 /** Errors returned for a log request when the API server does not trust the kubelet. */
 const certificateError =
@@ -17,15 +18,15 @@ const JOINING_SECONDS = 300;
  * Detects a kubelet serving certificate that the API server rejects. Pods keep running, but logs, exec, port-forward
  * and metrics fail. `kubectl cluster-info dump` writes the error in place of the log.
  */
-export const kubeletCertificateInvalid: Analyzer & { id: 'node.kubelet-certificate-invalid' } = {
+export const kubeletCertificateInvalid = defineCause({
   id: 'node.kubelet-certificate-invalid',
   title: 'Kubelet certificate is expired or untrusted',
   version: 1,
-  failureModes: [89],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
+  facts: {},
   recommendations: ['secret.rotate', 'escalate'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     if ((view.age ?? JOINING_SECONDS) < JOINING_SECONDS) return { is: 'healthy' };
     const nodePods = listPodsOnNode(cluster, view.name);
     if (nodePods.is === 'unknown') return { is: 'healthy' };
@@ -33,7 +34,7 @@ export const kubeletCertificateInvalid: Analyzer & { id: 'node.kubelet-certifica
       .filter((pod) => cluster.hasLogQuery(pod.metadata) && isActivePod(pod))
       .flatMap((pod) => findCertificateErrors(cluster, pod));
     if (error === undefined) return { is: 'healthy' };
-    return createFinding(kubeletCertificateInvalid, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: 0.85,
       evidence: [error],
@@ -46,7 +47,7 @@ export const kubeletCertificateInvalid: Analyzer & { id: 'node.kubelet-certifica
       ],
     });
   }),
-};
+});
 
 function findCertificateErrors(cluster: ClusterState, pod: Pod): Evidence[] {
   return buildLogQueries(pod, true).flatMap((query) => {

@@ -6,7 +6,9 @@ import { getPodOwner } from '../../model/nodes/node-pods.ts';
 import { forNode } from '../../model/nodes/node-view.ts';
 import { findPodProblem, type PodProblem } from '../../model/pods/health.ts';
 import { isActivePod, isReady } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { vacateNode } from '../fixes/nodes.ts';
 import { getNotReadyReason } from './readiness.ts';
 
 interface ReplicaGroup {
@@ -24,16 +26,16 @@ interface FailureIndex {
 const MANY_WORKLOADS = 3;
 
 /** Detects a Ready node on which several workloads fail while their replicas on other nodes are healthy. */
-export const localizedPodFailures: Analyzer & { id: 'node.localized-pod-failures' } = {
+export const localizedPodFailures = defineCause({
   id: 'node.localized-pod-failures',
   title: 'Pods fail on this node but are healthy on other nodes',
   version: 1,
   category: 'symptom',
-  failureModes: [55, 103],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
+  facts: {},
   recommendations: ['node.cordon', 'escalate'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     const nodeGroups = getFailureIndex(cluster)?.groups.get(view.name);
     if (nodeGroups === undefined || nodeGroups.localized.length < 2) return { is: 'healthy' };
     const { total, localized } = nodeGroups;
@@ -41,7 +43,7 @@ export const localizedPodFailures: Analyzer & { id: 'node.localized-pod-failures
     // NotReady nodes are covered by more specific analyzers.
     if (getNotReadyReason(view.node, cluster.at) !== undefined) return { is: 'healthy' };
     const problems = localized.flatMap((group) => group.unhealthy.get(view.name) ?? []);
-    return createFinding(localizedPodFailures, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: Math.min(0.82, 0.6 + 0.05 * localized.length),
       evidence: [
@@ -65,7 +67,8 @@ export const localizedPodFailures: Analyzer & { id: 'node.localized-pod-failures
       ],
     });
   }),
-};
+  fixes: vacateNode,
+});
 
 const indexCache = new WeakMap<readonly Pod[], FailureIndex>();
 function getFailureIndex(cluster: ClusterState): FailureIndex | undefined {

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
@@ -20,25 +21,27 @@ import { forNode, type NodeView } from '../../model/nodes/node-view.ts';
 import { findPodProblem, type PodProblem } from '../../model/pods/health.ts';
 import { ageSeconds, findCondition, isActivePod } from '../../model/pods/pod-state.ts';
 import { listNodeInfos } from '../../model/scheduling/node-resources.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { vacateNode } from '../fixes/nodes.ts';
 import { getNotReadyReason, type NotReadyReason } from './readiness.ts';
 
 /** Detects a node without pod networking. A finding on the plugin's DaemonSet takes precedence as the root cause. */
-export const networkPluginNotReady: Analyzer = {
+export const networkPluginNotReady = defineCause({
   id: 'node.network-plugin-not-ready',
   title: 'NetworkPluginNotReady: pod networking is unavailable on the node',
   version: 1,
   category: 'symptom',
-  failureModes: [25, 60, 103],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
+  facts: { installed: z.boolean().optional() },
   recommendations: ['pod.delete', 'escalate'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     const readiness = getNotReadyReason(view.node, cluster.at);
     if (readiness?.cause !== 'network-plugin') return { is: 'healthy' };
     const daemons = listUnhealthyDaemons(cluster, view.name);
     const isMissing = lacksNetworkPlugin(cluster, undefined);
-    return createFinding(networkPluginNotReady, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: 0.92,
       evidence: [
@@ -59,7 +62,8 @@ export const networkPluginNotReady: Analyzer = {
         : recommendPluginRepair(cluster, view.name),
     });
   }),
-};
+  fixes: vacateNode,
+});
 
 const mayBeNetworkPlugin = (pod: Pod): boolean =>
   getPodOwner(pod).kind === 'DaemonSet' &&
@@ -102,19 +106,19 @@ const listOwningDaemonSets = ({ pod }: PodProblem): Target[] =>
     .map(({ kind, name }) => ({ kind, name, ...(pod.metadata.namespace && { namespace: pod.metadata.namespace }) }));
 
 /** Detects a node that is flapping, or is NotReady for a reason that no other analyzer recognizes. */
-export const nodeNotReady: Analyzer = {
+export const nodeNotReady = defineCause({
   id: 'node.not-ready',
   title: 'NotReady: node cannot run pods',
   version: 1,
   category: 'symptom',
-  failureModes: [60],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
+  facts: {},
   recommendations: ['escalate', 'node.cordon'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     const readiness = getNotReadyReason(view.node, cluster.at) ?? detectFlapping(cluster, view);
     if (readiness?.cause !== 'other') return { is: 'healthy' };
-    return createFinding(nodeNotReady, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: 0.85,
       evidence: [
@@ -128,7 +132,8 @@ export const nodeNotReady: Analyzer = {
       ],
     });
   }),
-};
+  fixes: vacateNode,
+});
 
 const MIN_FLAPS = 3;
 const RECENT_SECONDS = 900;
@@ -144,15 +149,15 @@ function detectFlapping(cluster: ClusterState, { candidate }: NodeView): NotRead
 }
 
 /** Detects a running kubelet that cannot reach the container runtime. */
-export const runtimeDown: Analyzer = {
+export const runtimeDown = defineCause({
   id: 'node.runtime-down',
   title: 'NotReady: container runtime is not responding',
   version: 1,
-  failureModes: [108, 60],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Event'],
+  facts: { condition: z.string() },
   recommendations: ['escalate', 'node.cordon'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     const readiness = getNotReadyReason(view.node, cluster.at);
     if (readiness?.cause !== 'runtime') return { is: 'healthy' };
     const events = getObjectEvents(cluster, view.candidate);
@@ -163,7 +168,7 @@ export const runtimeDown: Analyzer = {
             .filter(({ reason }) => reason === 'ContainerGCFailed' || reason === 'ImageGCFailed')
             .slice(-1)
             .map(({ from, reason, message }) => ({ from, message: `${reason}: ${message.slice(0, 300)}` }));
-    return createFinding(runtimeDown, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: 0.95,
       evidence: [
@@ -181,4 +186,5 @@ export const runtimeDown: Analyzer = {
       ],
     });
   }),
-};
+  fixes: vacateNode,
+});

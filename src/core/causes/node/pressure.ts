@@ -7,13 +7,16 @@ import { findForkFailures } from '../../model/nodes/fork-failures.ts';
 import { describeNodePods, listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { forNode, getNodeCondition, type NodeView } from '../../model/nodes/node-view.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { hasFailed } from '../../model/workloads/ownership.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import type { Fix } from '../fix.ts';
+import { vacateNode } from '../fixes/nodes.ts';
 
 interface PressureRule {
+  fixes?: readonly Fix[];
   id: string;
   title: string;
-  modes: readonly number[];
   condition: 'MemoryPressure' | 'DiskPressure' | 'PIDPressure';
   /** Matches the status message of a pod that was evicted for this resource. */
   resource: RegExp;
@@ -28,7 +31,6 @@ const rules: readonly PressureRule[] = [
   {
     id: 'node.memory-pressure',
     title: 'MemoryPressure: node is low on memory',
-    modes: [57],
     condition: 'MemoryPressure',
     resource: /low on resource: memory|MemoryPressure/,
     events: /^EvictionThresholdMet: .{0,60}memory/i,
@@ -44,7 +46,6 @@ const rules: readonly PressureRule[] = [
   {
     id: 'node.disk-pressure',
     title: 'DiskPressure: node is low on disk space',
-    modes: [58],
     condition: 'DiskPressure',
     resource: /low on resource: (?:ephemeral-storage|inodes|nodefs|imagefs)|DiskPressure/,
     // ImageGCFailed also occurs during kubelet startup, so it counts only if space had to be freed.
@@ -57,11 +58,11 @@ const rules: readonly PressureRule[] = [
       },
       { id: 'node.cordon', message: (node) => `Cordon ${node} until disk space is available` },
     ],
+    fixes: vacateNode,
   },
   {
     id: 'node.pid-pressure',
     title: 'PIDPressure: node is low on process IDs',
-    modes: [59],
     condition: 'PIDPressure',
     resource: /low on resource: pids|PIDPressure/,
     events: /^EvictionThresholdMet: .{0,60}pids/i,
@@ -82,17 +83,18 @@ const RECENT_SECONDS = 900;
 const MIN_EVICTIONS = 2;
 
 /** Detects node-pressure conditions, with one analyzer each for memory, disk and process IDs. */
-export const pressureAnalyzers: readonly Analyzer[] = rules.map((pressure) => {
-  const { id, title, modes } = pressure;
-  const analyzer: Analyzer = {
+export const pressureCauses: readonly Cause[] = rules.map((pressure) => {
+  const { id, title } = pressure;
+  return defineCause({
     id,
     title,
     version: 1,
-    failureModes: modes,
     kinds: ['Node'],
     requiredKinds: ['Node', 'Pod', 'Event'],
+    facts: {},
+    fixes: pressure.fixes,
     recommendations: pressure.recommendations.map((remediation) => remediation.id),
-    analyze: forNode((cluster, view) => {
+    detect: forNode((cluster, view) => {
       const condition = getNodeCondition(view, pressure.condition);
       const warnings = [
         ...findPressureEvents(cluster, view, pressure),
@@ -107,7 +109,7 @@ export const pressureAnalyzers: readonly Analyzer[] = rules.map((pressure) => {
       const conditionEvidence: Evidence[] = isActive
         ? [{ from: formatObjectRef(view.candidate), message: formatCondition(condition) }]
         : [];
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view: view.candidate,
         confidence: isActive ? 0.95 : 0.7,
         evidence: [
@@ -123,8 +125,7 @@ export const pressureAnalyzers: readonly Analyzer[] = rules.map((pressure) => {
         })),
       });
     }),
-  };
-  return analyzer;
+  });
 });
 
 function findPressureEvents(cluster: ClusterState, view: NodeView, { events }: PressureRule): Evidence[] {

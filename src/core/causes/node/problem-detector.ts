@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Node } from '../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
@@ -7,24 +8,29 @@ import { formatCondition } from '../../model/format.ts';
 import { describeNodePods } from '../../model/nodes/node-pods.ts';
 import { forNode, type NodeView } from '../../model/nodes/node-view.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import type { Detected } from '../cause.ts';
+import { defineCause } from '../cause.ts';
+import { vacateNode } from '../fixes/nodes.ts';
 
 /** These conditions have dedicated analyzers. */
 const builtInConditions = new Set(['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure', 'NetworkUnavailable']);
+
+const facts = { conditions: z.array(z.string()) };
 
 /**
  * Detects abnormal custom conditions set by node-problem-detector, cloud agents or drivers. Whether True or False is
  * healthy depends on the condition, so the status of most nodes is taken as healthy.
  */
-export const nodeProblemReported: Analyzer = {
+export const nodeProblemReported = defineCause({
   id: 'node.problem-reported',
   title: 'Node monitoring agent reports a problem',
   version: 1,
-  failureModes: [55, 103],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Event'],
+  facts,
   recommendations: ['escalate', 'node.cordon'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     const conditions = listCustomConditions(view.node);
     if (conditions.length === 0) return analyzeEvents(cluster, view);
     const listed = cluster.list('Node', undefined);
@@ -35,7 +41,7 @@ export const nodeProblemReported: Analyzer = {
     });
     if (abnormal.length === 0) return analyzeEvents(cluster, view);
     const types = abnormal.map(({ type }) => type).sort();
-    return createFinding(nodeProblemReported, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: 0.82,
       evidence: [
@@ -55,7 +61,8 @@ export const nodeProblemReported: Analyzer = {
       ],
     });
   }),
-};
+  fixes: vacateNode,
+});
 
 /** Event reasons for kernel, disk and hardware problems. */
 const severeReason = /Hung|Oops|Deadlock|Read-?only|Error$|Corrupt|Hardware|Frequent\w{0,20}Restart|Xid|MachineCheck/i;
@@ -66,7 +73,7 @@ const MIN_RESTART_EVENTS = 3;
 const RECENT_SECONDS = 1800;
 
 /** Transient problems are reported only as events, and are a finding if they recur. */
-function analyzeEvents(cluster: ClusterState, view: NodeView): Verdict {
+function analyzeEvents(cluster: ClusterState, view: NodeView): Detected<typeof facts> {
   const found = getObjectEvents(cluster, view.candidate);
   // The kubelet may restart several times while a new node is bootstrapped.
   const isNew = (view.age ?? RECENT_SECONDS) < RECENT_SECONDS;
@@ -84,7 +91,7 @@ function analyzeEvents(cluster: ClusterState, view: NodeView): Verdict {
   );
   if (recurring.length === 0) return { is: 'healthy' };
   const reasons = [...new Set(recurring.map(({ reason }) => reason))].sort();
-  return createFinding(nodeProblemReported, cluster, {
+  return createFinding({
     view: view.candidate,
     confidence: 0.72,
     evidence: [

@@ -4,7 +4,9 @@ import { createFinding, type Evidence, formatObjectRef } from '../../model/findi
 import { describeNodePods, listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { forNode } from '../../model/nodes/node-view.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { vacateNode } from '../fixes/nodes.ts';
 import { getNotReadyReason } from './readiness.ts';
 
 /** Evidence that distinguishes a host outage from a stopped kubelet. */
@@ -61,20 +63,20 @@ function getStatusFromLeases(cluster: ClusterState, node: string): HostStatus | 
 }
 
 /** Detects a node that the cloud provider or an administrator has marked as shut down. */
-export const hostDown: Analyzer = {
+export const hostDown = defineCause({
   id: 'node.host-down',
   title: 'NotReady: host is shut down',
   version: 1,
-  failureModes: [60],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
+  facts: {},
   recommendations: ['escalate', 'node.drain'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     const notReady = getNotReadyReason(view.node, cluster.at);
     if (notReady?.cause !== 'unreachable') return { is: 'healthy' };
     const hostStatus = getHostStatus(cluster, view.node);
     if (hostStatus.host !== 'down') return { is: 'healthy' };
-    return createFinding(hostDown, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: 0.95,
       evidence: [
@@ -91,18 +93,19 @@ export const hostDown: Analyzer = {
       ],
     });
   }),
-};
+  fixes: vacateNode,
+});
 
 /** Detects a node that stopped reporting. Usually the kubelet has stopped, but the host or network may also be down. */
-export const kubeletStopped: Analyzer = {
+export const kubeletStopped = defineCause({
   id: 'node.kubelet-stopped',
   title: 'NotReady: kubelet stopped posting node status',
   version: 1,
-  failureModes: [60, 108],
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Lease'],
+  facts: {},
   recommendations: ['escalate', 'node.drain'],
-  analyze: forNode((cluster, view) => {
+  detect: forNode((cluster, view) => {
     const notReady = getNotReadyReason(view.node, cluster.at);
     if (notReady?.cause !== 'unreachable') return { is: 'healthy' };
     const hostStatus = getHostStatus(cluster, view.node);
@@ -112,7 +115,7 @@ export const kubeletStopped: Analyzer = {
       hostStatus.host === 'up'
         ? `Restart the kubelet on ${name} and check its logs. The host is up`
         : `Log in to ${name}, restart the kubelet and check its logs. If you cannot connect, the host or its network is down`;
-    return createFinding(kubeletStopped, cluster, {
+    return createFinding({
       view: view.candidate,
       confidence: hostStatus.host === 'up' ? 0.95 : 0.88,
       evidence: [
@@ -130,4 +133,5 @@ export const kubeletStopped: Analyzer = {
       ],
     });
   }),
-};
+  fixes: vacateNode,
+});

@@ -1,20 +1,22 @@
+import * as z from 'zod';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
 
 const GRACE_SECONDS = 120;
 
 /** Detects an outage in which `maxUnavailable` allowed every old pod to be removed and no new pod is ready. */
-export const rolloutAllUnavailable: Analyzer & { id: 'rollout.all-unavailable' } = {
+export const rolloutAllUnavailable = defineCause({
   id: 'rollout.all-unavailable',
   title: 'Rollout removed all old pods and no new pod is ready',
   version: 1,
-  failureModes: [49],
   kinds: ['Deployment'],
   requiredKinds: ['Deployment', 'ReplicaSet', 'Pod'],
+  facts: { rule: z.string() },
   recommendations: ['workload.roll-back', 'workload.set-strategy'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const rule = describeUnsafeStrategy(view);
     if (rule === undefined || view.earlier.length === 0 || view.pods.length === 0) return { is: 'healthy' };
     if ([...view.pods, ...view.olderPods].some(isReady)) return { is: 'healthy' };
@@ -22,7 +24,7 @@ export const rolloutAllUnavailable: Analyzer & { id: 'rollout.all-unavailable' }
     if (available?.status !== 'False' || (ageSeconds(available.lastTransitionTime, cluster.at) ?? 0) < GRACE_SECONDS)
       return { is: 'healthy' };
     const from = formatObjectRef({ ...view.object, kind: view.kind });
-    return createFinding(rolloutAllUnavailable, cluster, {
+    return createFinding({
       view,
       confidence: 0.78,
       evidence: [
@@ -37,7 +39,8 @@ export const rolloutAllUnavailable: Analyzer & { id: 'rollout.all-unavailable' }
       pods: view.pods,
     });
   }),
-};
+  fixes: [rollBack('any')],
+});
 
 function describeUnsafeStrategy({ object: { spec } }: WorkloadView): string | undefined {
   const { strategy } = spec as { strategy?: { rollingUpdate?: { maxUnavailable?: unknown } | null } | null };

@@ -1,13 +1,15 @@
+import * as z from 'zod';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { createFinding, type Evidence } from '../../model/finding.ts';
 import { findPodProblem, type PodProblem, type Symptom } from '../../model/pods/health.ts';
 import { findLoggedFailure } from '../../model/pods/logged-failure.ts';
 import { findCondition, listContainers } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision, type Revision } from '../../model/workloads/revisions.ts';
 import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
 
 /** A failure that begins later than this is not attributed to the rollout. */
 const EARLY_FAILURE_SECONDS = 600;
@@ -15,16 +17,23 @@ const EARLY_FAILURE_SECONDS = 600;
 /** Excludes pending pods, which are as often caused by the cluster as by the template. */
 const SYMPTOM_PRIORITY: readonly Symptom[] = ['image', 'config', 'crash', 'not-ready'];
 
+/** The facts of `badRevision`. Ranking copies `lastGood` to the specific causes of the same workload. */
+export const badRevisionFacts = {
+  revision: z.number(),
+  symptom: z.enum(['image', 'config', 'crash', 'not-ready', 'pending']),
+  lastGood: z.object({ number: z.number(), replicaSet: z.string() }),
+};
+
 /** Detects a failing revision whose predecessor was healthy. */
-export const badRevision: Analyzer & { id: 'workload.bad-revision' } = {
+export const badRevision = defineCause({
   id: 'workload.bad-revision',
   title: 'New revision is failing',
   version: 1,
   category: 'symptom',
-  failureModes: [49, 114],
   // Custom workloads, such as an Argo Rollout, use the ReplicaSet analyzers.
   kinds: [...longRunningKinds, 'ReplicaSet'],
   requiredKinds: ['Deployment', 'Pod', 'ReplicaSet'],
+  facts: badRevisionFacts,
   recommendations: ['workload.roll-back'],
   followUpQueries: (cluster, candidate) => {
     const lookup = ['StatefulSet', 'DaemonSet'].includes(candidate.kind)
@@ -34,7 +43,7 @@ export const badRevision: Analyzer & { id: 'workload.bad-revision' } = {
     const { namespace } = candidate.metadata;
     return [{ verb: 'list', kind: 'ControllerRevision', ...(namespace === undefined ? {} : { namespace }) }];
   },
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const lookup = getWorkloadView(cluster, candidate);
     if (lookup.is === 'unknown') return lookup;
     if (lookup.is === 'idle') return { is: 'healthy' };
@@ -51,7 +60,7 @@ export const badRevision: Analyzer & { id: 'workload.bad-revision' } = {
     if (isComplete(view) && lastGood.availability !== 'now' && !failedSoonAfterRollout(view, current))
       return { is: 'healthy' };
     const logged = findLoggedFailure(cluster, view).failure?.signal;
-    return createFinding(badRevision, cluster, {
+    return createFinding({
       view,
       confidence: scoreConfidence(view, lastGood, problems),
       evidence: [
@@ -66,7 +75,8 @@ export const badRevision: Analyzer & { id: 'workload.bad-revision' } = {
       pods: problems.map((problem) => problem.pod),
     });
   },
-};
+  fixes: [rollBack('any', { blamesRevision: true })],
+});
 
 const findWorstProblem = (problems: readonly PodProblem[]): PodProblem | undefined =>
   [...problems].sort((a, b) => SYMPTOM_PRIORITY.indexOf(a.symptom) - SYMPTOM_PRIORITY.indexOf(b.symptom))[0];

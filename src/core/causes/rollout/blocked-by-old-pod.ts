@@ -1,27 +1,31 @@
+import * as z from 'zod';
+import { asRecord } from '../../model/cluster-state/parse.ts';
 import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
 import { findPodProblem } from '../../model/pods/health.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { isReady } from '../../model/pods/pod-state.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { findSubjectView } from '../fixes/objects.ts';
 
 /**
  * Detects a StatefulSet rollout that is blocked by an unhealthy pod of the old revision. The controller waits for that
  * pod to become ready, even if only the new revision would fix it.
  */
-export const blockedByOldPod: Analyzer & { id: 'statefulset.blocked-by-old-pod' } = {
+export const blockedByOldPod = defineCause({
   id: 'statefulset.blocked-by-old-pod',
   title: 'Unhealthy pod of an old revision blocks the StatefulSet rollout',
   version: 1,
-  failureModes: [53],
   kinds: ['StatefulSet'],
   requiredKinds: ['Pod'],
+  facts: { updateRevision: z.string() },
   recommendations: ['pod.delete'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const problems = view.olderPods.flatMap((pod) => findPodProblem(pod, cluster.at) ?? []);
     const [first] = problems;
     if (first === undefined) return { is: 'healthy' };
     const { updateRevision } = (view.object.status ?? {}) as { updateRevision?: string };
     const parallel = view.object.spec.podManagementPolicy === 'Parallel';
-    return createFinding(blockedByOldPod, cluster, {
+    return createFinding({
       view,
       confidence: parallel ? 0.7 : 0.9,
       evidence: [
@@ -42,4 +46,25 @@ export const blockedByOldPod: Analyzer & { id: 'statefulset.blocked-by-old-pod' 
       pods: problems.map(({ pod }) => pod),
     });
   }),
-};
+  fixes: [
+    {
+      action: 'pod.delete',
+      derive: (context) => {
+        const view = findSubjectView(context);
+        if (view === undefined || view.problems.length > 0) return undefined;
+        // A pod below the partition is recreated from the old revision.
+        const partition = Number(asRecord(asRecord(view.object.spec.updateStrategy).rollingUpdate).partition ?? 0);
+        const pods = view.olderPods
+          .filter((pod) => !isReady(pod) && findPodProblem(pod, context.cluster.at) !== undefined)
+          .map(({ metadata }) => metadata.name)
+          .filter((name) => Number(name.split('-').at(-1)) >= partition);
+        return pods.length === 0
+          ? undefined
+          : {
+              params: { pods },
+              reason: 'The template has changed, but the controller does not replace a pod that is not ready.',
+            };
+      },
+    },
+  ],
+});

@@ -1,9 +1,12 @@
+import * as z from 'zod';
 import { Node } from '../../../contracts/kubernetes/cluster.ts';
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { createListParser } from '../../model/cluster-state/parse.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { matchNodes } from '../fixes/scheduling.ts';
 
 const readNodes = createListParser(Node);
 
@@ -11,13 +14,13 @@ const readNodes = createListParser(Node);
  * Detects a DaemonSet whose previous revision matched nodes but whose current one does not. Matching no node is
  * otherwise normal, for example for GPU drivers or Windows agents.
  */
-export const matchesNoNode: Analyzer & { id: 'daemonset.matches-no-node' } = {
+export const matchesNoNode = defineCause({
   id: 'daemonset.matches-no-node',
   title: 'DaemonSet nodeSelector no longer matches any node',
   version: 1,
-  failureModes: [32, 56],
   kinds: ['DaemonSet'],
   requiredKinds: ['Node'],
+  facts: { nodeSelector: z.string() },
   recommendations: ['workload.set-scheduling', 'workload.roll-back'],
   followUpQueries: (_, candidate) =>
     hasNoNode(candidate.status) && (candidate.metadata.generation ?? 1) > 1
@@ -29,7 +32,7 @@ export const matchesNoNode: Analyzer & { id: 'daemonset.matches-no-node' } = {
           },
         ]
       : [],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const currentSelector = getNodeSelector(view.template);
     const previous = view.earlier[0];
     if (!hasNoNode(view.object.status) || previous === undefined || currentSelector.length === 0)
@@ -45,7 +48,7 @@ export const matchesNoNode: Analyzer & { id: 'daemonset.matches-no-node' } = {
       .map(([key, value]) => `${key}=${value}`)
       .sort()
       .join(',');
-    return createFinding(matchesNoNode, cluster, {
+    return createFinding({
       view,
       confidence: 0.9,
       evidence: [
@@ -69,7 +72,8 @@ export const matchesNoNode: Analyzer & { id: 'daemonset.matches-no-node' } = {
       ],
     });
   }),
-};
+  fixes: [rollBack(templateFields.placement), matchNodes],
+});
 
 /** A DaemonSet cannot be scaled to zero, so operators disable it with a selector that intentionally matches nothing. */
 const DISABLING_SELECTOR =

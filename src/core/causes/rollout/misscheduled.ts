@@ -1,9 +1,10 @@
+import * as z from 'zod';
 import { Node } from '../../../contracts/kubernetes/cluster.ts';
 import { createListParser } from '../../model/cluster-state/parse.ts';
 import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
 import { getPodConstraints, matchesNodeConstraints } from '../../model/scheduling/constraints.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 const readNodes = createListParser(Node);
 /** Taints that the cluster sets for drains, scale-downs, node startup and control plane nodes. */
@@ -11,16 +12,16 @@ const SYSTEM_TAINT =
   /^(?:node(?:-role)?\.kubernetes\.io|node\.cloudprovider\.kubernetes\.io)\/|AutoscalerTaint|ClusterAutoscaler|karpenter/i;
 
 /** Detects DaemonSet pods on nodes where they would not be recreated. */
-export const misscheduled: Analyzer & { id: 'daemonset.misscheduled' } = {
+export const misscheduled = defineCause({
   id: 'daemonset.misscheduled',
   title: 'DaemonSet pods are misscheduled',
   version: 1,
   category: 'symptom',
-  failureModes: [56],
   kinds: ['DaemonSet'],
   requiredKinds: ['Node', 'Pod'],
+  facts: { taints: z.array(z.string()) },
   recommendations: ['workload.set-scheduling', 'pod.delete'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const { numberMisscheduled } = (view.object.status ?? {}) as { numberMisscheduled?: unknown };
     if (typeof numberMisscheduled !== 'number' || numberMisscheduled === 0) return { is: 'healthy' };
     const listed = cluster.list('Node', undefined);
@@ -33,7 +34,7 @@ export const misscheduled: Analyzer & { id: 'daemonset.misscheduled' } = {
     });
     const [first] = misplaced;
     if (first !== undefined)
-      return createFinding(misscheduled, cluster, {
+      return createFinding({
         view,
         confidence: 0.7,
         evidence: [
@@ -68,7 +69,7 @@ export const misscheduled: Analyzer & { id: 'daemonset.misscheduled' } = {
         hosts.has(metadata.name) && (spec?.unschedulable === true || (spec?.taints ?? []).length > 0),
     );
     if (taints.length === 0 && hasRestrictedNode) return { is: 'healthy' };
-    return createFinding(misscheduled, cluster, {
+    return createFinding({
       view,
       confidence: 0.6,
       evidence: [
@@ -90,4 +91,4 @@ export const misscheduled: Analyzer & { id: 'daemonset.misscheduled' } = {
       ],
     });
   }),
-};
+});

@@ -3,22 +3,23 @@ import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findPodRejection } from '../../model/admission/rejections.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
 
 /** Controllers normally reconcile within seconds. */
 const RECONCILE_GRACE_SECONDS = 120;
 
 /** Detects a new or changed workload that has not been reconciled. The cause is usually kube-controller-manager. */
-export const notReconciled: Analyzer & { id: 'workload.not-reconciled' } = {
+export const notReconciled = defineCause({
   id: 'workload.not-reconciled',
   title: 'Controller is not reconciling the workload',
   version: 1,
   category: 'symptom',
-  failureModes: [52],
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'Event'],
+  facts: {},
   recommendations: ['escalate'],
   followUpQueries: (_, { kind, metadata, status }) =>
     isServingKind(kind) && isLagging({ metadata, status })
@@ -33,10 +34,10 @@ export const notReconciled: Analyzer & { id: 'workload.not-reconciled' } = {
           },
         ]
       : [],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const message = describeReconcileLag(cluster, view);
     if (message === undefined) return { is: 'healthy' };
-    return createFinding(notReconciled, cluster, {
+    return createFinding({
       view,
       confidence: 0.7,
       evidence: [{ from: formatObjectRef({ ...view.object, kind: view.kind }), message }],
@@ -48,7 +49,7 @@ export const notReconciled: Analyzer & { id: 'workload.not-reconciled' } = {
       groupKey: 'controller',
     });
   }),
-};
+});
 
 function describeReconcileLag(cluster: ClusterState, view: WorkloadView): string | undefined {
   const { metadata, status, spec } = view.object;

@@ -1,8 +1,11 @@
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { findPodProblem } from '../../model/pods/health.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { matchesTemplate } from '../../model/workloads/ownership.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** Controllers such as Kruise Rollouts keep a Deployment paused and manage its pods directly. */
 const isManagedByRolloutController = ({ metadata }: KubeObject): boolean =>
@@ -12,15 +15,15 @@ const isManagedByRolloutController = ({ metadata }: KubeObject): boolean =>
 const PAUSE_GRACE_SECONDS = 300;
 
 /** Detects a Deployment that was left paused before all pods were updated. */
-export const rolloutPaused: Analyzer & { id: 'rollout.paused' } = {
+export const rolloutPaused = defineCause({
   id: 'rollout.paused',
   title: 'DeploymentPaused: rollout is paused with pending changes',
   version: 1,
-  failureModes: [51],
   kinds: ['Deployment'],
   requiredKinds: ['Deployment'],
+  facts: {},
   recommendations: ['rollout.resume', 'workload.roll-back'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const { spec, status } = view.object;
     if (spec.paused !== true || isManagedByRolloutController(view.object)) return { is: 'healthy' };
     // `updatedReplicas` reveals a pending change without comparing templates.
@@ -31,7 +34,7 @@ export const rolloutPaused: Analyzer & { id: 'rollout.paused' } = {
     const age = ageSeconds(progress?.lastUpdateTime ?? progress?.lastTransitionTime, cluster.at);
     if (age !== undefined && age < PAUSE_GRACE_SECONDS) return { is: 'healthy' };
     const isDegraded = view.problems.length > 0 || view.shortfall !== undefined;
-    return createFinding(rolloutPaused, cluster, {
+    return createFinding({
       view,
       confidence: (isDegraded ? 0.85 : 0.75) + (progress?.reason === 'DeploymentPaused' ? 0.05 : 0),
       evidence: [
@@ -47,4 +50,16 @@ export const rolloutPaused: Analyzer & { id: 'rollout.paused' } = {
       ],
     });
   }),
-};
+  fixes: [
+    {
+      action: 'rollout.resume',
+      derive: onWorkload(({ cluster, pods, template }) => {
+        // A rollout whose new pods fail was probably paused for that reason.
+        const isFailing = pods.some(
+          (pod) => matchesTemplate(template, pod) && findPodProblem(pod, cluster.at) !== undefined,
+        );
+        return isFailing ? [] : [{ params: {}, reason: 'A change is waiting, and no pod that has it is failing.' }];
+      }),
+    },
+  ],
+});

@@ -1,4 +1,4 @@
-import type { Analyzer } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
 import { rolloutAllUnavailable } from './all-unavailable.ts';
 import { badRevision } from './bad-revision.ts';
 import { blockedByOldPod } from './blocked-by-old-pod.ts';
@@ -10,7 +10,7 @@ import { rolloutStuck } from './stuck.ts';
 import { unknownCause } from './unknown-cause.ts';
 
 /** Analyzers for revisions, rollouts and workload controllers. */
-export const rolloutAnalyzers: readonly Analyzer[] = [
+export const rolloutCauses: readonly Cause[] = [
   misscheduled,
   matchesNoNode,
   rolloutAllUnavailable,

@@ -1,38 +1,45 @@
+import * as z from 'zod';
 import type { ContainerStatus, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
 import { formatCondition } from '../../model/format.ts';
 import { ageSeconds, findCondition, isReady, listContainers } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { Detected } from '../cause.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
 import { badRevision } from './bad-revision.ts';
 
 /** The controller normally proceeds within seconds of a pod becoming available. */
 const IDLE_SECONDS = 900;
 
+const facts = { revision: z.number().optional() };
+
 /**
  * Detects a rollout that exceeded its progress deadline or stalled although all new pods are ready. Covers cases that
  * `badRevision` does not, such as an init container that never exits.
  */
-export const rolloutStuck: Analyzer & { id: 'rollout.stuck' } = {
+export const rolloutStuck = defineCause({
   id: 'rollout.stuck',
   title: 'Rollout is not progressing',
   version: 1,
   category: 'symptom',
-  failureModes: [49],
   kinds: ['Deployment'],
   requiredKinds: ['Deployment', 'ReplicaSet', 'Pod'],
+  facts,
   recommendations: ['workload.roll-back', 'workload.set-strategy'],
-  analyze: (cluster, candidate) => analyzeWithoutPods(cluster, candidate) ?? analyzeWithPods(cluster, candidate),
-};
+  detect: (cluster, candidate) => analyzeWithoutPods(cluster, candidate) ?? analyzeWithPods(cluster, candidate),
+  fixes: [rollBack('any')],
+});
 
 /** Falls back to the Progressing condition when pods cannot be listed. */
-function analyzeWithoutPods(cluster: ClusterState, candidate: KubeObject): Verdict | undefined {
+function analyzeWithoutPods(cluster: ClusterState, candidate: KubeObject): Detected<typeof facts> | undefined {
   if (cluster.list('Pod', candidate.metadata.namespace).is === 'found') return undefined;
   const parsed = normalizeWorkload(candidate);
   const progress = 'value' in parsed ? findCondition(parsed.value.status?.conditions, 'Progressing') : undefined;
   if (progress?.reason !== 'ProgressDeadlineExceeded') return undefined;
-  return createFinding(rolloutStuck, cluster, {
+  return createFinding({
     view: candidate,
     confidence: 0.7,
     evidence: [{ from: formatObjectRef(candidate), message: formatCondition(progress) }],
@@ -55,7 +62,7 @@ const analyzeWithPods = forWorkload((cluster, view) => {
     waiting.length === 0 ? isStalledMidway(cluster, view) : progress?.reason === 'ProgressDeadlineExceeded';
   if (!isStuck || hasBadRevision(cluster, view)) return { is: 'healthy' };
   const { minReadySeconds } = view.object.spec as { minReadySeconds?: unknown };
-  return createFinding(rolloutStuck, cluster, {
+  return createFinding({
     view,
     confidence: 0.7,
     evidence: [

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
 import { assessPod } from '../../model/pods/assessment.ts';
@@ -10,26 +11,30 @@ import {
   isSuspectContainer,
   listContainers,
 } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { isStaleFailedJob } from '../../model/workloads/jobs.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { Detected, ReportedFacts } from '../cause.ts';
+import { defineCause } from '../cause.ts';
 
 /** A workload without ready pods is assumed to be starting for this long. */
 const STARTUP_SECONDS = 300;
 
+const facts = { container: z.string().optional(), symptom: z.string().optional(), probe: z.string().optional() };
+
 /** Fallback for an unhealthy workload that no other analyzer explains. It needs neither logs nor events. */
-export const unknownCause: Analyzer & { id: 'workload.cause-unknown' } = {
+export const unknownCause = defineCause({
   id: 'workload.cause-unknown',
   title: 'Workload is unhealthy, cause unknown',
   version: 1,
   category: 'unknown',
-  failureModes: [3, 9],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts,
   recommendations: ['escalate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const lookup = getWorkloadView(cluster, candidate);
     if (lookup.is === 'idle') return { is: 'healthy' };
     if (lookup.is === 'unknown') return analyzeStatus(cluster, candidate) ?? lookup;
@@ -43,7 +48,7 @@ export const unknownCause: Analyzer & { id: 'workload.cause-unknown' } = {
       return analyzePods(cluster, candidate, { ...view, shortfall: 'the next pod has not been created' });
     return (pods.length > 0 ? undefined : analyzeStatus(cluster, candidate)) ?? { is: 'healthy' };
   },
-};
+});
 
 /** A StatefulSet has no conditions, so a pod that it cannot create shows only in events and in its replica count. */
 function lacksNextPod(cluster: ClusterState, { kind, object }: WorkloadView, pods: WorkloadView['pods']): boolean {
@@ -59,11 +64,11 @@ function lacksNextPod(cluster: ClusterState, { kind, object }: WorkloadView, pod
   );
 }
 
-function analyzePods(cluster: ClusterState, workload: KubeObject, view: WorkloadView): Verdict {
+function analyzePods(cluster: ClusterState, workload: KubeObject, view: WorkloadView): Detected<typeof facts> {
   const [problem] = view.problems;
   const pods = [...view.pods, ...view.olderPods];
   const ready = `${pods.filter(isReady).length} of ${Math.max(view.object.spec.replicas ?? 1, pods.length)} ready`;
-  return createFinding(unknownCause, cluster, {
+  return createFinding({
     view,
     confidence: 0.5,
     evidence: [
@@ -82,7 +87,7 @@ function analyzePods(cluster: ClusterState, workload: KubeObject, view: Workload
 }
 
 /** Names the failing container and, if it is running, the probe that it has not passed. */
-function describeSymptom({ pod, symptom }: PodProblem): Record<string, string> {
+function describeSymptom({ pod, symptom }: PodProblem): ReportedFacts<typeof facts> {
   const suspect = listContainers(pod).find(isSuspectContainer);
   if (suspect === undefined) return { symptom };
   const { spec, status } = suspect;
@@ -91,7 +96,7 @@ function describeSymptom({ pod, symptom }: PodProblem): Record<string, string> {
 }
 
 /** Uses the controller's own status when none of the workload's pods can be seen. */
-function analyzeStatus(cluster: ClusterState, workload: KubeObject): Verdict | undefined {
+function analyzeStatus(cluster: ClusterState, workload: KubeObject): Detected<typeof facts> | undefined {
   const parsed = normalizeWorkload(workload);
   if ('reason' in parsed || workload.metadata.deletionTimestamp) return undefined;
   const { spec, status } = parsed.value;
@@ -108,7 +113,7 @@ function analyzeStatus(cluster: ClusterState, workload: KubeObject): Verdict | u
   const hasFailed = findCondition(status.conditions, 'Failed')?.status === 'True';
   if (!hasFailed && !(isUnavailable && ready < desired && age >= STARTUP_SECONDS)) return undefined;
   const state = hasFailed ? 'Failed' : `${ready} of ${desired} ready`;
-  return createFinding(unknownCause, cluster, {
+  return createFinding({
     view: workload,
     confidence: 0.5,
     evidence: [{ from: formatObjectRef(workload), message: `status is ${state}; its pods could not be inspected` }],

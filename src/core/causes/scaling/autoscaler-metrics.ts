@@ -1,26 +1,30 @@
+import * as z from 'zod';
 import type { Autoscaler } from '../../../contracts/kubernetes/workloads.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
 import { listAutoscalers, readAutoscaler } from '../../model/scaling/autoscalers.ts';
 import { classifyMetricError, inferMetricsApi, listMetricSources } from '../../model/scaling/metric-sources.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { addMissingResources } from '../fixes/resources.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** New pods have no metrics for a minute or two. */
 const METRICS_GRACE_SECONDS = 180;
 
 /** Detects a HorizontalPodAutoscaler that is inactive because it cannot get metrics. */
-export const autoscalerNoMetrics: Analyzer & { id: 'autoscaler.no-metrics' } = {
+export const autoscalerNoMetrics = defineCause({
   id: 'autoscaler.no-metrics',
   title: 'HPA cannot get metrics',
   version: 1,
-  failureModes: [77],
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: ['APIService', 'Service'],
+  facts: { reason: z.string(), errorType: z.string() },
   recommendations: ['escalate', 'autoscaler.update'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const autoscaler = readAutoscaler(candidate);
     const active = findCondition(autoscaler?.status?.conditions, 'ScalingActive');
     // ScalingDisabled means that the target was deliberately scaled to zero.
@@ -32,7 +36,7 @@ export const autoscalerNoMetrics: Analyzer & { id: 'autoscaler.no-metrics' } = {
     const errorType = classifyMetricError(message);
     const api = inferMetricsApi(`${active.reason} ${message}`);
     const { kind, name } = autoscaler.spec.scaleTargetRef;
-    return createFinding(autoscalerNoMetrics, cluster, {
+    return createFinding({
       view: candidate,
       confidence: errorType === undefined ? 0.75 : 0.9,
       evidence: [
@@ -57,7 +61,7 @@ export const autoscalerNoMetrics: Analyzer & { id: 'autoscaler.no-metrics' } = {
           : [getScaleTarget(autoscaler)],
     });
   },
-};
+});
 
 const getScaleTarget = ({
   metadata: { namespace },
@@ -82,22 +86,22 @@ const listMetricProviders = (cluster: ClusterState, api: string, autoscaler: Aut
 ];
 
 /** Detects containers that lack the resource request needed by a HorizontalPodAutoscaler utilization target. */
-export const requestsMissing: Analyzer & { id: 'workload.requests-missing' } = {
+export const requestsMissing = defineCause({
   id: 'workload.requests-missing',
   title: 'FailedGetResourceMetric: HPA target has no resource requests',
   version: 1,
-  failureModes: [77],
   kinds: longRunningKinds,
   requiredKinds: ['HorizontalPodAutoscaler'],
+  facts: { missing: z.array(z.string()) },
   recommendations: ['workload.set-resources'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     for (const autoscaler of listAutoscalers(cluster, view)) {
       const active = findCondition(autoscaler.status?.conditions, 'ScalingActive');
       if (active?.status !== 'False' || active.reason === 'ScalingDisabled') continue;
       const missing = findMissingRequests(view, autoscaler);
       const [first] = missing;
       if (first === undefined) continue;
-      return createFinding(requestsMissing, cluster, {
+      return createFinding({
         view,
         container: first.container,
         confidence: /missing request/i.test(active.message ?? '') ? 0.95 : 0.8,
@@ -122,7 +126,13 @@ export const requestsMissing: Analyzer & { id: 'workload.requests-missing' } = {
     }
     return { is: 'healthy' };
   }),
-};
+  fixes: [
+    {
+      action: 'workload.set-resources',
+      derive: onWorkload((context) => addMissingResources(context, context.facts.missing)),
+    },
+  ],
+});
 
 /** Prefers a pod to the template, because a LimitRange may add defaults. A missing request defaults to the limit. */
 function findMissingRequests(view: WorkloadView, { spec: { metrics = [] } }: Autoscaler) {

@@ -1,23 +1,30 @@
+import * as z from 'zod';
 import type { Kind } from '../../../contracts/kubernetes/core.ts';
+import { Autoscaler } from '../../../contracts/kubernetes/workloads.ts';
+import { listKnown } from '../../actions/edit.ts';
+import { readObject } from '../../actions/objects/define.ts';
+import { toAmount } from '../../actions/objects/limits.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
 import { listAutoscalers, readAutoscaler } from '../../model/scaling/autoscalers.ts';
-import type { Analyzer } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { askInteger, askText, pickOnly } from '../fix.ts';
 
 /** Reaching the maximum during a shorter peak is normal. */
 const PEAK_SECONDS = 600;
 
 /** Detects a HorizontalPodAutoscaler that has been limited by `maxReplicas` for ten minutes or more. */
-export const autoscalerAtMaximum: Analyzer & { id: 'autoscaler.at-maximum' } = {
+export const autoscalerAtMaximum = defineCause({
   id: 'autoscaler.at-maximum',
   title: 'TooManyReplicas: HPA is limited by maxReplicas',
   version: 1,
-  failureModes: [78],
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: [],
+  facts: { maxReplicas: z.number() },
   recommendations: ['autoscaler.update'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const autoscaler = readAutoscaler(candidate);
     const limited = findCondition(autoscaler?.status?.conditions, 'ScalingLimited');
     const maxReplicas = autoscaler?.spec.maxReplicas;
@@ -28,7 +35,7 @@ export const autoscalerAtMaximum: Analyzer & { id: 'autoscaler.at-maximum' } = {
     // Equal bounds are a common way to pin the replica count.
     if (autoscaler.spec.minReplicas === maxReplicas) return { is: 'healthy' };
     const { kind, name } = autoscaler.spec.scaleTargetRef;
-    return createFinding(autoscalerAtMaximum, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.75,
       evidence: [
@@ -47,22 +54,44 @@ export const autoscalerAtMaximum: Analyzer & { id: 'autoscaler.at-maximum' } = {
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'autoscaler.update',
+      derive: ({ analysis, facts, cluster }) => {
+        const autoscaler = readObject(cluster, analysis.object, Autoscaler);
+        if (autoscaler === undefined) return undefined;
+        const current = facts.maxReplicas;
+        const ratio = getLoadRatio(autoscaler);
+        if (ratio <= 1)
+          return {
+            params: {},
+            inputs: [askInteger('maxReplicas', `The new maximum, above ${current}`)],
+            reason: 'The HPA status does not show how many replicas the load needs.',
+          };
+        const needed = Math.ceil(current * ratio);
+        return {
+          params: { maxReplicas: needed + 1 },
+          reason: `The load is ${ratio.toFixed(1)} times the target, which needs ${needed} replicas. One more leaves headroom.`,
+        };
+      },
+    },
+  ],
+});
 
 /** The built-in kinds that can be looked up. Other targets are treated as custom resources. */
 const scalableKinds: readonly Kind[] = ['Deployment', 'StatefulSet', 'ReplicaSet'];
 const TARGET_GRACE_SECONDS = 120;
 
 /** Detects a `scaleTargetRef` that names a missing workload or an API version that is not served. */
-export const autoscalerTargetMissing: Analyzer & { id: 'autoscaler.target-missing' } = {
+export const autoscalerTargetMissing = defineCause({
   id: 'autoscaler.target-missing',
   title: 'FailedGetScale: HPA target does not exist',
   version: 1,
-  failureModes: [69, 79],
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: ['Deployment', 'StatefulSet'],
+  facts: { target: z.string() },
   recommendations: ['autoscaler.update'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const autoscaler = readAutoscaler(candidate);
     if (
       autoscaler === undefined ||
@@ -88,7 +117,7 @@ export const autoscalerTargetMissing: Analyzer & { id: 'autoscaler.target-missin
       name,
       withoutAutoscaler.map(({ metadata }) => metadata.name),
     );
-    return createFinding(autoscalerTargetMissing, cluster, {
+    return createFinding({
       view: candidate,
       confidence: hasScaleError ? 0.95 : 0.85,
       evidence: [
@@ -120,24 +149,60 @@ export const autoscalerTargetMissing: Analyzer & { id: 'autoscaler.target-missin
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'autoscaler.update',
+      derive: ({ analysis, facts, cluster }) => {
+        const { namespace, name: ownName } = analysis.object;
+        const [oldKind = '', missing = ''] = facts.target.split('/');
+        if (!/^(?:deployment|statefulset|replicaset)s?$/i.test(oldKind)) return undefined;
+        const unscaled = (['Deployment', 'StatefulSet'] as const)
+          .flatMap((kind) =>
+            listKnown(cluster, kind, namespace).map(({ metadata: { name } }) => ({ kind, namespace, name })),
+          )
+          .filter((workload) => listAutoscalers(cluster, workload).every(({ metadata }) => metadata.name === ownName));
+        if (unscaled.length === 0) return undefined;
+        const names = [
+          missing,
+          findSimilarName(
+            missing,
+            unscaled.map(({ name }) => name),
+          ),
+          ownName.replace(/-(?:hpa|autoscaler)$/, ''),
+        ];
+        const [match] = names.flatMap((name) => pickOnly(unscaled.filter((workload) => workload.name === name)) ?? []);
+        if (match !== undefined)
+          return {
+            params: { kind: match.kind, workload: match.name },
+            reason: `${match.name} has no other autoscaler and matches the name of the HPA or its target.`,
+          };
+        const kind = oldKind === 'StatefulSet' ? oldKind : 'Deployment';
+        return {
+          params: { kind },
+          inputs: [askText('workload', `The ${kind} to scale`)],
+          reason: 'No workload has a similar name.',
+        };
+      },
+    },
+  ],
+});
 
 /** Detects multiple HorizontalPodAutoscalers with the same target. Reports all but the oldest. */
-export const autoscalerTargetShared: Analyzer & { id: 'autoscaler.target-shared' } = {
+export const autoscalerTargetShared = defineCause({
   id: 'autoscaler.target-shared',
   title: 'Multiple HPAs target the same workload',
   version: 1,
-  failureModes: [79],
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: [],
+  facts: { target: z.string(), other: z.string() },
   recommendations: ['autoscaler.update'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const autoscaler = readAutoscaler(candidate);
     if (autoscaler === undefined) return { is: 'healthy' };
     const { kind, name } = autoscaler.spec.scaleTargetRef;
     const [oldest] = listAutoscalers(cluster, { kind, name, namespace: candidate.metadata.namespace });
     if (oldest === undefined || oldest.metadata.name === candidate.metadata.name) return { is: 'healthy' };
-    return createFinding(autoscalerTargetShared, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.85,
       evidence: [
@@ -153,4 +218,23 @@ export const autoscalerTargetShared: Analyzer & { id: 'autoscaler.target-shared'
       ],
     });
   },
-};
+});
+
+/** Lists the values of an HPA's metric targets or statuses, keyed by metric and field. */
+function listMetricValues(metrics: unknown, side: 'target' | 'current'): [string, number][] {
+  return (Array.isArray(metrics) ? metrics : [])
+    .flatMap((metric) => Object.values(asRecord(metric)).map(asRecord))
+    .flatMap((source) =>
+      Object.entries(asRecord(source[side])).map(([field, value]): [string, number] => [
+        `${source.name ?? asRecord(source.metric).name}/${source.container}/${field}`,
+        toAmount(value),
+      ]),
+    );
+}
+
+/** Returns the highest ratio of a metric to its target, by which the HPA multiplies the replica count. */
+function getLoadRatio({ spec, status }: Autoscaler): number {
+  const current = new Map(listMetricValues(status?.currentMetrics, 'current'));
+  const targets = listMetricValues(spec.metrics, 'target').filter(([, target]) => target > 0);
+  return Math.max(0, ...targets.map(([key, target]) => (current.get(key) ?? 0) / target));
+}

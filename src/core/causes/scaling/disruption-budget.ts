@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { Node } from '../../../contracts/kubernetes/cluster.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { PodDisruptionBudget } from '../../../contracts/kubernetes/workloads.ts';
@@ -6,8 +7,9 @@ import { createListParser, parsePods } from '../../model/cluster-state/parse.ts'
 import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
 import { listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { ageSeconds, isActivePod } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { isHorizontallyScalable } from '../../model/workloads/scaling.ts';
+import { defineCause } from '../cause.ts';
 
 const readPdbs = createListParser(PodDisruptionBudget);
 const readNodes = createListParser(Node);
@@ -16,20 +18,20 @@ const readNodes = createListParser(Node);
  * Detects a PodDisruptionBudget that blocks a node drain. Budgets that allow no disruptions are common, so one is
  * reported only with evidence of a drain.
  */
-export const pdbBlocksDrain: Analyzer & { id: 'pdb.blocks-drain' } = {
+export const pdbBlocksDrain = defineCause({
   id: 'pdb.blocks-drain',
   title: 'PodDisruptionBudget blocks a node drain',
   version: 1,
-  failureModes: [80],
   kinds: ['PodDisruptionBudget'],
   requiredKinds: ['Pod', 'Node', 'Event'],
+  facts: { rule: z.string() },
   recommendations: ['workload.scale', 'pdb.update'],
   followUpQueries(cluster, candidate) {
     const isBlocking = readPdbs([candidate]).valid[0]?.status?.disruptionsAllowed === 0;
     // Whether a node is being drained depends on its pods from all namespaces.
     return isBlocking && listCordonedWorkers(cluster).size > 0 ? [{ verb: 'list', kind: 'Pod' }] : [];
   },
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const pdb = readPdbs([candidate]).valid[0];
     const status = pdb?.status;
     if (pdb === undefined || status?.disruptionsAllowed !== 0 || (status.expectedPods ?? 0) === 0)
@@ -60,7 +62,7 @@ export const pdbBlocksDrain: Analyzer & { id: 'pdb.blocks-drain' } = {
     const rule = minAvailable === undefined ? `maxUnavailable ${maxUnavailable}` : `minAvailable ${minAvailable}`;
     const downtimeWarning =
       covered.length === 1 ? '; the only replica will be unavailable while it is rescheduled' : '';
-    return createFinding(pdbBlocksDrain, cluster, {
+    return createFinding({
       view: candidate,
       confidence: evictionFailure !== undefined ? 0.92 : blockedPod === undefined ? 0.6 : 0.85,
       evidence: [
@@ -85,7 +87,16 @@ export const pdbBlocksDrain: Analyzer & { id: 'pdb.blocks-drain' } = {
       ],
     });
   },
-};
+  fixes: [
+    {
+      action: 'pdb.update',
+      derive: ({ facts }) => ({
+        params: {},
+        reason: `All pods are healthy, but ${facts.rule} allows no eviction.`,
+      }),
+    },
+  ],
+});
 
 const isScalable = ({ metadata, spec }: Pod): boolean =>
   isHorizontallyScalable((metadata.ownerReferences ?? [])[0]?.kind ?? 'Pod', spec);

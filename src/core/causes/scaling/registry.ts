@@ -1,10 +1,10 @@
-import type { Analyzer } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
 import { autoscalerNoMetrics, requestsMissing } from './autoscaler-metrics.ts';
 import { autoscalerAtMaximum, autoscalerTargetMissing, autoscalerTargetShared } from './autoscaler-spec.ts';
 import { pdbBlocksDrain } from './disruption-budget.ts';
 
 /** Analyzers for HorizontalPodAutoscalers and PodDisruptionBudgets. */
-export const scalingAnalyzers: readonly Analyzer[] = [
+export const scalingCauses: readonly Cause[] = [
   autoscalerNoMetrics,
   requestsMissing,
   autoscalerTargetMissing,

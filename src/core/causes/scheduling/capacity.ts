@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Quantity } from '../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { formatObjectRef, toTarget } from '../../model/finding.ts';
@@ -6,10 +7,13 @@ import { findControllersForKey } from '../../model/scheduling/key-controllers.ts
 import { getPodRequests, parseResourceAmounts } from '../../model/scheduling/node-resources.ts';
 import { findLargestPendingWorkload } from '../../model/scheduling/pending-demand.ts';
 import { findPreemption } from '../../model/scheduling/preemption.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { findOperators, isWorkloadDown } from '../../model/workloads/operators.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
-import { createSchedulingAnalyzer } from './create-analyzer.ts';
+import type { Cause } from '../cause.ts';
+import { lowerRequests } from '../fixes/resources.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import { defineSchedulingCause } from './define.ts';
 
 const listDownNodeAutoscalers = (cluster: ClusterState): Target[] =>
   findOperators(cluster, 'nodes')
@@ -21,12 +25,12 @@ const suggestCapacity = ({ kind }: WorkloadView, advice: string): string =>
   kind === 'DaemonSet' ? 'Move other pods off the full node, or give the DaemonSet a higher priority class' : advice;
 
 /** Detects pods that are unschedulable because nodes lack resources, pod slots or volume attachments. */
-export const capacityAnalyzers: readonly Analyzer[] = [
-  createSchedulingAnalyzer({
+export const capacityCauses: readonly Cause[] = [
+  defineSchedulingCause({
     id: 'pod.requests-exceed-nodes',
     title: 'FailedScheduling: requests exceed the capacity of every node',
-    modes: [29],
     blocker: 'exceeds-allocatable',
+    facts: { resource: z.string(), request: z.string() },
     recommendations: ['workload.set-resources', 'escalate'],
     explain({ shortage }, { clusterState: cluster, view }) {
       const { resource, requested, allocatable } = shortage;
@@ -57,12 +61,13 @@ export const capacityAnalyzers: readonly Analyzer[] = [
         ],
       };
     },
+    fixes: [rollBack(['resources']), lowerRequests(2n, 'ask')],
   }),
-  createSchedulingAnalyzer({
+  defineSchedulingCause({
     id: 'pod.insufficient-resources',
     title: 'FailedScheduling: insufficient free resources on eligible nodes',
-    modes: [30],
     blocker: 'insufficient-resources',
+    facts: { resource: z.string(), request: z.string().nullable() },
     recommendations: ['escalate', 'workload.set-resources', 'workload.scale'],
     explain({ shortage }, { clusterState: cluster, view, unschedulable }) {
       // Preempted workloads are reported as `pod.preempted`.
@@ -89,12 +94,18 @@ export const capacityAnalyzers: readonly Analyzer[] = [
         ],
       };
     },
+    fixes: [
+      rollBack(['resources']),
+
+      // A full cluster needs stronger evidence that the request is a mistake.
+      lowerRequests(8n, 'skip'),
+    ],
   }),
-  createSchedulingAnalyzer({
+  defineSchedulingCause({
     id: 'pod.node-pod-limit-reached',
     title: 'FailedScheduling: nodes have reached their pod limit',
-    modes: [30],
     blocker: 'pod-limit',
+    facts: { resource: z.string() },
     recommendations: ['escalate', 'workload.scale'],
     explain: (_, { clusterState: cluster, view }) => ({
       facts: { resource: 'pods' },
@@ -107,11 +118,11 @@ export const capacityAnalyzers: readonly Analyzer[] = [
       ],
     }),
   }),
-  createSchedulingAnalyzer({
+  defineSchedulingCause({
     id: 'pod.node-volume-limit-reached',
     title: 'FailedScheduling: nodes have reached their volume attachment limit',
-    modes: [30],
     blocker: 'attachments',
+    facts: { resource: z.string() },
     recommendations: ['escalate', 'workload.scale'],
     explain: () => ({
       facts: { resource: 'volume-attachments' },

@@ -1,11 +1,19 @@
+import * as z from 'zod';
 import { findPodRejection, toRejectionEvidence } from '../../model/admission/rejections.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { createFinding, type Evidence } from '../../model/finding.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { WithFixes } from '../cause.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import { changeScheduling } from '../fixes/scheduling.ts';
+import { listNames } from '../fixes/workloads.ts';
 
-interface ClassRule {
+const facts = { name: z.string() };
+
+interface ClassRule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   title: string;
   field: 'priorityClassName' | 'runtimeClassName';
@@ -22,6 +30,25 @@ const rules: readonly ClassRule[] = [
     field: 'priorityClassName',
     kind: 'PriorityClass',
     pattern: /no PriorityClass with name (\S{1,253}) was found/i,
+    fixes: [
+      rollBack(['priorityClassName']),
+
+      // Corrects a misspelled PriorityClass, or else removes it.
+      changeScheduling((context) => {
+        const similar = findSimilarName(
+          String(context.template.spec.priorityClassName),
+          listNames(context, 'PriorityClass'),
+        );
+        return [
+          [
+            { priorityClassName: similar ?? null },
+            similar === undefined
+              ? 'The class does not exist, so the pods get the default priority.'
+              : `${similar} is the only near-identical class.`,
+          ],
+        ];
+      }),
+    ],
   },
   {
     id: 'pod.runtime-class-missing',
@@ -29,32 +56,34 @@ const rules: readonly ClassRule[] = [
     field: 'runtimeClassName',
     kind: 'RuntimeClass',
     pattern: /RuntimeClass "?([^\s":]{1,253})"? not found/i,
+    fixes: [rollBack(['runtimeClassName'])],
   },
 ];
 
 /** Detects pod templates that reference a missing PriorityClass or RuntimeClass. */
-export const missingClassAnalyzers: readonly Analyzer[] = rules.map((rule) => {
-  const analyzer: Analyzer = {
+export const missingClassCauses: readonly Cause[] = rules.map((rule) => {
+  return defineCause({
     id: rule.id,
     title: rule.title,
     version: 1,
-    failureModes: [50],
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    facts,
+    fixes: rule.fixes,
     recommendations: ['workload.set-scheduling', 'workload.roll-back', 'reference.create'],
     followUpQueries(cluster, candidate) {
       const result = getWorkloadView(cluster, candidate);
       const isRejected = result.is === 'found' && findMissingClass(cluster, result.view, rule) !== undefined;
       return isRejected && rule.kind === 'PriorityClass' ? [{ verb: 'list', kind: 'PriorityClass' }] : [];
     },
-    analyze: forWorkload((cluster, view) => {
+    detect: forWorkload((cluster, view) => {
       const missing = findMissingClass(cluster, view, rule);
       if (missing === undefined) return { is: 'healthy' };
       const { name, line } = missing;
       const classes = rule.kind === 'PriorityClass' ? cluster.list('PriorityClass', undefined) : undefined;
       const names = classes?.is === 'found' ? classes.objects.map((priorityClass) => priorityClass.metadata.name) : [];
       const suggestion = findSimilarName(name, names);
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view,
         confidence: 0.95,
         evidence: [line],
@@ -73,8 +102,7 @@ export const missingClassAnalyzers: readonly Analyzer[] = rules.map((rule) => {
         pods: view.pods,
       });
     }),
-  };
-  return analyzer;
+  });
 });
 
 function findMissingClass(

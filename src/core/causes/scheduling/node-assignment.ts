@@ -1,30 +1,33 @@
+import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
 import { ageSeconds, isReady } from '../../model/pods/pod-state.ts';
 import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { clearNodeName } from '../fixes/scheduling.ts';
 
 /**
  * Detects a `spec.nodeName` that refers to a missing node. Such pods bypass the scheduler and are garbage collected
  * within a minute, so the template is checked instead of the pods.
  */
-export const nodeNameUnknown: Analyzer & { id: 'pod.node-name-unknown' } = {
+export const nodeNameUnknown = defineCause({
   id: 'pod.node-name-unknown',
   title: 'spec.nodeName refers to a node that does not exist',
   version: 1,
-  failureModes: [32],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
+  facts: { nodeName: z.string() },
   recommendations: ['workload.set-scheduling'],
   followUpQueries(cluster, candidate) {
     const result = getWorkloadView(cluster, candidate);
     const nodeName = result.is === 'found' && result.view.template.spec.nodeName;
     return nodeName ? [{ verb: 'list', kind: 'Node' }] : [];
   },
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const { nodeName } = view.template.spec;
     if (!nodeName || view.pods.some(isReady)) return { is: 'healthy' };
     // A standalone pod gets `nodeName` from the scheduler and keeps it after the node is deleted.
@@ -35,7 +38,7 @@ export const nodeNameUnknown: Analyzer & { id: 'pod.node-name-unknown' } = {
     // An empty list means that nodes were not collected.
     if (names.length === 0 || names.includes(nodeName)) return { is: 'healthy' };
     const suggestion = findSimilarName(nodeName, names);
-    return createFinding(nodeNameUnknown, cluster, {
+    return createFinding({
       view,
       confidence: 0.95,
       evidence: [
@@ -51,7 +54,8 @@ export const nodeNameUnknown: Analyzer & { id: 'pod.node-name-unknown' } = {
       pods: view.pods,
     });
   }),
-};
+  fixes: [rollBack(templateFields.placement), clearNodeName],
+});
 
 /** A single rejection can be caused by a brief resource shortage. */
 const MIN_REJECTIONS = 2;
@@ -61,15 +65,15 @@ const rejectionReason =
   /^(?:OutOf[a-z-]{2,40}|NodeAffinity|NodePorts|UnexpectedAdmissionError|TopologyAffinityError|SMTAlignmentError|SysctlForbidden|AppArmor|PodOSSelectorNodeLabelDoesNotMatch|PodOSNotSupported)$/;
 
 /** Detects pods that repeatedly fail kubelet admission, typically because `spec.nodeName` bypasses the scheduler. */
-export const rejectedByKubelet: Analyzer & { id: 'pod.rejected-by-kubelet' } = {
+export const rejectedByKubelet = defineCause({
   id: 'pod.rejected-by-kubelet',
   title: 'Kubelet rejects the pods assigned to its node',
   version: 1,
-  failureModes: [29, 32],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
+  facts: { nodeName: z.string().optional(), reason: z.string() },
   recommendations: ['workload.set-scheduling', 'workload.set-resources', 'escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const rejected = view.failedPods.filter((pod) => {
       const age = ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? RECENT_SECONDS;
       return rejectionReason.test(pod.status?.reason ?? '') && age < RECENT_SECONDS;
@@ -80,7 +84,7 @@ export const rejectedByKubelet: Analyzer & { id: 'pod.rejected-by-kubelet' } = {
     const reason = last.status?.reason ?? '';
     const node = last.spec.nodeName ?? 'the node';
     const device = /\b[a-z][\w.-]{1,200}\.[a-z]{2,20}\/[\w.-]{1,63}/.exec(last.status?.message ?? '')?.[0] ?? '';
-    return createFinding(rejectedByKubelet, cluster, {
+    return createFinding({
       view,
       confidence: nodeName === undefined ? 0.78 : 0.93,
       evidence: [
@@ -107,7 +111,8 @@ export const rejectedByKubelet: Analyzer & { id: 'pod.rejected-by-kubelet' } = {
       pods: rejected,
     });
   }),
-};
+  fixes: [rollBack(templateFields.placement), clearNodeName],
+});
 
 const isNewer = (pod: Pod, other: Pod | undefined): boolean =>
   other === undefined || (pod.metadata.creationTimestamp ?? '') > (other.metadata.creationTimestamp ?? '');

@@ -1,5 +1,7 @@
+import * as z from 'zod';
 import type { PodAffinityTerm } from '../../../contracts/kubernetes/scheduling.ts';
 import type { PersistentVolume } from '../../../contracts/kubernetes/storage.ts';
+import { listItems } from '../../actions/workloads/workload.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { formatObjectRef, type Recommendation } from '../../model/finding.ts';
 import {
@@ -10,18 +12,24 @@ import {
 } from '../../model/scheduling/constraints.ts';
 import { getTopLevelOwner } from '../../model/scheduling/pending-demand.ts';
 import { getRequiredTerms, listAffinityPeers } from '../../model/scheduling/pod-affinity.ts';
-import { formatTaint } from '../../model/scheduling/taints.ts';
+import type { Taint } from '../../model/scheduling/taints.ts';
+import { formatTaint, isConditionTaint, isControlPlaneTaint } from '../../model/scheduling/taints.ts';
 import { listPvcReferences } from '../../model/storage/pvcs.ts';
-import type { Analyzer } from '../../model/types.ts';
-import { createSchedulingAnalyzer } from './create-analyzer.ts';
+import type { Cause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import type { Option } from '../fixes/scheduling.ts';
+import { changeScheduling, isPlatform, mapRequirements, matchNodes, preferAffinity } from '../fixes/scheduling.ts';
+import type { WorkloadContext } from '../fixes/workloads.ts';
+import { readSchedulerMessage, simulateScheduling } from '../fixes/workloads.ts';
+import { defineSchedulingCause } from './define.ts';
 
 /** Detects pods whose node selector, affinity, tolerations or volume topology match no node. */
-export const nodeConstraintAnalyzers: readonly Analyzer[] = [
-  createSchedulingAnalyzer({
+export const nodeConstraintCauses: readonly Cause[] = [
+  defineSchedulingCause({
     id: 'pod.node-selector-matches-nothing',
     title: 'FailedScheduling: no node matches the node selector or affinity',
-    modes: [32],
     blocker: 'node-affinity',
+    facts: { where: z.enum(['nodeSelector', 'nodeAffinity']), required: z.string() },
     recommendations: ['workload.set-scheduling', 'escalate'],
     explain({ unmet }, { view, unschedulable }) {
       const { where, requirement, availableValues } = unmet;
@@ -40,12 +48,13 @@ export const nodeConstraintAnalyzers: readonly Analyzer[] = [
         recommendations: recommendSelectorFix(unmet, required),
       };
     },
+    fixes: [rollBack(templateFields.placement), matchNodes],
   }),
-  createSchedulingAnalyzer({
+  defineSchedulingCause({
     id: 'pod.taint-not-tolerated',
     title: 'FailedScheduling: all eligible nodes have an untolerated taint',
-    modes: [31],
     blocker: 'taint',
+    facts: { taint: z.string().optional() },
     recommendations: ['workload.set-scheduling', 'escalate'],
     explain({ taint }, { view }) {
       if (taint === undefined) {
@@ -74,12 +83,37 @@ export const nodeConstraintAnalyzers: readonly Analyzer[] = [
         ],
       };
     },
+    fixes: [
+      rollBack(templateFields.placement),
+
+      // Tolerates the taints of the nodes that would otherwise accept the pod.
+      changeScheduling((context) => {
+        const current = listItems(context.template.spec.tolerations);
+        const countKnownKeys = (taints: readonly Taint[]) =>
+          taints.filter(({ key }) => current.some((item) => item.key === key)).length;
+        return listBlockingTaints(context)
+          .filter((taints) => !taints.some((taint) => isControlPlaneTaint(taint) || isConditionTaint(taint)))
+          .sort((a, b) => countKnownKeys(b) - countKnownKeys(a) || a.length - b.length)
+          .map((taints) => {
+            const added = taints.map(({ key, value, effect }) => ({
+              key,
+              operator: value ? 'Equal' : 'Exists',
+              ...(value && { value }),
+              ...(effect && { effect }),
+            }));
+            return [
+              { tolerations: [...current, ...added] },
+              `The matching nodes have the taint ${taints.map(formatTaint).join(', ')}. Check that they are meant for this workload.`,
+            ];
+          });
+      }),
+    ],
   }),
-  createSchedulingAnalyzer({
+  defineSchedulingCause({
     id: 'pod.affinity-matches-no-pod',
     title: 'FailedScheduling: required pod affinity matches no pods',
-    modes: [33],
     blocker: 'pod-affinity',
+    facts: { rule: z.string(), required: z.string() },
     recommendations: ['workload.set-scheduling'],
     explain(_, { clusterState: cluster, view, unschedulable }) {
       const pendingPeers = listAffinityPeers(cluster, unschedulable.pod).filter(({ spec }) => !spec.nodeName);
@@ -98,12 +132,13 @@ export const nodeConstraintAnalyzers: readonly Analyzer[] = [
         ],
       };
     },
+    fixes: [rollBack(templateFields.placement), preferAffinity('podAffinity')],
   }),
-  createSchedulingAnalyzer({
+  defineSchedulingCause({
     id: 'pod.volume-node-affinity-conflict',
     title: 'FailedScheduling: volume node affinity conflict',
-    modes: [34],
     blocker: 'volume',
+    facts: { claims: z.array(z.string()).optional(), volume: z.string().optional() },
     recommendations: ['workload.set-scheduling', 'escalate'],
     explain({ volume }, { unschedulable }) {
       if (volume === undefined) {
@@ -130,6 +165,17 @@ export const nodeConstraintAnalyzers: readonly Analyzer[] = [
         ],
       };
     },
+    fixes: [
+      rollBack(templateFields.placement),
+
+      // Removes the node requirements that keep a pod away from its volume.
+      changeScheduling((context) =>
+        // The PVCs of a StatefulSet are not in its template, so the result could not be checked.
+        context.workload.object.kind === 'StatefulSet'
+          ? []
+          : [[unpin(context), 'The pods can run only where their volume is.']],
+      ),
+    ],
   }),
 ];
 
@@ -171,3 +217,17 @@ function recommendSelectorFix(
 }
 
 const getOnlyValue = (values: readonly string[]): string | undefined => (values.length === 1 ? values[0] : undefined);
+
+const unpin = ({ template }: WorkloadContext): Option[0] =>
+  mapRequirements(template, (item) => (isPlatform(item) ? item : undefined));
+
+/** Lists the taints that keep the pod off each node. Without nodes, uses the scheduler's message. */
+function listBlockingTaints(context: WorkloadContext): (readonly Taint[])[] {
+  const results = simulateScheduling(context, context.template);
+  if (results !== undefined)
+    return results.flatMap(({ failures: [first, second] }) =>
+      first?.is === 'taint' && second === undefined ? [first.taints] : [],
+    );
+  const matches = readSchedulerMessage(context).matchAll(/taint \{([\w./-]{1,317}): ([\w.-]{0,63})\}/g);
+  return [...matches].map(([, key = '', value]) => [{ key, value }]);
+}

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
@@ -6,20 +7,23 @@ import { findCondition } from '../../model/pods/pod-state.ts';
 import { getPodConstraints } from '../../model/scheduling/constraints.ts';
 import { findUnschedulablePod } from '../../model/scheduling/unschedulable.ts';
 import { isAwaitingVolumeBinding } from '../../model/storage/pvcs.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import { changeScheduling } from '../fixes/scheduling.ts';
 
 /** Detects pods with a scheduling gate that its controller has not removed. */
-export const schedulingGated: Analyzer & { id: 'pod.scheduling-gated' } = {
+export const schedulingGated = defineCause({
   id: 'pod.scheduling-gated',
   title: 'SchedulingGated: scheduling gate has not been removed',
   version: 1,
-  failureModes: [35],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
+  facts: { gates: z.array(z.string()) },
   recommendations: ['escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((_, view) => {
     const gated = view.problems.filter(
       ({ pod }) => findCondition(pod.status?.conditions, 'PodScheduled')?.reason === 'SchedulingGated',
     );
@@ -27,7 +31,7 @@ export const schedulingGated: Analyzer & { id: 'pod.scheduling-gated' } = {
     if (first === undefined) return { is: 'healthy' };
     const gates = (getPodConstraints(first.pod)?.schedulingGates ?? []).map((gate) => gate.name).sort();
     const gateNames = gates.join(', ') || 'a gate';
-    return createFinding(schedulingGated, cluster, {
+    return createFinding({
       view,
       confidence: 0.9,
       evidence: [{ from: formatPodRef(first.pod), message: `will not be scheduled until ${gateNames} is removed` }],
@@ -38,7 +42,8 @@ export const schedulingGated: Analyzer & { id: 'pod.scheduling-gated' } = {
       pods: gated.map((problem) => problem.pod),
     });
   }),
-};
+  fixes: [rollBack(['schedulingGates'])],
+});
 
 const DEFAULT_SCHEDULER = 'default-scheduler';
 const getSchedulerName = ({ spec }: Pick<Pod, 'spec'>): string =>
@@ -56,13 +61,13 @@ const findUnprocessedPod = (cluster: ClusterState, view: WorkloadView): Pod | un
   )?.pod;
 
 /** Detects pods that no scheduler has processed, because it is down or `schedulerName` is wrong. */
-export const schedulerUnresponsive: Analyzer & { id: 'pod.scheduler-unresponsive' } = {
+export const schedulerUnresponsive = defineCause({
   id: 'pod.scheduler-unresponsive',
   title: 'Pending: no scheduler is processing the pods',
   version: 1,
-  failureModes: [98],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
+  facts: { scheduler: z.string() },
   recommendations: ['workload.set-scheduling', 'escalate'],
   followUpQueries(cluster, candidate) {
     const result = getWorkloadView(cluster, candidate);
@@ -70,12 +75,12 @@ export const schedulerUnresponsive: Analyzer & { id: 'pod.scheduler-unresponsive
       ? [{ verb: 'list', kind: 'Pod' }]
       : [];
   },
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     const pod = findUnprocessedPod(cluster, view);
     if (pod === undefined) return { is: 'healthy' };
     const scheduler = getSchedulerName(pod);
     const isCustom = scheduler !== DEFAULT_SCHEDULER;
-    return createFinding(schedulerUnresponsive, cluster, {
+    return createFinding({
       view,
       // An outage of the default scheduler is better explained by a finding on the scheduler itself.
       confidence: isCustom ? 0.9 : 0.72,
@@ -95,7 +100,22 @@ export const schedulerUnresponsive: Analyzer & { id: 'pod.scheduler-unresponsive
       pods: [pod],
     });
   }),
-};
+  fixes: [
+    rollBack(['schedulerName']),
+
+    // Replaces a custom scheduler with the default one.
+    changeScheduling(({ template }) =>
+      template.spec.schedulerName === undefined
+        ? []
+        : [
+            [
+              { schedulerName: 'default-scheduler' },
+              `Scheduler ${template.spec.schedulerName} does not schedule the pods.`,
+            ],
+          ],
+    ),
+  ],
+});
 
 /** Lists the scheduler's pods, Lease and Deployment, matched by name. */
 function listSchedulerObjects(cluster: ClusterState, scheduler: string): Target[] {

@@ -1,19 +1,27 @@
+import * as z from 'zod';
+import { listKnown } from '../../actions/edit.ts';
+import { listItems } from '../../actions/workloads/workload.ts';
+import { parseServices } from '../../model/cluster-state/parse.ts';
 import { formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { selectsWorkload } from '../../model/network/services.ts';
 import { getPodOwner } from '../../model/nodes/node-pods.ts';
 import { getPodConstraints } from '../../model/scheduling/constraints.ts';
 import { listHostPorts } from '../../model/scheduling/host-ports.ts';
 import { getRequiredTerms } from '../../model/scheduling/pod-affinity.ts';
-import type { Analyzer } from '../../model/types.ts';
 import { matchesLabelSelector } from '../../model/workloads/label-selector.ts';
-import { createSchedulingAnalyzer } from './create-analyzer.ts';
+import type { Cause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { avoidSurge } from '../fixes/rollouts.ts';
+import { changeScheduling, nullIfEmpty, preferAffinity } from '../fixes/scheduling.ts';
+import { defineSchedulingCause } from './define.ts';
 
 /** Detects pods that are unschedulable because of anti-affinity, topology spread or host port conflicts. */
-export const podConflictAnalyzers: readonly Analyzer[] = [
-  createSchedulingAnalyzer({
+export const podConflictCauses: readonly Cause[] = [
+  defineSchedulingCause({
     id: 'pod.anti-affinity-unsatisfiable',
     title: 'FailedScheduling: required pod anti-affinity excludes all nodes',
-    modes: [33],
     blocker: 'anti-affinity',
+    facts: { topologyKey: z.string(), by: z.enum(['another', 'itself']) },
     recommendations: ['workload.scale', 'workload.set-scheduling', 'escalate'],
     explain({ rule }, { view, unschedulable: { pod } }) {
       const [term] = getRequiredTerms(getPodConstraints(pod), 'podAntiAffinity');
@@ -41,12 +49,13 @@ export const podConflictAnalyzers: readonly Analyzer[] = [
         ],
       };
     },
+    fixes: [rollBack(templateFields.placement), avoidSurge, preferAffinity('podAntiAffinity')],
   }),
-  createSchedulingAnalyzer({
+  defineSchedulingCause({
     id: 'pod.topology-spread-unsatisfiable',
     title: 'FailedScheduling: topology spread constraint cannot be satisfied',
-    modes: [33],
     blocker: 'topology-spread',
+    facts: { topologyKey: z.string(), maxSkew: z.number().nullable() },
     recommendations: ['workload.set-scheduling', 'escalate'],
     explain({ rule }, { view, unschedulable: { pod, schedulerEvidence } }) {
       const declared = getPodConstraints(pod)?.topologySpreadConstraints?.find(
@@ -74,12 +83,30 @@ export const podConflictAnalyzers: readonly Analyzer[] = [
         ],
       };
     },
+    fixes: [
+      rollBack(templateFields.placement),
+
+      // Turns topology spread constraints into preferences.
+      changeScheduling(({ template }) => {
+        // `minDomains` is valid only with DoNotSchedule.
+        const relaxed = listItems(template.spec.topologySpreadConstraints).map(({ minDomains: _, ...rule }) => ({
+          ...rule,
+          whenUnsatisfiable: 'ScheduleAnyway',
+        }));
+        return [
+          [
+            { topologySpreadConstraints: nullIfEmpty(relaxed) },
+            'The pods cannot be spread as required, so the constraint becomes a preference.',
+          ],
+        ];
+      }),
+    ],
   }),
-  createSchedulingAnalyzer({
+  defineSchedulingCause({
     id: 'pod.host-port-conflict',
     title: 'FailedScheduling: host port is in use on all eligible nodes',
-    modes: [],
     blocker: 'port',
+    facts: { port: z.string() },
     recommendations: ['workload.set-scheduling', 'workload.scale'],
     explain({ port, holder }, { view, unschedulable }) {
       const ports = port === undefined ? listHostPorts(unschedulable.pod) : [port];
@@ -102,5 +129,23 @@ export const podConflictAnalyzers: readonly Analyzer[] = [
         ],
       };
     },
+    fixes: [
+      rollBack(['ports', 'hostNetwork']),
+      avoidSurge,
+
+      // Removes the host ports of pods that a Service reaches.
+      changeScheduling(({ cluster, namespace, template, workload }) => {
+        const hasService = parseServices(listKnown(cluster, 'Service', namespace)).valid.some((service) =>
+          selectsWorkload(service, { namespace, template }),
+        );
+        if (!hasService || template.spec.hostNetwork === true || workload.object.kind === 'DaemonSet') return [];
+        return [
+          [
+            { hostPort: null },
+            'A Service reaches the pods without a host port. Clients that use the node address lose access.',
+          ],
+        ];
+      }),
+    ],
   }),
 ];

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
@@ -5,23 +6,27 @@ import { getPodOwner } from '../../model/nodes/node-pods.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
 import { findPreemption, findPreemptionEvents } from '../../model/scheduling/preemption.ts';
 import { findUnschedulablePod } from '../../model/scheduling/unschedulable.ts';
-import type { Analyzer, ClusterState, Verdict } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds, workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { Detected } from '../cause.ts';
+import { defineCause } from '../cause.ts';
 
 const getPriorityClassName = ({ spec }: Pick<Pod, 'spec'>): string =>
   typeof spec.priorityClassName === 'string' ? spec.priorityClassName : 'none';
 
+const facts = { priorityClass: z.string() };
+
 /** Detects workloads whose preempted pods cannot be rescheduled, or that are preempted repeatedly. */
-export const podsPreempted: Analyzer & { id: 'pod.preempted' } = {
+export const podsPreempted = defineCause({
   id: 'pod.preempted',
   title: 'Preempted: pods were evicted for higher-priority pods',
   version: 1,
-  failureModes: [36, 30],
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts,
   recommendations: ['workload.set-scheduling', 'escalate'],
-  analyze: forWorkload((cluster, view) => {
+  detect: forWorkload((cluster, view) => {
     // Occasional preemption is normal as long as the pods are rescheduled.
     const unschedulable = findUnschedulablePod(cluster, view);
     const preemption = unschedulable === undefined ? undefined : findPreemption(cluster, view);
@@ -29,7 +34,7 @@ export const podsPreempted: Analyzer & { id: 'pod.preempted' } = {
     if (unschedulable === undefined) return analyzeRepeatedPreemption(cluster, view);
     if (preemption === undefined || !lacksCapacity) return { is: 'healthy' };
     const priorityClass = getPriorityClassName(view.template);
-    return createFinding(podsPreempted, cluster, {
+    return createFinding({
       view,
       confidence: preemption.count > 2 ? 0.9 : 0.8,
       evidence: [
@@ -49,12 +54,12 @@ export const podsPreempted: Analyzer & { id: 'pod.preempted' } = {
       pods: view.problems.map((problem) => problem.pod),
     });
   }),
-};
+});
 
 /** A long-running workload that is preempted this often within an hour probably has the wrong priority. */
 const MIN_REPEATED_PREEMPTIONS = 4;
 const RECENT_SECONDS = 3600;
-function analyzeRepeatedPreemption(cluster: ClusterState, view: WorkloadView): Verdict {
+function analyzeRepeatedPreemption(cluster: ClusterState, view: WorkloadView): Detected<typeof facts> {
   if (!longRunningKinds.some((kind) => kind === view.kind) || Number(view.pods[0]?.spec.priority ?? 0) < 0)
     return { is: 'healthy' };
   const preemption = findPreemptionEvents(cluster, view);
@@ -65,7 +70,7 @@ function analyzeRepeatedPreemption(cluster: ClusterState, view: WorkloadView): V
   )
     return { is: 'healthy' };
   const priorityClass = getPriorityClassName(view.template);
-  return createFinding(podsPreempted, cluster, {
+  return createFinding({
     view,
     confidence: 0.7,
     evidence: [

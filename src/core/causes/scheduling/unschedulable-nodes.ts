@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import { createFinding, formatObjectRef, formatPodRef, type Recommendation } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
@@ -5,9 +6,16 @@ import type { UnavailableNode } from '../../model/scheduling/blockers.ts';
 import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
 import { listNodeInfos } from '../../model/scheduling/node-resources.ts';
 import { formatTaint } from '../../model/scheduling/taints.ts';
-import { listUnschedulablePods, type UnschedulablePod } from '../../model/scheduling/unschedulable.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
-import { createSchedulingAnalyzer } from './create-analyzer.ts';
+import {
+  findUnschedulablePod,
+  listUnschedulablePods,
+  type UnschedulablePod,
+} from '../../model/scheduling/unschedulable.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import { reopenNodes } from '../fixes/nodes.ts';
+import { findSubjectView } from '../fixes/objects.ts';
+import { defineSchedulingCause } from './define.ts';
 
 /** The maximum number of node names in one finding. */
 const MAX_LISTED_NODES = 5;
@@ -46,7 +54,6 @@ function findPodBlockedByNode(cluster: ClusterState, node: string): BlockedPod |
 interface NodeRule {
   id: `node.${string}`;
   title: string;
-  modes: readonly number[];
   by: UnavailableNode['by'];
   confidence: number;
   recommendations: readonly RecommendedActionId[];
@@ -59,7 +66,6 @@ const rules: readonly NodeRule[] = [
   {
     id: 'node.cordoned',
     title: 'SchedulingDisabled: cordoned node blocks pending pods',
-    modes: [96],
     by: 'cordon',
     confidence: 0.93,
     recommendations: ['node.uncordon'],
@@ -71,7 +77,6 @@ const rules: readonly NodeRule[] = [
   {
     id: 'node.unexpected-taint',
     title: 'New node taint blocks pods that previously ran there',
-    modes: [31],
     by: 'taint',
     confidence: 0.86,
     recommendations: ['node.uncordon', 'workload.set-scheduling'],
@@ -88,19 +93,32 @@ const rules: readonly NodeRule[] = [
 ];
 
 /** Detects cordoned or newly tainted nodes that pending pods would otherwise fit on. */
-export const unschedulableNodeAnalyzers: readonly Analyzer[] = rules.map(createAnalyzer);
+export const unschedulableNodeCauses: readonly Cause[] = rules.map(defineRuleCause);
 
-function createAnalyzer(rule: NodeRule): Analyzer {
-  const analyzer: Analyzer = {
+function defineRuleCause(rule: NodeRule): Cause {
+  return defineCause({
     id: rule.id,
     title: rule.title,
     version: 1,
     blocksNewPodsOnly: true,
-    failureModes: rule.modes,
     kinds: ['Node'],
     requiredKinds: ['Node', 'Pod'],
+    facts: { taint: z.string().optional() },
     recommendations: rule.recommendations,
-    analyze(cluster, candidate) {
+    fixes: [
+      {
+        action: 'node.uncordon',
+        derive(context) {
+          const { name } = context.analysis.object;
+          const blocked = findPodBlockedByNode(context.cluster, name);
+          return (
+            blocked &&
+            reopenNodes(context, [name, ...blocked.similarNodes], rule.by === 'taint' ? context.facts.taint : undefined)
+          );
+        },
+      },
+    ],
+    detect(cluster, candidate) {
       const spec = candidate.spec as { unschedulable?: unknown; taints?: unknown } | undefined;
       // Fast path for the common case.
       if (spec?.unschedulable !== true && !Array.isArray(spec?.taints)) return { is: 'healthy' };
@@ -109,7 +127,7 @@ function createAnalyzer(rule: NodeRule): Analyzer {
       const { pod, unavailable, similarNodes } = blocked;
       const others = `${similarNodes.slice(0, MAX_LISTED_NODES).join(', ')}${similarNodes.length > MAX_LISTED_NODES ? ` and ${similarNodes.length - MAX_LISTED_NODES} more` : ''}`;
       const taint = unavailable.taint === undefined ? '' : formatTaint(unavailable.taint);
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view: candidate,
         confidence: rule.confidence,
         evidence: [
@@ -128,8 +146,7 @@ function createAnalyzer(rule: NodeRule): Analyzer {
         pods: [pod],
       });
     },
-  };
-  return analyzer;
+  });
 }
 
 /** A new node has condition taints for its first few minutes. */
@@ -142,12 +159,12 @@ const isJoining = (cluster: ClusterState, name: string): boolean => {
 const stateDescriptions = { cordon: 'is cordoned', taint: 'has a new taint', condition: 'is unhealthy' } as const;
 
 /** Reports the workloads that wait for cordoned or tainted nodes. A finding on the node is the root cause. */
-export const nodesUnschedulable = createSchedulingAnalyzer({
+export const nodesUnschedulable = defineSchedulingCause({
   id: 'pod.nodes-unschedulable',
   title: 'FailedScheduling: all matching nodes are cordoned or tainted',
-  message: 'symptom',
-  modes: [96],
+  category: 'symptom',
   blocker: 'nodes-unavailable',
+  facts: { by: z.enum(['taint', 'cordon', 'condition']).optional() },
   recommendations: ['node.uncordon', 'escalate'],
   explain({ nodes }, { clusterState: cluster }) {
     if (nodes.length === 0) {
@@ -179,4 +196,18 @@ export const nodesUnschedulable = createSchedulingAnalyzer({
       ],
     };
   },
+  fixes: [
+    {
+      action: 'node.uncordon',
+      derive: (context) => {
+        const view = findSubjectView(context);
+        const blocker = view && findUnschedulablePod(context.cluster, view)?.blocker;
+        if (blocker?.is !== 'nodes-unavailable' || !blocker.nodes.every(({ by }) => by === 'cordon')) return undefined;
+        return reopenNodes(
+          context,
+          blocker.nodes.slice(0, MAX_LISTED_NODES).map(({ node }) => node),
+        );
+      },
+    },
+  ],
 });

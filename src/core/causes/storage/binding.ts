@@ -1,16 +1,17 @@
+import * as z from 'zod';
 import type { PersistentVolumeClaim } from '../../../contracts/kubernetes/storage.ts';
 import { formatObjectRef } from '../../model/finding.ts';
-import type { Analyzer } from '../../model/types.ts';
-import { createBindingAnalyzer } from './create-analyzer.ts';
+import type { Cause } from '../cause.ts';
+import { defineBindingCause } from './define.ts';
 
 /** Detects PVCs whose PersistentVolume is missing, already bound or incompatible. */
-export const volumeBindingAnalyzers: readonly Analyzer[] = [
-  createBindingAnalyzer({
+export const volumeBindingCauses: readonly Cause[] = [
+  defineBindingCause({
     id: 'pvc.volume-missing',
     title: 'PVC references a PersistentVolume that does not exist',
-    modes: [97],
     failure: 'volume-missing',
     confidence: 0.95,
+    facts: { volume: z.string() },
     recommendations: ['pvc.recreate', 'escalate'],
     explain: ({ volume }) => ({
       message: `references volume ${volume}, which does not exist`,
@@ -21,12 +22,12 @@ export const volumeBindingAnalyzers: readonly Analyzer[] = [
       ],
     }),
   }),
-  createBindingAnalyzer({
+  defineBindingCause({
     id: 'pvc.volume-already-bound',
     title: 'PersistentVolume is bound to another PVC',
-    modes: [76, 97],
     failure: 'volume-already-bound',
     confidence: 0.94,
+    facts: { volume: z.string(), claim: z.string() },
     recommendations: ['escalate', 'pvc.recreate'],
     explain({ volume }, { metadata }) {
       const { namespace = '', name = '' } = volume.spec.claimRef ?? {};
@@ -54,12 +55,16 @@ export const volumeBindingAnalyzers: readonly Analyzer[] = [
       };
     },
   }),
-  createBindingAnalyzer({
+  defineBindingCause({
     id: 'pvc.no-matching-volume',
     title: 'FailedBinding: no PersistentVolume matches the PVC',
-    modes: [97],
     failure: 'no-matching-volume',
     confidence: 0.9,
+    facts: {
+      mismatches: z.array(
+        z.enum(['labels', 'size', 'class', 'claimRef', 'access mode', 'volume mode', 'not available']),
+      ),
+    },
     recommendations: ['pvc.recreate', 'escalate'],
     explain({ volume, mismatches }, pvc) {
       const name = volume?.metadata.name;
@@ -88,12 +93,12 @@ export const volumeBindingAnalyzers: readonly Analyzer[] = [
       };
     },
   }),
-  createBindingAnalyzer({
+  defineBindingCause({
     id: 'pvc.lost',
     title: 'ClaimLost: the bound PersistentVolume no longer exists',
-    modes: [76],
     failure: 'lost',
     confidence: 0.96,
+    facts: { volume: z.string() },
     recommendations: ['escalate'],
     explain: ({ volume = '' }) => ({
       message: `was bound to volume ${volume}, which no longer exists`,

@@ -1,11 +1,17 @@
+import * as z from 'zod';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import type { PersistentVolumeClaim } from '../../../contracts/kubernetes/storage.ts';
+import { listKnown } from '../../actions/edit.ts';
 import { listKnownEvents, toEventEvidence } from '../../model/cluster-state/events.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
 import { createFinding, type Evidence, formatObjectRef, type Recommendation } from '../../model/finding.ts';
-import { ageSeconds } from '../../model/pods/pod-state.ts';
+import { ageSeconds, isActivePod } from '../../model/pods/pod-state.ts';
 import { isPvcInUse } from '../../model/storage/binding-failures.ts';
+import { listPvcReferences } from '../../model/storage/pvcs.ts';
 import { readPvcs } from '../../model/storage/volumes.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { defineCause } from '../cause.ts';
+import { pickOnly } from '../fix.ts';
 
 /** An online file system resize normally takes less than a minute. */
 const RESIZE_TIMEOUT_SECONDS = 600;
@@ -18,15 +24,15 @@ interface ResizeBlocker {
 }
 
 /** Detects a PVC whose expansion failed or is waiting for a pod restart. */
-export const expansionIncomplete: Analyzer & { id: 'pvc.expansion-incomplete' } = {
+export const expansionIncomplete = defineCause({
   id: 'pvc.expansion-incomplete',
   title: 'Volume expansion did not complete',
   version: 1,
-  failureModes: [74],
   kinds: ['PersistentVolumeClaim'],
   requiredKinds: ['PersistentVolumeClaim', 'Pod', 'Event'],
+  facts: { requested: z.string(), by: z.enum(['storage', 'restart']) },
   recommendations: ['workload.restart', 'escalate'],
-  analyze(cluster, candidate) {
+  detect(cluster, candidate) {
     const { status } = candidate as { status?: { phase?: unknown } };
     if (status?.phase !== 'Bound') return { is: 'healthy' };
     const [pvc] = readPvcs([candidate]).valid;
@@ -40,7 +46,7 @@ export const expansionIncomplete: Analyzer & { id: 'pvc.expansion-incomplete' } 
             message: 'Restart the pod that uses the PVC: the file system is resized only when it is remounted',
           }
         : { id: 'escalate', message: 'Contact the storage administrator with the driver error shown in the evidence' };
-    return createFinding(expansionIncomplete, cluster, {
+    return createFinding({
       view: candidate,
       confidence: 0.88,
       evidence: [{ from: formatObjectRef(candidate), message: `requests ${requested}, has ${capacity}` }, blocker.line],
@@ -48,7 +54,27 @@ export const expansionIncomplete: Analyzer & { id: 'pvc.expansion-incomplete' } 
       recommendations: [recommendation],
     });
   },
-};
+  fixes: [
+    {
+      action: 'pod.evict',
+      derive: ({ analysis, facts, cluster }) => {
+        const { namespace, name } = analysis.object;
+        if (facts.by !== 'restart') return undefined;
+        const pod = pickOnly(
+          parsePods(listKnown(cluster, 'Pod', namespace)).valid.filter(
+            (item) => isActivePod(item) && listPvcReferences(item).some(({ claim }) => claim === name),
+          ),
+        );
+        return (
+          pod && {
+            params: { pods: [pod.metadata.name] },
+            reason: 'The volume has grown, and its file system is resized when it is next mounted.',
+          }
+        );
+      },
+    },
+  ],
+});
 
 function isExpansionRequested({ spec, status }: PersistentVolumeClaim): boolean {
   const [requested, capacity] = [

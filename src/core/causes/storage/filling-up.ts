@@ -1,12 +1,18 @@
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { PersistentVolumeClaim } from '../../../contracts/kubernetes/storage.ts';
+import { readObject } from '../../actions/objects/define.ts';
+import { toAmount } from '../../actions/objects/limits.ts';
 import { createFinding, formatObjectRef, type Recommendation } from '../../model/finding.ts';
 import type { MetricName } from '../../model/metrics/definitions.ts';
 import { getPvcMetrics } from '../../model/metrics/lookup.ts';
 import type { Metric } from '../../model/metrics/metric.ts';
 import { findDiskFullEvidence } from '../../model/storage/disk-full.ts';
 import { getStorageClassName, listStorageClasses, readPvcs } from '../../model/storage/volumes.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import type { Fix } from '../fix.ts';
+import { formatStoredAmount } from '../fixes/limits.ts';
 
 /** At this usage, the next write may fail. */
 const FULL_PERCENT = 97;
@@ -17,9 +23,9 @@ const FORECAST_SECONDS = 4 * 24 * 3600;
 const MIN_GROWTH_POINTS = 3;
 
 interface UsageRule {
+  fixes?: readonly Fix[];
   id: `pvc.${string}`;
   title: string;
-  modes: readonly number[];
   metric: MetricName;
   recommendations: readonly RecommendedActionId[];
   recommend(cluster: ClusterState, candidate: KubeObject): Recommendation[];
@@ -29,7 +35,6 @@ const rules: readonly UsageRule[] = [
   {
     id: 'pvc.filling-up',
     title: 'Volume is full, or will be within days',
-    modes: [74],
     metric: 'volume_used_percent',
     recommendations: ['pvc.expand', 'escalate'],
     recommend: (cluster, candidate) => [
@@ -38,11 +43,22 @@ const rules: readonly UsageRule[] = [
         : [{ id: 'pvc.expand', message: `Expand PVC ${candidate.metadata.name}. This cannot be undone` } as const]),
       { id: 'escalate', message: 'Or delete or move data that is no longer needed' },
     ],
+    fixes: [
+      {
+        action: 'pvc.expand',
+        derive: ({ analysis, cluster }) => {
+          const pvc = readObject(cluster, analysis.object, PersistentVolumeClaim);
+          const capacity = toAmount(pvc?.status?.capacity?.storage ?? pvc?.spec.resources?.requests?.storage);
+          if (capacity === 0) return undefined;
+          const size = formatStoredAmount('storage', Math.ceil((capacity * GROWTH_FACTOR) / GIB) * GIB);
+          return { params: { size }, reason: 'At least a third of the expanded volume is free.' };
+        },
+      },
+    ],
   },
   {
     id: 'pvc.inodes-exhausted',
     title: 'Volume is out of inodes, or will be within days',
-    modes: [75],
     metric: 'volume_inodes_used_percent',
     recommendations: ['escalate'],
     recommend: () => [
@@ -55,23 +71,24 @@ const rules: readonly UsageRule[] = [
 ];
 
 /** Detects PVCs that are out of space or inodes, or will be within four days. */
-export const volumeUsageAnalyzers: readonly Analyzer[] = rules.map((rule) => {
-  const analyzer: Analyzer = {
+export const volumeUsageCauses: readonly Cause[] = rules.map((rule) => {
+  return defineCause({
     id: rule.id,
     title: rule.title,
     version: 1,
-    failureModes: rule.modes,
     kinds: ['PersistentVolumeClaim'],
     requiredKinds: ['PersistentVolumeClaim'],
+    facts: {},
+    fixes: rule.fixes,
     recommendations: rule.recommendations,
-    analyze(cluster, candidate) {
+    detect(cluster, candidate) {
       const { namespace, name } = candidate.metadata;
       const metric = getPvcMetrics(cluster, namespace, name).find((series) => series.name === rule.metric);
       const used = metric?.current;
       const logEvidence =
         rule.metric === 'volume_used_percent' ? findDiskFullEvidence(cluster, namespace, name) : undefined;
       if (logEvidence !== undefined && (used === undefined || used >= HIGH_PERCENT))
-        return createFinding(analyzer, cluster, {
+        return createFinding({
           view: candidate,
           confidence: 0.92,
           evidence: [
@@ -93,7 +110,7 @@ export const volumeUsageAnalyzers: readonly Analyzer[] = rules.map((rule) => {
         remainingSeconds === undefined || used >= FULL_PERCENT
           ? ''
           : `, full in ${formatDuration(remainingSeconds)} at the current rate`;
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view: candidate,
         confidence: used >= FULL_PERCENT ? 0.92 : 0.8,
         evidence: [{ from: formatObjectRef(candidate), message: `${Math.floor(used)} % used${forecast}` }],
@@ -101,8 +118,7 @@ export const volumeUsageAnalyzers: readonly Analyzer[] = rules.map((rule) => {
         recommendations: rule.recommend(cluster, candidate),
       });
     },
-  };
-  return analyzer;
+  });
 });
 
 /** Extrapolates the samples linearly. Returns undefined if usage is not growing. */
@@ -122,3 +138,8 @@ function isExpandable(cluster: ClusterState, candidate: KubeObject): boolean | u
   const name = getStorageClassName(pvc);
   return listed.classes.find((storageClass) => storageClass.metadata.name === name)?.allowVolumeExpansion === true;
 }
+
+/** A full volume is two thirds full afterwards, well below the usage at which it is reported. */
+const GROWTH_FACTOR = 1.5;
+
+const GIB = 2 ** 30;

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -7,18 +8,23 @@ import { createFinding, formatPodRef, type Recommendation } from '../../model/fi
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
 import { findStorageBackend } from '../../model/storage/backends.ts';
 import { listPvcReferences } from '../../model/storage/pvcs.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import type { WithFixes } from '../cause.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { stopOldPodFirst } from '../fixes/rollouts.ts';
 
 /** Mounts are retried every two minutes, so an older failure has been resolved. */
 const FRESH_SECONDS = 600;
 const reasons = new Set(['FailedMount', 'FailedAttachVolume', 'FailedMapVolume']);
 
-interface MountRule {
+const facts = { volume: z.string().optional() };
+
+interface MountRule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   title: string;
-  modes: readonly number[];
   pattern: RegExp;
   confidence: number;
   recommendations: readonly RecommendedActionId[];
@@ -30,7 +36,6 @@ const rules: readonly MountRule[] = [
   {
     id: 'pod.volume-attached-elsewhere',
     title: 'FailedAttachVolume: volume is still attached to another node',
-    modes: [72],
     pattern:
       /multi-attach error|already (?:exclusively )?attached to|volume is attached to another|RWO volume.{0,80}in use/i,
     confidence: 0.93,
@@ -50,11 +55,11 @@ const rules: readonly MountRule[] = [
         message: 'If the old node is unreachable, confirm that it is off before you force-detach the volume',
       },
     ],
+    fixes: [stopOldPodFirst],
   },
   {
     id: 'pod.host-path-invalid',
     title: 'FailedMount: hostPath is missing or has the wrong type',
-    modes: [73],
     pattern: /hostPath type check failed/i,
     confidence: 0.94,
     recommendations: ['workload.set-volumes', 'escalate'],
@@ -65,11 +70,11 @@ const rules: readonly MountRule[] = [
       },
       { id: 'escalate', message: 'Or create the path on the nodes' },
     ],
+    fixes: [rollBack(templateFields.volumes)],
   },
   {
     id: 'pod.volume-not-mounted',
     title: 'FailedMount: volume cannot be attached or mounted',
-    modes: [72, 73],
     pattern:
       /(?:Attach|Mount|Map|Unmount)Volume\.\w{1,40} failed|mount failed|failed to attach|driver name \S{1,200} not found/i,
     confidence: 0.82,
@@ -118,21 +123,22 @@ function findMountFailure(cluster: ClusterState, view: WorkloadView): MountFailu
 }
 
 /** Detects scheduled pods whose volumes fail to attach or mount. */
-export const mountFailureAnalyzers: readonly Analyzer[] = rules.map((rule) => {
-  const analyzer: Analyzer = {
+export const mountFailureCauses: readonly Cause[] = rules.map((rule) => {
+  return defineCause({
     id: rule.id,
     title: rule.title,
     version: 1,
-    failureModes: rule.modes,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    facts,
+    fixes: rule.fixes,
     recommendations: rule.recommendations,
     followUpQueries(cluster, candidate) {
       const result = getWorkloadView(cluster, candidate);
       const matchesRule = result.is === 'found' && findMountFailure(cluster, result.view)?.rule.id === rule.id;
       return matchesRule ? [{ verb: 'list', kind: 'PersistentVolume' }] : [];
     },
-    analyze: forWorkload((cluster, view) => {
+    detect: forWorkload((cluster, view) => {
       const failure = findMountFailure(cluster, view);
       if (failure?.rule.id !== rule.id) return { is: 'healthy' };
       const { pod, event } = failure;
@@ -144,7 +150,7 @@ export const mountFailureAnalyzers: readonly Analyzer[] = rules.map((rule) => {
       const nodes = [
         ...new Set([...[...holders, pod].map(({ spec }) => spec.nodeName ?? ''), ...notReadyNodes]),
       ].sort();
-      return createFinding(analyzer, cluster, {
+      return createFinding({
         view,
         confidence: failure.rule.confidence,
         evidence: [
@@ -161,8 +167,7 @@ export const mountFailureAnalyzers: readonly Analyzer[] = rules.map((rule) => {
         pods: [pod],
       });
     }),
-  };
-  return analyzer;
+  });
 });
 
 /** A volume can stay attached to an unreachable node after its pod has been deleted. */

@@ -1,19 +1,25 @@
+import * as z from 'zod';
+import { listKnown } from '../../actions/edit.ts';
+import { provisionsVolumes } from '../../actions/objects/storage.ts';
 import { toEventEvidence } from '../../model/cluster-state/events.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { findProvisionerWorkloads } from '../../model/storage/backends.ts';
-import { getStorageClassName } from '../../model/storage/volumes.ts';
-import type { Analyzer } from '../../model/types.ts';
-import { createBindingAnalyzer } from './create-analyzer.ts';
+import { getStorageClassName, readPvcs } from '../../model/storage/volumes.ts';
+import type { ClusterState } from '../../model/types.ts';
+import type { Cause } from '../cause.ts';
+import type { FixValues } from '../fix.ts';
+import { askText, pickOnly } from '../fix.ts';
+import { defineBindingCause } from './define.ts';
 
 /** Detects PVCs for which dynamic provisioning fails or never starts. */
-export const provisioningAnalyzers: readonly Analyzer[] = [
-  createBindingAnalyzer({
+export const provisioningCauses: readonly Cause[] = [
+  defineBindingCause({
     id: 'pvc.class-missing',
     title: 'ProvisioningFailed: StorageClass does not exist',
-    modes: [54, 70],
     failure: 'class-missing',
     appliesToTemplate: true,
     confidence: 0.95,
+    facts: { className: z.string() },
     recommendations: ['pvc.recreate', 'reference.create'],
     explain({ className, classes }) {
       const suggestion = findSimilarName(className, classes) ?? (classes.length === 1 ? classes[0] : undefined);
@@ -31,14 +37,29 @@ export const provisioningAnalyzers: readonly Analyzer[] = [
         ],
       };
     },
+    fixes: [
+      {
+        action: 'storage-class.create',
+        derive: ({ analysis, facts, cluster }) => {
+          const name = facts.className;
+          const pvcs = readPvcs(listKnown(cluster, 'PersistentVolumeClaim', analysis.object.namespace)).valid.filter(
+            (pvc) => getStorageClassName(pvc) === name,
+          );
+          // Nothing shows that another class can provision a shared volume.
+          if (pvcs.some(({ spec }) => spec.accessModes?.some((mode) => mode.endsWith('Many')))) return undefined;
+          const fix = chooseClass(cluster, 'copyOf', name);
+          return fix && { ...fix, target: { kind: 'StorageClass', name } };
+        },
+      },
+    ],
   }),
-  createBindingAnalyzer({
+  defineBindingCause({
     id: 'pvc.no-default-class',
     title: 'PVC has no StorageClass and the cluster has no default',
-    modes: [70],
     failure: 'no-default-class',
     appliesToTemplate: true,
     confidence: 0.93,
+    facts: {},
     recommendations: ['pvc.recreate', 'escalate'],
     explain: ({ classes }) => ({
       message: `specifies no StorageClass, and none is the default (${classes.slice(0, 8).join(', ') || 'there are none'})`,
@@ -48,13 +69,21 @@ export const provisioningAnalyzers: readonly Analyzer[] = [
         { id: 'pvc.recreate', message: 'Or recreate the PVC with an explicit storageClassName' },
       ],
     }),
+    fixes: [
+      // A StatefulSet would create its next PVC without a class again.
+      {
+        action: 'pvc.set-class',
+        derive: ({ analysis, cluster }) =>
+          analysis.object.kind === 'PersistentVolumeClaim' ? chooseClass(cluster, 'className') : undefined,
+      },
+    ],
   }),
-  createBindingAnalyzer({
+  defineBindingCause({
     id: 'pvc.provisioning-failed',
     title: 'ProvisioningFailed: provisioner cannot create the volume',
-    modes: [70],
     failure: 'provisioning-failed',
     confidence: 0.88,
+    facts: { className: z.string() },
     recommendations: ['escalate', 'pvc.recreate'],
     explain: ({ event }, pvc) => ({
       message: 'is not bound',
@@ -69,12 +98,12 @@ export const provisioningAnalyzers: readonly Analyzer[] = [
       ],
     }),
   }),
-  createBindingAnalyzer({
+  defineBindingCause({
     id: 'pvc.provisioner-unresponsive',
     title: 'ExternalProvisioning: provisioner is not responding',
-    modes: [70],
     failure: 'provisioner-unresponsive',
     confidence: 0.82,
+    facts: { provisioner: z.string() },
     recommendations: ['escalate'],
     explain: ({ provisioner, event }, _, cluster) => ({
       causedBy: findProvisionerWorkloads(cluster, provisioner),
@@ -86,3 +115,22 @@ export const provisioningAnalyzers: readonly Analyzer[] = [
     }),
   }),
 ];
+
+/** Chooses the one plausible StorageClass as the parameter `param`, or asks for it. */
+function chooseClass(cluster: ClusterState, param: string, requested = ''): FixValues | undefined {
+  const names = listKnown(cluster, 'StorageClass', undefined)
+    .filter(provisionsVolumes)
+    .map(({ metadata }) => metadata.name);
+  if (names.length === 0) return undefined;
+  const name = findSimilarName(requested, names) ?? pickOnly(names);
+  if (name === undefined)
+    return {
+      params: {},
+      inputs: [askText(param, `One of the classes ${names.slice(0, 10).join(', ')}`)],
+      reason: 'Several classes can provision the volume.',
+    };
+  return {
+    params: { [param]: name },
+    reason: `${name} is the only class that provisions volumes, or the only one with a nearly identical name.`,
+  };
+}

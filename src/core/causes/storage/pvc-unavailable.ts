@@ -1,15 +1,23 @@
+import * as z from 'zod';
+import { listKnown } from '../../actions/edit.ts';
+import { listItems } from '../../actions/workloads/workload.ts';
 import { listKnownEvents } from '../../model/cluster-state/events.ts';
+import { asRecord, parsePods } from '../../model/cluster-state/parse.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { formatObjectRef } from '../../model/finding.ts';
 import { getPvcsByName, listPvcReferences } from '../../model/storage/pvcs.ts';
-import { createSchedulingAnalyzer } from '../scheduling/create-analyzer.ts';
+import { askFor } from '../fix.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { stopOldPodFirst } from '../fixes/rollouts.ts';
+import { asText, listNames, onWorkload } from '../fixes/workloads.ts';
+import { defineSchedulingCause } from '../scheduling/define.ts';
 
 /** Detects pods that reference a missing or terminating PVC. */
-export const pvcMissing = createSchedulingAnalyzer({
+export const pvcMissing = defineSchedulingCause({
   id: 'pod.pvc-missing',
   title: 'FailedScheduling: PVC does not exist',
-  modes: [73, 111],
   blocker: 'claim',
+  facts: { claim: z.string() },
   recommendations: ['workload.set-volumes', 'reference.create'],
   explain({ claim, volume, state, ephemeral }, { clusterState: cluster, view }) {
     if (ephemeral || (state !== 'absent' && state !== 'deleted')) return undefined;
@@ -33,15 +41,52 @@ export const pvcMissing = createSchedulingAnalyzer({
       ],
     };
   },
+  fixes: [
+    rollBack(templateFields.volumes),
+    {
+      action: 'workload.set-volumes',
+      derive: onWorkload((context) => {
+        const { cluster, namespace, template, facts } = context;
+        const getClaim = (volume: Record<string, unknown>) => asRecord(volume.persistentVolumeClaim).claimName;
+        const volume = asText(listItems(template.spec.volumes).find((item) => getClaim(item) === facts.claim)?.name);
+        // A PVC that another workload mounts holds that workload's data.
+        const taken = parsePods(listKnown(cluster, 'Pod', namespace))
+          .valid.filter((pod) => !context.pods.includes(pod))
+          .flatMap(({ spec }) => listItems(spec.volumes).map(getClaim));
+        const free = listNames(context, 'PersistentVolumeClaim').filter(
+          (name) => name !== facts.claim && !taken.includes(name),
+        );
+        if (volume === undefined || free.length === 0) return [];
+        const claim = findSimilarName(facts.claim, free);
+        if (claim !== undefined)
+          return [
+            {
+              params: { volume, claim },
+              reason: `${claim} is the only near-identical PVC, and no other workload uses it.`,
+            },
+          ];
+        return [
+          askFor(
+            { volume },
+            {
+              name: 'claim',
+              description: `The PVC to mount instead of ${facts.claim}`,
+              suggestions: free.slice(0, 10),
+            },
+          ),
+        ];
+      }),
+    },
+  ],
 });
 
 /** Reports the workloads that wait for an unbound PVC. A finding on the PVC is the root cause. */
-export const pvcUnbound = createSchedulingAnalyzer({
+export const pvcUnbound = defineSchedulingCause({
   id: 'pod.pvc-unbound',
   title: 'FailedScheduling: PVC is not bound',
-  message: 'symptom',
-  modes: [54, 70, 97],
+  category: 'symptom',
   blocker: 'claim',
+  facts: { claim: z.string() },
   recommendations: ['escalate'],
   explain({ claim, volume, state, ephemeral }, { clusterState: cluster, view }) {
     if (!ephemeral && (state === 'absent' || state === 'deleted')) return undefined;
@@ -67,11 +112,11 @@ export const pvcUnbound = createSchedulingAnalyzer({
 });
 
 /** Detects pods that wait for a ReadWriteOncePod PVC, which even pods on the same node cannot share. */
-export const pvcInUse = createSchedulingAnalyzer({
+export const pvcInUse = defineSchedulingCause({
   id: 'pod.pvc-in-use',
   title: 'FailedScheduling: ReadWriteOncePod PVC is in use by another pod',
-  modes: [72],
   blocker: 'claim-in-use',
+  facts: { claims: z.array(z.string()) },
   recommendations: ['workload.set-strategy', 'workload.scale', 'pod.delete'],
   explain: (_, { unschedulable }) => ({
     facts: { claims: listPvcReferences(unschedulable.pod).map(({ claim }) => claim) },
@@ -84,4 +129,5 @@ export const pvcInUse = createSchedulingAnalyzer({
       { id: 'workload.scale', message: 'Run one replica per PVC' },
     ],
   }),
+  fixes: [stopOldPodFirst],
 });

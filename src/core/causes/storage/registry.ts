@@ -1,19 +1,19 @@
-import type { Analyzer } from '../../model/types.ts';
-import { volumeBindingAnalyzers } from './binding.ts';
+import type { Cause } from '../cause.ts';
+import { volumeBindingCauses } from './binding.ts';
 import { expansionIncomplete } from './expansion.ts';
-import { volumeUsageAnalyzers } from './filling-up.ts';
-import { mountFailureAnalyzers } from './mount-failures.ts';
-import { provisioningAnalyzers } from './provisioning.ts';
+import { volumeUsageCauses } from './filling-up.ts';
+import { mountFailureCauses } from './mount-failures.ts';
+import { provisioningCauses } from './provisioning.ts';
 import { pvcInUse, pvcMissing, pvcUnbound } from './pvc-unavailable.ts';
 
 /** Analyzers for volume provisioning, binding, mounting and capacity. */
-export const storageAnalyzers: readonly Analyzer[] = [
-  ...provisioningAnalyzers,
-  ...volumeBindingAnalyzers,
+export const storageCauses: readonly Cause[] = [
+  ...provisioningCauses,
+  ...volumeBindingCauses,
   pvcMissing,
   pvcInUse,
   pvcUnbound,
-  ...mountFailureAnalyzers,
+  ...mountFailureCauses,
   expansionIncomplete,
-  ...volumeUsageAnalyzers,
+  ...volumeUsageCauses,
 ];

@@ -3,8 +3,8 @@ import { type AwsRef, alarmKind, awsKinds, formatAwsRef } from '../../../contrac
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
-import { awsRules, awsRulesVersion } from '../../causes/aws/registry.ts';
-import type { AwsRule, Detection } from '../../causes/aws/rule.ts';
+import type { AwsCause, AwsDetection } from '../../causes/aws/define.ts';
+import { awsCauses, awsCausesVersion } from '../../causes/aws/registry.ts';
 import { formatHistory } from '../../model/aws/metrics.ts';
 import { type AwsView, findAwsView, formatEvent, listAlarmResources } from '../../model/aws/view.ts';
 
@@ -24,7 +24,7 @@ export function analyzeAws(
   const affected = new Map<AnalysisResult, Resource[]>();
   const unrelated: AnalysisResult['evidence'] = [];
   for (const view of views)
-    for (const rule of awsRules) {
+    for (const rule of awsCauses) {
       const detection = rule.detect(view);
       if (detection === undefined) continue;
       if (explainsAlert(rule, view)) {
@@ -53,7 +53,7 @@ export function analyzeAws(
 }
 
 /** A resource that a composite alarm leads to is judged by the metrics of its own child alarms. */
-function explainsAlert(rule: AwsRule, { ref, evidence }: AwsView): boolean {
+function explainsAlert(rule: AwsCause, { ref, evidence }: AwsView): boolean {
   const children = evidence.subject.kind === alarmKind ? evidence.alarms : [];
   const own = children.filter((alarm) => listAlarmResources(alarm).map(formatAwsRef).includes(formatAwsRef(ref)));
   const metrics = own.length > 0 ? own.flatMap(({ metricNames }) => metricNames) : evidence.alertMetrics;
@@ -67,10 +67,10 @@ function isCausedBy({ resources }: AwsEvidence, symptom: AnalysisResult, cause: 
   return service?.related.map(formatAwsRef).includes(formatAwsRef(symptom.object)) ?? false;
 }
 
-function toAnalysis({ id, title }: AwsRule, detection: Detection, view: AwsView): AnalysisResult {
+function toAnalysis({ id, title }: AwsCause, detection: AwsDetection, view: AwsView): AnalysisResult {
   return {
     analyzer: id,
-    version: awsRulesVersion,
+    version: awsCausesVersion,
     object: toAwsResource(view.evidence, view.ref),
     cause: { id, title },
     confidence: detection.confidence,

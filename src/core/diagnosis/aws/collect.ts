@@ -7,7 +7,7 @@ import { formatAwsLocation } from '../../../contracts/common/resource.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
-import { loadBalancerRules } from '../../causes/aws/load-balancers.ts';
+import { loadBalancerCauses } from '../../causes/aws/load-balancers.ts';
 import { redactJson, redactText } from '../../common/redaction.ts';
 import { listMetricQueries } from '../../model/aws/metrics.ts';
 import { findAwsView, listAlarmResources } from '../../model/aws/view.ts';
@@ -156,7 +156,7 @@ async function findBackends({ account, evidence, resource, at }: Collection): Pr
   if (resource.kind === awsKinds.service) return [];
   const failing = evidence.resources.filter(({ ref }) => {
     const view = findAwsView({ aws: evidence, at }, toAwsResource(evidence, ref));
-    return view && loadBalancerRules.some((rule) => rule.detect(view));
+    return view && loadBalancerCauses.some((rule) => rule.detect(view));
   });
   if (failing.length === 0) return [];
   const search = account.findServices(failing.map(({ state }) => state.arn));

@@ -6,7 +6,7 @@ import {
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import { type ObservedChange, SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { type Kind, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
-import { analyzers } from '../../causes/registry.ts';
+import { causes } from '../../causes/registry.ts';
 import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
 import type { LogQuery } from '../../model/types.ts';
@@ -35,7 +35,7 @@ type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & 
 };
 
 /**
- * Collects the evidence for all analyzers: lists and signals first, then follow-up queries up to the configured limits.
+ * Collects the evidence for all causes: lists and signals first, then follow-up queries up to the configured limits.
  *
  * @returns A sanitized record with `reads` in request order. Failed reads are recorded as `unknown`.
  */
@@ -47,7 +47,7 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
     ...new Set<Kind>([
       ...workloadKinds,
       ...verificationKinds,
-      ...analyzers.flatMap((analyzer) => [...analyzer.kinds, ...analyzer.requiredKinds]),
+      ...causes.flatMap((cause) => [...cause.kinds, ...cause.requiredKinds]),
     ]),
   ].sort();
   const queries = [

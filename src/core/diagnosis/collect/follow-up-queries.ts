@@ -1,12 +1,13 @@
 import { type EvidenceQuery, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
-import { analyzedKinds, getAnalyzersForKind } from '../../causes/registry.ts';
+import type { Cause } from '../../causes/cause.ts';
+import { analyzedKinds, getCausesForKind } from '../../causes/registry.ts';
 import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
 import { sampleDataStoreClients } from '../../model/dependencies/data-stores.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { extractLogSignals } from '../../model/logs/extract.ts';
 import { buildLogQueries } from '../../model/pods/pod-state.ts';
-import type { Analyzer, ClusterState } from '../../model/types.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
 import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { findCandidates } from '../candidates.ts';
@@ -35,7 +36,7 @@ export function planFollowUpQueries(cluster: ClusterState, scope: Scope, hasLoca
   };
   const prioritized = candidates.filter((object) => object.metadata.name === scope.object?.name);
   for (const candidate of [...prioritized, ...candidates]) {
-    for (const analyzer of getAnalyzersForKind(candidate.kind)) add(getAnalyzerQueries(analyzer, cluster, candidate));
+    for (const analyzer of getCausesForKind(candidate.kind)) add(getAnalyzerQueries(analyzer, cluster, candidate));
   }
   for (const candidate of candidates) add(getUnhealthyPodLogQueries(cluster, candidate));
   for (const candidate of candidates) add(getPlanningQueries(cluster, candidate));
@@ -83,7 +84,7 @@ const sortByDependencyCount = (cluster: ClusterState, workloads: readonly KubeOb
     .map(({ workload }) => workload);
 
 /** Ignores exceptions. An analyzer that throws here also throws during analysis, where it is reported. */
-function getAnalyzerQueries(analyzer: Analyzer, cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {
+function getAnalyzerQueries(analyzer: Cause, cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {
   try {
     return analyzer.followUpQueries?.(cluster, candidate) ?? [];
   } catch {

@@ -1,6 +1,6 @@
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { getAnalyzer, isSymptom } from '../../causes/registry.ts';
+import { getCause, isSymptom } from '../../causes/registry.ts';
 import { toObjectKey, toTargetKey } from '../../model/format.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
 
@@ -70,7 +70,7 @@ export function findConsequences(reports: readonly CandidateReport[]): Map<Analy
 /** Lists the results, on the same and on affected objects, that the report's analyzers name in `explains`. */
 function listDeclaredEffects(report: CandidateReport, byKey: ReadonlyMap<string, CandidateReport>): AnalysisResult[] {
   return report.analyses.flatMap((analysis) => {
-    const explains = getAnalyzer(analysis.analyzer)?.explains;
+    const explains = getCause(analysis.analyzer)?.explains;
     if (explains === undefined) return [];
     const affected = (report.affects.get(analysis) ?? []).flatMap((target) => byKey.get(toTargetKey(target)) ?? []);
     return [report, ...affected].flatMap(({ analyses }) => analyses.filter(({ cause }) => explains.includes(cause.id)));
@@ -78,7 +78,7 @@ function listDeclaredEffects(report: CandidateReport, byKey: ReadonlyMap<string,
 }
 
 const blocksNewPodsOnly = (analysis: AnalysisResult): boolean =>
-  getAnalyzer(analysis.analyzer)?.blocksNewPodsOnly === true;
+  getCause(analysis.analyzer)?.blocksNewPodsOnly === true;
 /** True for objects other than workloads, which may represent a workload with unscheduled pods. */
 const mayHaveUnscheduledPods = ({ view }: CandidateReport): boolean =>
   view === undefined || view.problems.some(({ pod }) => pod.spec.nodeName === undefined);

@@ -1,7 +1,7 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { isSymptom } from '../../causes/registry.ts';
+import { getCause, isSymptom } from '../../causes/registry.ts';
 import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
 import { parseNodes } from '../../model/cluster-state/parse.ts';
 import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.ts';
@@ -50,7 +50,7 @@ function classifyImpact(finding: RankedFinding, at: Instant, hasOutage: boolean)
 
 /** Nothing inside the cluster relies on a bare pod or on an entry point, so neither explains a workload's outage. */
 const isPeripheral = ({ analysis: { object, cause } }: RankedFinding): boolean =>
-  ['Pod', 'Ingress', 'HTTPRoute'].includes(object.kind) || cause.id === 'service.load-balancer-pending';
+  ['Pod', 'Ingress', 'HTTPRoute'].includes(object.kind) || getCause(cause.id)?.isPeripheral === true;
 
 const isDown = ({ view }: CandidateReport): boolean =>
   view !== undefined &&

@@ -1,7 +1,8 @@
 import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
-import { causeFactSchemas } from '../../../contracts/diagnosis/facts.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { getAnalyzer, isSymptom } from '../../causes/registry.ts';
+import { parseFacts } from '../../causes/cause.ts';
+import { getCause, isSymptom } from '../../causes/registry.ts';
+import { badRevision, badRevisionFacts } from '../../causes/rollout/bad-revision.ts';
 import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
 import { type Evidence, toTarget } from '../../model/finding.ts';
 import { toObjectKey, toTargetKey } from '../../model/format.ts';
@@ -15,12 +16,12 @@ import { findRootCauses } from './root-causes.ts';
 /** Adds the revision that introduced the problem to a specific cause, and the rollback target if one applies. */
 function withRevision(analysis: AnalysisResult, revision: AnalysisResult): AnalysisResult {
   const [first] = revision.evidence;
-  const parsed = causeFactSchemas['workload.bad-revision'].safeParse(revision.facts);
-  const isFixedByRollback = getAnalyzer(analysis.analyzer)?.recommendations.includes('workload.roll-back') === true;
+  const facts = parseFacts(badRevisionFacts, revision.facts);
+  const isFixedByRollback = getCause(analysis.analyzer)?.recommendations.includes('workload.roll-back') === true;
   return {
     ...analysis,
     evidence: first === undefined ? analysis.evidence : [...analysis.evidence, first],
-    ...(parsed.success && isFixedByRollback && { lastGood: parsed.data.lastGood }),
+    ...(facts && isFixedByRollback && { lastGood: facts.lastGood }),
   };
 }
 
@@ -43,17 +44,6 @@ export interface Ranking {
   unexplained: (EvidenceGap & { object: Target })[];
 }
 
-const BAD_REVISION = 'workload.bad-revision';
-/** Reported only if the object has no more specific cause. */
-const GENERIC_CAUSES: ReadonlySet<string> = new Set([
-  'workload.request-errors',
-  'workload.release-degraded',
-  'daemonset.service-proxy-failing',
-]);
-
-/** Client-visible effects of losing a database primary. The reason it was lost takes precedence. */
-const LOST_PRIMARY_CAUSES: ReadonlySet<string> = new Set(['database.read-only', 'database.no-leader']);
-
 /**
  * Separates root causes from affected objects and sorts the findings.
  *
@@ -68,12 +58,13 @@ export function rankFindings(cluster: ClusterState, reports: readonly CandidateR
   const causes = new Map<CandidateReport, AnalysisResult[]>();
   for (const report of unhealthy) {
     const independent = report.analyses.filter((analysis) => !isSymptom(analysis) && !consequences.has(analysis));
-    const isExplained = isUnhealthy(report) || independent.some(({ cause }) => cause.id === 'pod.disk-full');
-    const specific = independent.filter(
-      ({ cause }) => !GENERIC_CAUSES.has(cause.id) && !(isExplained && LOST_PRIMARY_CAUSES.has(cause.id)),
-    );
+    const isExplained = isUnhealthy(report) || independent.some(({ cause }) => getCause(cause.id)?.blocksWrites);
+    const specific = independent.filter(({ cause }) => {
+      const yields = getCause(cause.id)?.yieldsToOtherCauses;
+      return yields === undefined || (yields === 'unhealthy' && !isExplained);
+    });
     const results = specific.length > 0 ? specific : independent;
-    const revision = report.analyses.find((analysis) => analysis.cause.id === BAD_REVISION);
+    const revision = report.analyses.find((analysis) => analysis.cause.id === badRevision.id);
     if (results.length > 0)
       causes.set(report, revision === undefined ? results : results.map((result) => withRevision(result, revision)));
   }

@@ -1,4 +1,5 @@
 import type { Service } from '../../../contracts/kubernetes/core.ts';
+import { getCause } from '../../causes/registry.ts';
 import { identifyDependency } from '../../model/dependencies/dependency.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { toObjectKey, toTargetKey } from '../../model/format.ts';
@@ -21,9 +22,6 @@ const DEPENDENCY_ERRORS: readonly LogSignalKind[] = [
   'too-many-connections',
   'read-only',
 ];
-
-/** This cause only restates that the pod is not ready. */
-const HEALTH_CHECK_CAUSE = 'pod.health-check-failing';
 
 /**
  * Finds the unhealthy objects that may explain an unhealthy workload. Returns the first non-empty group:
@@ -51,7 +49,7 @@ export function findSuspects(cluster: ClusterState, report: CandidateReport, ind
   const infrastructure = [...getNodeKeys(view), ...getPvcKeys(view)].flatMap((key) => index.findByKey(key));
   if (infrastructure.length > 0) return infrastructure;
   const isOnlyUnready =
-    report.analyses.every(({ cause }) => cause.id === HEALTH_CHECK_CAUSE) &&
+    report.analyses.every(({ cause }) => getCause(cause.id)?.restatesUnreadiness) &&
     view.problems.every(({ symptom }) => symptom === 'not-ready');
   if (!isOnlyUnready || view.problems.length === 0) return [];
   return uniqueExcept(

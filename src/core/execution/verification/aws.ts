@@ -3,7 +3,7 @@ import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-st
 import type { AwsVerification } from '../../../contracts/remediation/plan.ts';
 import { findAction } from '../../actions/registry.ts';
 import { isAliasFailing } from '../../causes/aws/lambda.ts';
-import { awsRulesVersion, getAwsRule } from '../../causes/aws/registry.ts';
+import { awsCausesVersion, getAwsCause } from '../../causes/aws/registry.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
 import { type AwsView, findAwsView, findRecent, isViewOf, listRelated } from '../../model/aws/view.ts';
@@ -21,15 +21,15 @@ function describeGap({ aws }: ClusterStateRecord): string | undefined {
 
 /** Requires that the rule still detects the same problem, and that the action would still be safe. */
 export const awsChecker: PreconditionChecker = {
-  handles: ({ analyzer, version }) => getAwsRule(analyzer) !== undefined && version === awsRulesVersion,
+  handles: ({ analyzer, version }) => getAwsCause(analyzer) !== undefined && version === awsCausesVersion,
   async check({ analyzer, object, facts }, context) {
     const record = await context.readClusterState();
     const label = formatAwsRef(object);
     if (record.aws?.absent) return { is: 'gone', state: 'absent', message: `${label} no longer exists` };
-    const rule = getAwsRule(analyzer);
+    const rule = getAwsCause(analyzer);
     const view = findAwsView(record, object);
     const detection = view && rule?.detect(view);
-    if (view && !detection && rule?.isRecovered?.(view, facts))
+    if (view && !detection && rule?.isRecovered(view, facts))
       return { is: 'gone', state: 'healthy', message: `${label} has recovered` };
     const result: RevalidationResult =
       detection && isJsonEqual(detection.facts ?? {}, facts)
@@ -62,10 +62,10 @@ export const awsVerifier: Verifier<AwsVerification> = {
     const gap = describeGap(record);
     if (view === undefined || precondition === undefined)
       return { is: 'unknown', message: gap ?? 'the plan has no finding' };
-    const rule = getAwsRule(precondition.analyzer);
+    const rule = getAwsCause(precondition.analyzer);
     const failure = findFailure(view, plan.action.params.alias);
     if (failure !== undefined) return { is: 'failed', message: failure };
-    if (rule?.isRecovered?.(view, precondition.facts)) return { is: 'passed' };
+    if (rule?.isRecovered(view, precondition.facts)) return { is: 'passed' };
     const message =
       rule?.detect(view)?.evidence.join('; ') ??
       gap ??

@@ -7,8 +7,8 @@ import {
   type InvestigationResult,
   type ToolCall,
 } from '../../../contracts/llm/investigation.ts';
-import { awsRules } from '../../causes/aws/registry.ts';
-import { analyzers } from '../../causes/registry.ts';
+import { awsCauses } from '../../causes/aws/registry.ts';
+import { causes } from '../../causes/registry.ts';
 import { callLlm, type LlmPorts } from '../client.ts';
 import { type Background, collectInitialObservations } from './context.ts';
 import { addObservation, addStep, gatherEvidence, type Transcript, toolTimeShare } from './loop.ts';
@@ -79,15 +79,15 @@ async function requestAnswer(
   deadline: Instant,
 ): Promise<(AgentAnswer & { problems: string[] }) | { failure: LlmFailure }> {
   const { tenant, incident, subject } = run.request;
-  const catalog = subject.clusterState.aws ? awsRules : analyzers.filter(({ category }) => category !== 'unknown');
-  const causes = catalog.map(({ id, title }) => ({ id, title }));
+  const known = subject.clusterState.aws ? awsCauses : causes.filter(({ category }) => category !== 'unknown');
+  const catalog = known.map(({ id, title }) => ({ id, title }));
   const ask = (correction?: object) =>
     callLlm(run.ports, {
       tenant,
       incident,
       task: 'planning',
       schema: AgentAnswer,
-      variables: { causes },
+      variables: { causes: catalog },
       input: { ...buildInput(run), conclusion, correction },
       deadline,
     });

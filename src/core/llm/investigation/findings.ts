@@ -1,7 +1,7 @@
 import type { Diagnosis, Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import type { InvestigationResult } from '../../../contracts/llm/investigation.ts';
-import { getAnalyzer } from '../../causes/registry.ts';
+import { getCause } from '../../causes/registry.ts';
 import { toTargetKey } from '../../model/format.ts';
 import { filterPlannable } from '../../planning/suggestions.ts';
 import { type AcceptedFinding, type InvestigationSubject, maxLlmConfidence, validateFindings } from './validate.ts';
@@ -77,7 +77,7 @@ export function needsInvestigation(
 }
 
 const isConfidentCause = ({ cause, confidence }: Finding, minConfidence: number): boolean =>
-  confidence >= minConfidence && getAnalyzer(cause.id)?.category === undefined;
+  confidence >= minConfidence && getCause(cause.id)?.category === undefined;
 
 function describeOutcome({ status, failure, findings }: InvestigationResult): string[] {
   const notes: string[] = [];

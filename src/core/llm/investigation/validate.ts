@@ -6,8 +6,8 @@ import type { AnalysisResult, Diagnosis, Resolution, SuggestedAction } from '../
 import { formatObjectRef, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
-import { getAwsRule } from '../../causes/aws/registry.ts';
-import { getAnalyzer } from '../../causes/registry.ts';
+import { getAwsCause } from '../../causes/aws/registry.ts';
+import { getCause } from '../../causes/registry.ts';
 import { redactText } from '../../common/redaction.ts';
 import { toAwsResource } from '../../diagnosis/aws/analyze.ts';
 import { llmPrecondition } from '../../diagnosis/llm-precondition.ts';
@@ -141,7 +141,7 @@ function buildFinding(
     version: llmPrecondition.version,
     object: ref,
     cause: {
-      id: (isKubernetesRef(ref) ? getAnalyzer : getAwsRule)(finding.cause)?.id ?? 'llm.other',
+      id: (isKubernetesRef(ref) ? getCause : getAwsCause)(finding.cause)?.id ?? 'llm.other',
       title: sanitizeReply(finding.title),
     },
     confidence: Math.min(finding.confidence, maxLlmConfidence),

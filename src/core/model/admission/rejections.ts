@@ -2,10 +2,11 @@ import type { Deployment, KubeObject } from '../../../contracts/kubernetes/core.
 import { listEventsByReason, listKnownEvents } from '../cluster-state/events.ts';
 import { memoizeByLists, memoizeByState } from '../cluster-state/list-cache.ts';
 import { asRecord } from '../cluster-state/parse.ts';
+import type { Detection, NoFinding } from '../finding.ts';
 import { formatObjectRef } from '../finding.ts';
 import { listServingWorkloads } from '../metrics/serving-workloads.ts';
 import { ageSeconds, findCondition } from '../pods/pod-state.ts';
-import type { ClusterState, Verdict } from '../types.ts';
+import type { ClusterState } from '../types.ts';
 import { listCronJobRuns } from '../workloads/jobs.ts';
 import { forWorkload, type WorkloadView } from '../workloads/workload-view.ts';
 import { type AdmissionError, type AdmissionErrorKind, parseAdmissionError } from './rejection-messages.ts';
@@ -112,11 +113,11 @@ export interface AdmissionRejection extends PodRejection {
 }
 
 /** Creates an analysis function for workloads rejected with one of `kinds`. It reports all others as healthy. */
-export const analyzeRejection = (
+export const analyzeRejection = <R extends Detection>(
   kinds: readonly AdmissionErrorKind[],
-  analyze: (cluster: ClusterState, view: WorkloadView, rejection: AdmissionRejection) => Verdict,
+  analyze: (cluster: ClusterState, view: WorkloadView, rejection: AdmissionRejection) => R,
 ) =>
-  forWorkload((cluster, view) => {
+  forWorkload((cluster, view): R | NoFinding => {
     const rejection = findAdmissionRejection(cluster, view, kinds);
     return rejection === undefined ? { is: 'healthy' } : analyze(cluster, view, rejection);
   });

@@ -4,10 +4,11 @@ import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { parseServices } from '../cluster-state/parse.ts';
 import { getDependencyEdges } from '../dependencies/edges.ts';
+import type { Detection, NoFinding } from '../finding.ts';
 import { type Evidence, toTarget } from '../finding.ts';
 import { selectsWorkload } from '../network/services.ts';
 import { listAutoscalers } from '../scaling/autoscalers.ts';
-import type { Analyzer, ClusterState, Verdict } from '../types.ts';
+import type { ClusterState } from '../types.ts';
 import type { Revision } from '../workloads/revisions.ts';
 import { forWorkload, listHealthyPods, type WorkloadView } from '../workloads/workload-view.ts';
 import { listNetworkPathObjects } from './blocked-paths.ts';
@@ -45,10 +46,10 @@ export interface DegradedWorkload {
  * Wraps an analysis so that it runs only for degraded workloads. Workloads with unhealthy pods are left to the pod
  * analyzers. Absent metrics are not an evidence gap, but a failed metrics query is.
  */
-export const forDegradedWorkload = (
-  analyze: (cluster: ClusterState, degraded: DegradedWorkload) => Verdict,
-): Analyzer['analyze'] =>
-  forWorkload((cluster, view) => {
+export const forDegradedWorkload = <R extends Detection>(
+  analyze: (cluster: ClusterState, degraded: DegradedWorkload) => R,
+) =>
+  forWorkload((cluster, view): R | NoFinding => {
     const metrics = cluster.signals('metrics', view.namespace);
     if (metrics.is === 'unknown') return metrics;
     if (metrics.is === 'absent' && cluster.signals('calls', view.namespace).is !== 'found') return { is: 'healthy' };

@@ -1,9 +1,10 @@
 import type { Node } from '../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseNodes } from '../cluster-state/parse.ts';
+import type { Detection, NoFinding } from '../finding.ts';
 import { ageSeconds, findCondition, isActivePod } from '../pods/pod-state.ts';
 import { isTerminationTaint } from '../scheduling/taints.ts';
-import type { Analyzer, ClusterState, Verdict } from '../types.ts';
+import type { ClusterState } from '../types.ts';
 import { isDaemonOrStaticPod, listPodsOnNode } from './node-pods.ts';
 
 /** The input of a node analyzer. Contains only values that are cheap to compute. */
@@ -17,8 +18,8 @@ export interface NodeView {
 
 /** Wraps a node analysis: parses the node and suppresses findings for nodes that are being removed. */
 export const forNode =
-  (analyze: (cluster: ClusterState, view: NodeView) => Verdict): Analyzer['analyze'] =>
-  (cluster, candidate) => {
+  <R extends Detection>(analyze: (cluster: ClusterState, view: NodeView) => R) =>
+  (cluster: ClusterState, candidate: KubeObject): R | NoFinding => {
     const { valid, invalid } = parseNodes([candidate]);
     const [node] = valid;
     const name = candidate.metadata.name;

@@ -1,5 +1,6 @@
 import { type Instant, parseInstant, parseMillis, toMillis } from '../../../contracts/common/time.ts';
-import type { Container, ContainerStatus, Pod } from '../../../contracts/kubernetes/core.ts';
+import type { Container, ContainerStatus, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { asRecord } from '../cluster-state/parse.ts';
 import type { LogQuery } from '../types.ts';
 
 /** An older termination of a container that is running again is ignored. */
@@ -138,3 +139,9 @@ export function buildLogQueries(pod: Pod, all?: true): LogQuery[] {
       return [...(status.restartCount > 0 ? [{ ...query, previous: true }] : []), { ...query, previous: false }];
     });
 }
+
+/** Returns a container's security context on top of its pod's. */
+export const mergeSecurityContexts = ({ spec }: PodTemplate, container: Container): Record<string, unknown> => ({
+  ...asRecord(spec.securityContext),
+  ...asRecord(container.securityContext),
+});

@@ -1,11 +1,12 @@
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Deployment, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { parsePods } from '../cluster-state/parse.ts';
+import type { Detection, NoFinding } from '../finding.ts';
 import { assessPod } from '../pods/assessment.ts';
 import { isStandby, type PodProblem } from '../pods/health.ts';
 import { ageSeconds, findCondition, isReady, isStable, listContainers, type PodContainer } from '../pods/pod-state.ts';
 import { isSpareReplicaOnSingleNode } from '../scheduling/expected-pending.ts';
-import type { Analyzer, ClusterState, UnknownResult, Verdict } from '../types.ts';
+import type { ClusterState, UnknownResult } from '../types.ts';
 import { normalizeWorkload } from './normalize.ts';
 import type { Revision } from './revisions.ts';
 import { resolveWorkloadPods, type WorkloadPods } from './workload-pods.ts';
@@ -146,12 +147,12 @@ function describeShortfall(object: Deployment, { pods, older = [] }: WorkloadPod
 }
 
 /**
- * Adapts a function of a workload view to `Analyzer.analyze`. Unreadable workloads are `unknown` and idle ones are
+ * Adapts a function of a workload view to `Cause.analyze`. Unreadable workloads are `unknown` and idle ones are
  * `healthy`.
  */
 export const forWorkload =
-  (analyze: (cluster: ClusterState, view: WorkloadView) => Verdict): Analyzer['analyze'] =>
-  (cluster, candidate) => {
+  <R extends Detection>(analyze: (cluster: ClusterState, view: WorkloadView) => R) =>
+  (cluster: ClusterState, candidate: KubeObject): R | NoFinding => {
     const result = getWorkloadView(cluster, candidate);
     if (result.is === 'unknown') return result;
     return result.is === 'idle' ? { is: 'healthy' } : analyze(cluster, result.view);

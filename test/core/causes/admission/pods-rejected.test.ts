@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { admissionAnalyzers } from '../../../../src/core/causes/admission/registry.ts';
+import { admissionCauses } from '../../../../src/core/causes/admission/registry.ts';
 import { workloadKinds } from '../../../../src/core/model/workloads/kinds.ts';
 import {
   ago,
@@ -15,7 +15,7 @@ import {
 } from '../../diagnosis/builders/objects.ts';
 import { analyzeFixture, verdictFacts } from '../../diagnosis/builders/verdicts.ts';
 
-const workloadAnalyzers = admissionAnalyzers.filter(
+const workloadCauses = admissionCauses.filter(
   (analyzer) => analyzer.kinds === workloadKinds && analyzer.category !== 'symptom',
 );
 const symptom = 'workload.pods-rejected';
@@ -39,8 +39,8 @@ const failing = (message: string, since = 300, overrides: Record<string, unknown
 /** Returns the facts from each admission analyzer that does not report healthy, keyed by cause ID. */
 const diagnose = (objects: KubeObject[], kind = 'Deployment') =>
   Object.fromEntries(
-    admissionAnalyzers
-      .filter((analyzer) => workloadAnalyzers.includes(analyzer) || analyzer.id === symptom)
+    admissionCauses
+      .filter((analyzer) => workloadCauses.includes(analyzer) || analyzer.id === symptom)
       .map((analyzer) => [analyzer.id, verdictFacts(analyzeFixture(analyzer, clusterRecord(objects), kind))])
       .filter(([, result]) => result !== 'healthy'),
   );
@@ -146,7 +146,7 @@ describe('pods rejected by', () => {
     const message =
       'admission webhook "validate.kyverno.svc-fail" denied the request: \n\nresource Pod/shop/cart was blocked due to the following policies\n\nno-latest:\n  tag: use a fixed tag';
     const record = clusterRecord(failing(message));
-    expect(workloadAnalyzers.map((analyzer) => JSON.stringify(analyzeFixture(analyzer, record))).join()).toContain(
+    expect(workloadCauses.map((analyzer) => JSON.stringify(analyzeFixture(analyzer, record))).join()).toContain(
       'to comply with validate.kyverno.svc-fail: resource Pod/shop/cart',
     );
   });
@@ -215,6 +215,6 @@ test('ignores: a new rejection that may be transient, or FailedDelete', () => {
 
 test('returns unknown if pods cannot be listed', () => {
   const record = clusterRecord(failing(quota), { unreadable: { Pod: 'forbidden' } });
-  for (const analyzer of workloadAnalyzers) expect(analyzeFixture(analyzer, record)).toMatchObject({ is: 'unknown' });
+  for (const analyzer of workloadCauses) expect(analyzeFixture(analyzer, record)).toMatchObject({ is: 'unknown' });
   expect(replicaSetName('cart', 1)).toBeTruthy();
 });

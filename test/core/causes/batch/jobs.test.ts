@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { batchAnalyzers } from '../../../../src/core/causes/batch/registry.ts';
+import { batchCauses } from '../../../../src/core/causes/batch/registry.ts';
 import { analyzeCluster } from '../../../../src/core/diagnosis/analyze-cluster.ts';
 import {
   ago,
@@ -13,7 +13,7 @@ import {
   template,
 } from '../../diagnosis/builders/objects.ts';
 
-const batchCauseIds = new Set(batchAnalyzers.map((item) => item.id));
+const batchCauseIds = new Set(batchCauses.map((item) => item.id));
 const diagnose = (objects: KubeObject[]) =>
   analyzeCluster(clusterRecord(objects, { extraKinds: ['Job', 'CronJob'] }), { namespace: 'shop' })
     .analyses.filter((item) => batchCauseIds.has(item.cause.id))

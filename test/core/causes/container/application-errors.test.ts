@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { applicationErrorAnalyzers } from '../../../../src/core/causes/container/application-errors.ts';
+import { applicationErrorCauses } from '../../../../src/core/causes/container/application-errors.ts';
 import { nativeCrash } from '../../../../src/core/causes/container/native-crash.ts';
 import {
   clusterRecord,
@@ -34,7 +34,7 @@ const buildPod = (status: Record<string, unknown> = crashLoopStatus('app', 1, 'E
 const findings = (text: string, status?: Record<string, unknown>, objects = firstRevision) => {
   const crashed = buildPod(status);
   const record = clusterRecord([...objects, crashed], { reads: [log(crashed, text), log(crashed, text, false)] });
-  return [...applicationErrorAnalyzers, nativeCrash].flatMap((item) => {
+  return [...applicationErrorCauses, nativeCrash].flatMap((item) => {
     const verdict = analyzeFixture(item, record);
     return verdict.is === 'finding' ? [verdict.analysis] : [];
   });
@@ -136,7 +136,7 @@ describe('application errors', () => {
 
   test('returns unknown without a log', () => {
     const crashed = buildPod();
-    const [first] = applicationErrorAnalyzers;
+    const [first] = applicationErrorCauses;
     const refused = { ...log(crashed, ''), result: { is: 'unknown' as const, reason: 'forbidden' } };
     expect(
       first && analyzeFixture(first, clusterRecord([...firstRevision, crashed], { reads: [refused] })),

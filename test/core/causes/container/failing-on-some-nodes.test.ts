@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { applicationErrorAnalyzers } from '../../../../src/core/causes/container/application-errors.ts';
+import { applicationErrorCauses } from '../../../../src/core/causes/container/application-errors.ts';
 import { failingOnSomeNodes as analyzer } from '../../../../src/core/causes/container/failing-on-some-nodes.ts';
 import {
   clusterRecord,
@@ -49,9 +49,7 @@ test('attributes a log error to the node instead of the template', () => {
   const failingPod = buildPod('a', '1', false);
   const reads = [log(failingPod, 'FATAL open /etc/agent.yaml: permission denied\n')];
   const record = clusterRecord([agent, failingPod, buildPod('b', '1', true)], { reads });
-  expect(applicationErrorAnalyzers.map((item) => analyzeFixture(item, record, 'DaemonSet').is)).not.toContain(
-    'finding',
-  );
+  expect(applicationErrorCauses.map((item) => analyzeFixture(item, record, 'DaemonSet').is)).not.toContain('finding');
   expect(analyzeFixture(analyzer, record, 'DaemonSet')).toMatchObject({ causedBy: [{ kind: 'Node', name: 'node-1' }] });
 });
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { imageNotFound } from '../../../../src/core/causes/container/image-not-found.ts';
-import { imagePullAnalyzers } from '../../../../src/core/causes/container/image-pull-failed.ts';
+import { imagePullCauses } from '../../../../src/core/causes/container/image-pull-failed.ts';
 import { getRegistry } from '../../../../src/core/model/pods/image-pulls.ts';
 import {
   clusterRecord,
@@ -30,7 +30,7 @@ const causes = (objects: KubeObject[], imageName = image, previousImage?: string
     ...cartWithNewRevision([container({ image: imageName })], firstRevision(previousImage)),
     ...objects,
   ]);
-  return [imageNotFound, ...imagePullAnalyzers].flatMap((analyzer) =>
+  return [imageNotFound, ...imagePullCauses].flatMap((analyzer) =>
     analyzeFixture(analyzer, record).is === 'finding' ? [analyzer.id] : [],
   );
 };
@@ -122,7 +122,7 @@ describe('image pull failures', () => {
       ...deployment('cart', [{ number: 2, template: secret }]),
       waitingPod('ErrImagePull', ambiguousError),
     ]);
-    const [unauthorized] = imagePullAnalyzers;
+    const [unauthorized] = imagePullCauses;
     const verdict = unauthorized === undefined ? undefined : analyzeFixture(unauthorized, record);
     expect(verdict?.is === 'finding' && verdict.analysis.recommendations?.[0]).toEqual({
       id: 'secret.rotate',
@@ -137,7 +137,7 @@ describe('image pull failures', () => {
       'FailedToRetrieveImagePullSecret',
       'Unable to retrieve some image pull secrets (team).',
     );
-    const [unauthorized] = imagePullAnalyzers;
+    const [unauthorized] = imagePullCauses;
     if (unauthorized === undefined) throw new Error('no analyzer');
     expect(
       verdictEvidence(
@@ -151,7 +151,7 @@ describe('image pull failures', () => {
 
   test('returns unknown if the reason is only in unreadable events', () => {
     const objects = [...cartWithNewRevision([container({ image })]), waitingPod('ImagePullBackOff', backOff)];
-    for (const analyzer of imagePullAnalyzers.filter(({ category }) => category === undefined))
+    for (const analyzer of imagePullCauses.filter(({ category }) => category === undefined))
       expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Event: 'forbidden' } }))).toMatchObject({
         reason: 'forbidden',
       });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { imageWrongPlatform } from '../../../../src/core/causes/container/image-wrong-platform.ts';
-import { startErrorAnalyzers } from '../../../../src/core/causes/container/start-failed.ts';
+import { startErrorCauses } from '../../../../src/core/causes/container/start-failed.ts';
 import {
   ago,
   clusterRecord,
@@ -16,7 +16,7 @@ import {
 } from '../../diagnosis/builders/objects.ts';
 import { analyzeFixture, cartWithNewRevision, verdictFacts } from '../../diagnosis/builders/verdicts.ts';
 
-const analyzers = [...startErrorAnalyzers, imageWrongPlatform];
+const analyzers = [...startErrorCauses, imageWrongPlatform];
 const bad = container({ command: ['serve'] });
 const buildPod = (status: Record<string, unknown>, overrides = {}) =>
   pod('cart-b', { set: replicaSetName('cart', 2), containers: [bad], statuses: [status], ...overrides });
@@ -126,7 +126,7 @@ describe('container start errors', () => {
       'Failed',
       `Error: ${runc('exec: "serve": executable file not found in $PATH')}`,
     );
-    const command = startErrorAnalyzers.find(({ id }) => id === 'pod.command-not-found');
+    const command = startErrorCauses.find(({ id }) => id === 'pod.command-not-found');
     if (command === undefined) throw new Error('no analyzer');
     const verdict = analyzeFixture(command, clusterRecord([...cartWithNewRevision([bad]), failingPod, failedEvent]));
     expect(verdict.is === 'finding' && verdict.analysis).toMatchObject({
@@ -174,7 +174,7 @@ describe('container start errors', () => {
       statuses: [waiting('app', 'CreateContainerError', 'context deadline exceeded')],
     });
     expect(
-      startErrorAnalyzers.map((item) => analyzeFixture(item, clusterRecord([...cartWithNewRevision([bad]), busy])).is),
+      startErrorCauses.map((item) => analyzeFixture(item, clusterRecord([...cartWithNewRevision([bad]), busy])).is),
     ).not.toContain('finding');
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { templateChangeAnalyzers } from '../../../../src/core/causes/container/template-changed.ts';
+import { templateChangeCauses } from '../../../../src/core/causes/container/template-changed.ts';
 import {
   clusterRecord,
   container,
@@ -38,7 +38,7 @@ const cases: [string, KubeObject[], string[]][] = [
 
 test.each(cases)('%s', (_, objects, expected) => {
   expect(
-    templateChangeAnalyzers.flatMap((analyzer) =>
+    templateChangeCauses.flatMap((analyzer) =>
       analyzeFixture(analyzer, clusterRecord(objects)).is === 'finding' ? [analyzer.id] : [],
     ),
   ).toEqual(expected);
@@ -46,7 +46,7 @@ test.each(cases)('%s', (_, objects, expected) => {
 
 test('returns unknown without pods', () => {
   const record = clusterRecord(cartWithNewRevision([env]), { unreadable: { Pod: 'forbidden' } });
-  expect(templateChangeAnalyzers.map((analyzer) => analyzeFixture(analyzer, record).is)).toEqual(
-    templateChangeAnalyzers.map(() => 'unknown'),
+  expect(templateChangeCauses.map((analyzer) => analyzeFixture(analyzer, record).is)).toEqual(
+    templateChangeCauses.map(() => 'unknown'),
   );
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { controlPlaneAnalyzers } from '../../../../src/core/causes/control-plane/registry.ts';
+import { controlPlaneCauses } from '../../../../src/core/causes/control-plane/registry.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { cluster, condition, lease, node } from '../../diagnosis/builders/nodes.ts';
@@ -18,7 +18,7 @@ import {
 function listCauses(objects: readonly KubeObject[], reads: readonly RecordedQuery[] = []): string[] {
   const clusterState = createClusterState(cluster(objects, { reads }));
   return objects.flatMap((object) =>
-    controlPlaneAnalyzers
+    controlPlaneCauses
       .filter(({ kinds }) => kinds.some((kind) => kind === object.kind))
       .flatMap((analyzer) => {
         const verdict = analyzer.analyze(clusterState, object);

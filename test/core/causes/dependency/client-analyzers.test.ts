@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { dependencyAnalyzers } from '../../../../src/core/causes/dependency/registry.ts';
+import { dependencyCauses } from '../../../../src/core/causes/dependency/registry.ts';
 import { verdictEvidence, verdictFacts } from '../../diagnosis/builders/verdicts.ts';
 import { analyzeDeployment, buildDatabaseScenario } from './fixtures.ts';
 
 const analyzer = (id: string) => {
-  const result = dependencyAnalyzers.find((candidate) => candidate.id === id);
-  if (result === undefined) throw new Error(`Analyzer ${id} not found`);
+  const result = dependencyCauses.find((candidate) => candidate.id === id);
+  if (result === undefined) throw new Error(`Cause ${id} not found`);
   return result;
 };
 const analyze = (
@@ -121,7 +121,7 @@ describe('harmless errors in healthy workloads', () => {
     ['throttled callers', 'ERROR answered with status 429 Too Many Requests'],
   ])('%s produce no finding', (_, line) => {
     const record = buildDatabaseScenario([{ name: 'books', message: `${line}\n`.repeat(40), ready: true }]);
-    for (const candidate of dependencyAnalyzers)
+    for (const candidate of dependencyCauses)
       for (const name of ['books', 'ledger-db'])
         expect([candidate.id, analyzeDeployment(candidate, record, name).is]).toEqual([candidate.id, 'healthy']);
   });

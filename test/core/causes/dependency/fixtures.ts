@@ -1,7 +1,8 @@
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import type { Cause } from '../../../../src/core/causes/cause.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
-import type { Analyzer, Verdict } from '../../../../src/core/model/types.ts';
+import type { Verdict } from '../../../../src/core/model/types.ts';
 import {
   ago,
   clusterRecord,
@@ -82,7 +83,7 @@ export function buildDatabaseScenario(
 }
 
 export function analyzeDeployment(
-  analyzer: Analyzer,
+  analyzer: Cause,
   record: ReturnType<typeof buildDatabaseScenario>,
   name: string,
 ): Verdict {

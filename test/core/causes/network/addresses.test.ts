@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import type { Cause } from '../../../../src/core/causes/cause.ts';
 import { addressPortNotServed } from '../../../../src/core/causes/network/address-port-not-served.ts';
 import { addressServiceNotFound } from '../../../../src/core/causes/network/address-service-not-found.ts';
 import { scaledToZero } from '../../../../src/core/causes/network/scaled-to-zero.ts';
@@ -8,7 +9,7 @@ import { serviceMissing } from '../../../../src/core/causes/network/service-miss
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
-import type { Analyzer } from '../../../../src/core/model/types.ts';
+
 import { app, appLog, cluster, configMap, object } from '../../diagnosis/builders/network.ts';
 import {
   container,
@@ -25,7 +26,7 @@ import {
 import { analyzeFixture, verdictFacts } from '../../diagnosis/builders/verdicts.ts';
 
 type Row = [string, KubeObject[], unknown, RecordedQuery[]?];
-const table = (analyzer: Analyzer, rows: readonly Row[], kind = 'Deployment') =>
+const table = (analyzer: Cause, rows: readonly Row[], kind = 'Deployment') =>
   describe(`${analyzer.id} of ${kind}`, () => {
     test.each(rows)('%s', (_, objects, expected, reads = []) => {
       expect(verdictFacts(analyzeFixture(analyzer, cluster(objects, { reads }), kind))).toEqual(expected);

@@ -1,12 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import type { Cause } from '../../../../src/core/causes/cause.ts';
 import { dnsLookupsFailing, dnsScaledToZero } from '../../../../src/core/causes/network/cluster-dns.ts';
 import { dnsMisconfigured } from '../../../../src/core/causes/network/dns-misconfigured.ts';
 import { policyBlocksClient } from '../../../../src/core/causes/network/policy-blocks-client.ts';
 import { policyBlocksDns } from '../../../../src/core/causes/network/policy-blocks-dns.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
-import type { Analyzer } from '../../../../src/core/model/types.ts';
+
 import { app, appLog, cluster, object } from '../../diagnosis/builders/network.ts';
 import {
   ago,
@@ -22,7 +23,7 @@ import { analyzeFixture, verdictFacts } from '../../diagnosis/builders/verdicts.
 
 type Loose = Record<string, unknown>;
 type Row = [string, KubeObject[], unknown, RecordedQuery[]?];
-const table = (analyzer: Analyzer, kind: string, rows: readonly Row[]) =>
+const table = (analyzer: Cause, kind: string, rows: readonly Row[]) =>
   describe(analyzer.id, () => {
     test.each(rows)('%s', (_, objects, expected, reads = []) => {
       expect(verdictFacts(analyzeFixture(analyzer, cluster(objects, { reads }), kind))).toEqual(expected);

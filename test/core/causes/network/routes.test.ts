@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import type { Cause } from '../../../../src/core/causes/cause.ts';
 import {
   ingressBackendMissing,
   ingressPortMissing,
@@ -7,14 +8,14 @@ import {
 import { ingressCertificateInvalid } from '../../../../src/core/causes/network/ingress-certificate-invalid.ts';
 import { ingressClassMissing } from '../../../../src/core/causes/network/ingress-class-missing.ts';
 import { routeNotAccepted } from '../../../../src/core/causes/network/route-not-accepted.ts';
-import type { Analyzer } from '../../../../src/core/model/types.ts';
+
 import { cluster, namespace, object } from '../../diagnosis/builders/network.ts';
 import { ago, log, pod, service } from '../../diagnosis/builders/objects.ts';
 import { analyzeFixture, verdictFacts } from '../../diagnosis/builders/verdicts.ts';
 
 type Loose = Record<string, unknown>;
 type Row = [string, KubeObject[], unknown];
-const table = (analyzer: Analyzer, kind: string, rows: readonly Row[]) =>
+const table = (analyzer: Cause, kind: string, rows: readonly Row[]) =>
   describe(`${analyzer.id} of ${kind}`, () => {
     test.each(rows)('%s', (_, objects, expected) => {
       expect(verdictFacts(analyzeFixture(analyzer, cluster(objects), kind))).toEqual(expected);

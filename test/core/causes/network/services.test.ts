@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import type { Cause } from '../../../../src/core/causes/cause.ts';
 import { externalNameUnknown } from '../../../../src/core/causes/network/external-name-unknown.ts';
 import { loadBalancerPending } from '../../../../src/core/causes/network/load-balancer-pending.ts';
 import { selectorMatchesNothing } from '../../../../src/core/causes/network/selector-matches-nothing.ts';
@@ -8,13 +9,13 @@ import { selectorTooBroad } from '../../../../src/core/causes/network/selector-t
 import { serviceWithoutWorkload } from '../../../../src/core/causes/network/service-without-workload.ts';
 import { targetPortNotServed } from '../../../../src/core/causes/network/target-port-not-served.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
-import type { Analyzer } from '../../../../src/core/model/types.ts';
+
 import { app, appLog, cluster, namespace, object } from '../../diagnosis/builders/network.ts';
 import { AT, ago, container, event, pod, service } from '../../diagnosis/builders/objects.ts';
 import { analyzeFixture, verdictFacts } from '../../diagnosis/builders/verdicts.ts';
 
 type Row = [string, KubeObject[], unknown, RecordedQuery[]?];
-const table = (analyzer: Analyzer, rows: readonly Row[]) =>
+const table = (analyzer: Cause, rows: readonly Row[]) =>
   describe(analyzer.id, () => {
     test.each(rows)('%s', (_, objects, expected, reads = []) => {
       expect(verdictFacts(analyzeFixture(analyzer, cluster(objects, { reads }), 'Service'))).toEqual(expected);

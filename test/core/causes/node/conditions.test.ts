@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { nodeAnalyzers } from '../../../../src/core/causes/node/registry.ts';
+import { nodeCauses } from '../../../../src/core/causes/node/registry.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { cluster, condition, kubeletStoppedCondition, lease, node } from '../../diagnosis/builders/nodes.ts';
 import { ago, event, owner, pod } from '../../diagnosis/builders/objects.ts';
@@ -11,7 +11,7 @@ function analyzeNode(record: ClusterStateRecord): unknown[] {
   const clusterState = createClusterState(record);
   const result = clusterState.get({ kind: 'Node', name: 'n1' });
   if (result.is !== 'found') throw new Error('The fixture has no node n1');
-  return nodeAnalyzers.flatMap((analyzer) => {
+  return nodeCauses.flatMap((analyzer) => {
     const verdict = analyzer.analyze(clusterState, result.object);
     return verdict.is === 'healthy' ? [] : verdict.is === 'finding' ? verdict.analysis.cause.id : verdict.source;
   });
@@ -215,7 +215,7 @@ describe('node conditions', () => {
       lease('web-leader', 'web-1_0a1b', 5, 'shop'),
     ];
     const clusterState = createClusterState(cluster(objects));
-    const verdict = nodeAnalyzers[0]?.analyze(clusterState, objects[0] as KubeObject);
+    const verdict = nodeCauses[0]?.analyze(clusterState, objects[0] as KubeObject);
     expect(JSON.stringify(verdict)).toContain('the host is up');
     expect(verdict).toMatchObject({ analysis: { object: { kind: 'Node', name: 'n1' }, confidence: 0.95 } });
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { scalingAnalyzers } from '../../../../src/core/causes/scaling/registry.ts';
+import { scalingCauses } from '../../../../src/core/causes/scaling/registry.ts';
 import { analyzeCluster } from '../../../../src/core/diagnosis/analyze-cluster.ts';
 import {
   ago,
@@ -13,7 +13,7 @@ import {
   template,
 } from '../../diagnosis/builders/objects.ts';
 
-const scalingCauses = new Set(scalingAnalyzers.map((item) => item.id));
+const scalingIds = new Set(scalingCauses.map((item) => item.id));
 const condition = (type: string, status: string, reason: string, message = '', since = 900) => ({
   type,
   status,
@@ -49,7 +49,7 @@ const cart = (resources: unknown = { requests: { cpu: '50m' } }): KubeObject[] =
 const listFindings = (objects: KubeObject[]) => {
   const { analyses, affected } = analyzeCluster(clusterRecord(objects), { namespace: 'shop' });
   return analyses
-    .filter((item) => scalingCauses.has(item.cause.id))
+    .filter((item) => scalingIds.has(item.cause.id))
     .map((item) =>
       [`${item.object.name} ${item.cause.id}`, ...(affected.get(item) ?? []).map((target) => target.kind)].join(' '),
     );
@@ -210,7 +210,7 @@ describe('PodDisruptionBudget', () => {
   const other = pod('web-x', { ready: true, metadata: { ownerReferences: [{ kind: 'ReplicaSet', name: 'web-1' }] } });
   const listClusterCauses = (objects: KubeObject[]) =>
     analyzeCluster(clusterRecord(objects, { allNamespaces: true }), {})
-      .analyses.filter((item) => scalingCauses.has(item.cause.id))
+      .analyses.filter((item) => scalingIds.has(item.cause.id))
       .map((item) => item.cause.id);
   const cases: [string, KubeObject[], string[]][] = [
     ['unhealthy: covers the last pod on a cordoned node', [...cart(), daemon, pdb(), node(true)], ['pdb.blocks-drain']],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { schedulingAnalyzers } from '../../../../src/core/causes/scheduling/registry.ts';
+import { schedulingCauses } from '../../../../src/core/causes/scheduling/registry.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { cluster } from '../../diagnosis/builders/nodes.ts';
 import { ago, event, owner } from '../../diagnosis/builders/objects.ts';
@@ -12,7 +12,7 @@ function analyzeDeployment(record: ReturnType<typeof cluster>): unknown[] {
   const listed = clusterState.list('Deployment', undefined);
   const [candidate] = listed.is === 'found' ? listed.objects : [];
   if (candidate === undefined) throw new Error('The fixture has no Deployment');
-  return schedulingAnalyzers
+  return schedulingCauses
     .filter((analyzer) => analyzer.kinds.includes('Deployment'))
     .flatMap((analyzer): unknown[] => {
       const verdict = analyzer.analyze(clusterState, candidate);

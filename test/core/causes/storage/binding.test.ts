@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { volumeBindingAnalyzers } from '../../../../src/core/causes/storage/binding.ts';
-import { provisioningAnalyzers } from '../../../../src/core/causes/storage/provisioning.ts';
+import { volumeBindingCauses } from '../../../../src/core/causes/storage/binding.ts';
+import { provisioningCauses } from '../../../../src/core/causes/storage/provisioning.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { ago, event } from '../../diagnosis/builders/objects.ts';
 import { unschedulableCart } from '../../diagnosis/builders/scheduling.ts';
@@ -15,7 +15,7 @@ import {
 
 function listFindings(record: ReturnType<typeof storageCluster>): unknown[] {
   const cluster = createClusterState(record);
-  return [...provisioningAnalyzers, ...volumeBindingAnalyzers].flatMap((analyzer) =>
+  return [...provisioningCauses, ...volumeBindingCauses].flatMap((analyzer) =>
     analyzer.kinds.flatMap((kind) => {
       const listed = cluster.list(kind, undefined);
       return (listed.is === 'found' ? listed.objects : []).flatMap((candidate): unknown[] => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { MetricSeries } from '../../../../src/contracts/diagnosis/signals.ts';
-import { volumeUsageAnalyzers } from '../../../../src/core/causes/storage/filling-up.ts';
+import { volumeUsageCauses } from '../../../../src/core/causes/storage/filling-up.ts';
 import { defaultStorageClass, persistentVolumeClaim, storageCluster } from '../../diagnosis/builders/storage.ts';
 import { analyzeFixture } from '../../diagnosis/builders/verdicts.ts';
 
@@ -15,7 +15,7 @@ const series = (from: number, to: number, name = 'volume_used_percent'): MetricS
   ]),
 });
 const listCauses = (items: MetricSeries[]) =>
-  volumeUsageAnalyzers.flatMap((analyzer) => {
+  volumeUsageCauses.flatMap((analyzer) => {
     const reads = [{ query: { verb: 'signals', of: 'metrics' }, result: { is: 'metrics', items } }] as const;
     const verdict = analyzeFixture(
       analyzer,

@@ -1,10 +1,11 @@
 import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { Cause } from '../../../../src/core/causes/cause.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
-import type { Analyzer, Verdict } from '../../../../src/core/model/types.ts';
+import type { Verdict } from '../../../../src/core/model/types.ts';
 import { deployment, type RevisionOptions, template } from './objects.ts';
 
 /** Runs the analyzer on the object named `cart`, or else on the first object of the kind. */
-export function analyzeFixture(analyzer: Analyzer, record: ClusterStateRecord, kind = 'Deployment'): Verdict {
+export function analyzeFixture(analyzer: Cause, record: ClusterStateRecord, kind = 'Deployment'): Verdict {
   const cluster = createClusterState(record);
   for (const read of record.reads) {
     if (read.query.verb !== 'list' || read.query.kind !== kind || read.result.is !== 'objects') continue;

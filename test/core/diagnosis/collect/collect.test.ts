@@ -4,7 +4,7 @@ import type { DiagnosisSettings } from '../../../../src/contracts/config/setting
 import { ClusterStateRecord, formatQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { SignalType } from '../../../../src/contracts/diagnosis/signals.ts';
 import { type Kind, type KubeObject, kinds } from '../../../../src/contracts/kubernetes/core.ts';
-import { analyzers } from '../../../../src/core/causes/registry.ts';
+import { causes } from '../../../../src/core/causes/registry.ts';
 import { collectClusterState, type Scope } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
@@ -91,7 +91,7 @@ describe('collectClusterState', () => {
     expect(fake.requests.filter((item) => item.startsWith('list'))).toHaveLength(
       new Set(fake.requests.filter((item) => item.startsWith('list'))).size,
     );
-    for (const kind of analyzers.flatMap((item) => item.requiredKinds))
+    for (const kind of causes.flatMap((item) => item.requiredKinds))
       expect(fake.requests).toContain(`list ${kind} ${kinds[kind].namespaced ? 'shop' : '*'}`);
     expect(fake.requests.filter((item) => item.startsWith('logs')).sort()).toEqual(['logs cart-b true 3']);
     const { diagnosis } = diagnose(record, { namespace: 'shop' }, () => []);

@@ -6,7 +6,7 @@ import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import { requireCluster } from '../../../access/tenancy/clusters.ts';
-import { getAnalyzer } from '../../../causes/registry.ts';
+import { getCause } from '../../../causes/registry.ts';
 import { collectClusterState } from '../../../diagnosis/collect/collect.ts';
 import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
 import { createClusterState } from '../../../model/cluster-state/cluster-state.ts';
@@ -41,7 +41,7 @@ const maxSubjects = 500;
 
 /** Revalidates a finding by running its analyzer again. */
 export const analyzerChecker: PreconditionChecker = {
-  handles: (precondition) => getOrigin(precondition) === 'llm' || getAnalyzer(precondition.analyzer) !== undefined,
+  handles: (precondition) => getOrigin(precondition) === 'llm' || getCause(precondition.analyzer) !== undefined,
   check: async (precondition, context) => revalidatePrecondition(precondition, await context.readClusterState()),
 };
 

@@ -1,5 +1,3 @@
-import type { Json } from '../../../contracts/common/json.ts';
-import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { PersistentVolumeClaim } from '../../../contracts/kubernetes/storage.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -7,12 +5,14 @@ import { createFinding, type Evidence, formatObjectRef, type Recommendation } fr
 import { type BindingFailure, findBindingFailure } from '../../model/storage/binding-failures.ts';
 import { findVolumeClaimTemplate, getPvcsByName } from '../../model/storage/pvcs.ts';
 import { readPvcs } from '../../model/storage/volumes.ts';
-import type { Analyzer, ClusterState, UnknownResult } from '../../model/types.ts';
+import type { ClusterState, UnknownResult } from '../../model/types.ts';
+import type { CauseDefinition, FactSchemas, ReportedFacts } from '../cause.ts';
+import { type Cause, defineCause } from '../cause.ts';
 
 type FailureOfType<K extends BindingFailure['is']> = Extract<BindingFailure, { is: K }>;
-interface BindingExplanation {
+interface BindingExplanation<F> {
   message: string;
-  facts: Record<string, Json>;
+  facts: F;
   lines?: readonly Evidence[];
   recommendations: readonly Recommendation[];
   /** Objects whose findings would explain this one. */
@@ -20,27 +20,31 @@ interface BindingExplanation {
   /** Groups the findings of PVCs that have the same cause. */
   groupKey?: string;
 }
-interface BindingRule<K extends BindingFailure['is']> {
-  id: `pvc.${string}`;
-  title: string;
-  modes: readonly number[];
+interface BindingRule<K extends BindingFailure['is'], S extends FactSchemas>
+  extends Pick<CauseDefinition<S>, 'id' | 'title' | 'facts' | 'recommendations' | 'fixes'> {
   failure: K;
   /** Report the StatefulSet instead of the PVC if the PVC comes from a volume claim template. */
   appliesToTemplate?: true;
   confidence: number;
-  recommendations: readonly RecommendedActionId[];
-  explain(failure: FailureOfType<K>, pvc: PersistentVolumeClaim, cluster: ClusterState): BindingExplanation;
+  explain(
+    failure: FailureOfType<K>,
+    pvc: PersistentVolumeClaim,
+    cluster: ClusterState,
+  ): BindingExplanation<ReportedFacts<NoInfer<S>>>;
 }
 
-/** Creates an analyzer for one kind of binding failure of PVCs and StatefulSet volume claim templates. */
-export function createBindingAnalyzer<K extends BindingFailure['is']>(rule: BindingRule<K>): Analyzer {
-  const analyzer: Analyzer = {
+/** Defines the cause for one kind of binding failure of PVCs and StatefulSet volume claim templates. */
+export function defineBindingCause<K extends BindingFailure['is'], S extends FactSchemas>(
+  rule: BindingRule<K, S>,
+): Cause {
+  return defineCause({
     id: rule.id,
     title: rule.title,
     version: 1,
-    failureModes: rule.modes,
     kinds: rule.appliesToTemplate ? ['PersistentVolumeClaim', 'StatefulSet'] : ['PersistentVolumeClaim'],
     requiredKinds: ['PersistentVolumeClaim', 'Event'],
+    facts: rule.facts,
+    fixes: rule.fixes,
     recommendations: rule.recommendations,
     followUpQueries: (_, candidate) =>
       isPending(candidate)
@@ -49,7 +53,7 @@ export function createBindingAnalyzer<K extends BindingFailure['is']>(rule: Bind
             { verb: 'list', kind: 'StorageClass' },
           ]
         : [],
-    analyze(cluster, candidate) {
+    detect(cluster, candidate) {
       for (const pvc of listCandidatePvcs(cluster, candidate)) {
         const failure = findBindingFailureCached(cluster, pvc);
         if (failure?.is === 'unknown') return failure;
@@ -58,7 +62,7 @@ export function createBindingAnalyzer<K extends BindingFailure['is']>(rule: Bind
         // Report each failure once, on either the StatefulSet or the PVC.
         if ((template === undefined) === (candidate.kind === 'StatefulSet')) continue;
         const { message, lines = [], ...details } = rule.explain(failure, pvc, cluster);
-        return createFinding(analyzer, cluster, {
+        return createFinding({
           view: candidate,
           confidence: rule.confidence,
           evidence: [{ from: formatObjectRef(pvc), message }, ...lines],
@@ -67,8 +71,7 @@ export function createBindingAnalyzer<K extends BindingFailure['is']>(rule: Bind
       }
       return { is: 'healthy' };
     },
-  };
-  return analyzer;
+  });
 }
 
 const isFailureOfType = <K extends BindingFailure['is']>(failure: BindingFailure, is: K): failure is FailureOfType<K> =>

@@ -1,27 +1,26 @@
-import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
-import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
-import type { Container, Kind, Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import type { PlanInput } from '../../../../contracts/remediation/plan.ts';
-import type { Candidate, Derivation, DerivationContext } from '../../../actions/action.ts';
-import { listKnown } from '../../../actions/edit.ts';
-import { findRevisionFailure } from '../../../actions/workloads/rollback-checks.ts';
-import { findWorkload, getRevisions, listWorkloadPods, type Workload } from '../../../actions/workloads/workload.ts';
-import { parsePods } from '../../../model/cluster-state/parse.ts';
-import { findContainer } from '../../../model/configuration/environment.ts';
-import { ageSeconds, findCondition, isReady } from '../../../model/pods/pod-state.ts';
-import { getPodConstraints } from '../../../model/scheduling/constraints.ts';
-import { filterNodes, type NodeFilterResult } from '../../../model/scheduling/filters.ts';
-import { listNodeInfos } from '../../../model/scheduling/node-resources.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import type { Revision } from '../../../model/workloads/revisions.ts';
+import type { Container, Kind, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { listKnown } from '../../actions/edit.ts';
+import { findRevisionFailure } from '../../actions/workloads/rollback-checks.ts';
+import type { Workload } from '../../actions/workloads/workload.ts';
+import { findWorkload, getRevisions, listWorkloadPods } from '../../actions/workloads/workload.ts';
+import { parsePods } from '../../model/cluster-state/parse.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.ts';
+import { getPodConstraints } from '../../model/scheduling/constraints.ts';
+import type { NodeFilterResult } from '../../model/scheduling/filters.ts';
+import { filterNodes } from '../../model/scheduling/filters.ts';
+import { listNodeInfos } from '../../model/scheduling/node-resources.ts';
+import { findUnschedulablePod } from '../../model/scheduling/unschedulable.ts';
+import type { ClusterState } from '../../model/types.ts';
+import type { Revision } from '../../model/workloads/revisions.ts';
+import type { Derived, FixContext } from '../fix.ts';
+import { findSubjectView } from './objects.ts';
 
-/** A finding on a workload, with the evidence that most derivations need. */
-export interface WorkloadContext extends DerivationContext {
+/** A finding on a workload, with the evidence that most fixes need. */
+export interface WorkloadContext<F = unknown> extends FixContext<F> {
   workload: Workload;
   template: PodTemplate;
   namespace: string | undefined;
-  cause: string;
-  facts: AnalysisResult['facts'];
   /** The container that the finding names, or else the first one. */
   container: Container;
   /** The latest earlier revision that was available and is not seen failing. */
@@ -32,42 +31,27 @@ export interface WorkloadContext extends DerivationContext {
   pods: readonly Pod[];
 }
 
-/** A candidate without its action id. */
-export type Fix = Omit<Candidate, 'id'>;
-
-/** Defines a derivation of one action for findings on workloads. `derive` returns undefined for a fix that does not apply. */
-export function defineFixes(
-  id: RecommendedActionId,
-  causes: readonly string[],
-  derive: (context: WorkloadContext) => (Fix | undefined)[],
-): Derivation {
-  return {
-    causes,
-    actions: [id],
-    derive(context) {
-      const resolved = resolveContext(context);
-      return (resolved === undefined ? [] : derive(resolved)).flatMap((fix) =>
-        fix === undefined ? [] : [{ id, ...fix }],
-      );
-    },
+/** Adapts a function that derives values for a workload. Findings on other objects get none. */
+export const onWorkload =
+  <F = unknown>(derive: (context: WorkloadContext<F>) => Derived) =>
+  (context: FixContext<F>): Derived => {
+    const resolved = resolveContext(context);
+    return resolved && derive(resolved);
   };
-}
 
-function resolveContext(context: DerivationContext): WorkloadContext | undefined {
+function resolveContext<F>(context: FixContext<F>): WorkloadContext<F> | undefined {
   const { cluster, analysis } = context;
-  const { object: target, facts } = analysis;
+  const { object: target } = analysis;
   const workload = findWorkload({ cluster, target });
   if ('refused' in workload) return undefined;
   const { template } = workload;
-  const name = asText(facts.container) ?? target.container ?? template.spec.containers[0]?.name ?? '';
+  const name = target.container ?? template.spec.containers[0]?.name ?? '';
   const lastGood = findLastGood(cluster, workload);
   return {
     ...context,
     workload,
     template,
     namespace: target.namespace,
-    cause: analysis.cause.id,
-    facts,
     // An injected container is not in the template. The action then explains what to do.
     container: findContainer(template, name) ?? { name },
     lastGood,
@@ -89,19 +73,8 @@ function findLastGood(cluster: ClusterState, workload: Workload): Revision | und
   return [...known, ...assumed].find((revision) => findRevisionFailure(cluster, workload, revision) === undefined);
 }
 
-/** Returns a fix that needs one value from a human. */
-export const askFor = (params: Fix['params'], input: PlanInput): Fix => ({
-  params,
-  inputs: [input],
-  reason: 'The evidence does not show the right value.',
-});
-
 /** Returns the value if it is a string. */
 export const asText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
-
-/** Returns the one distinct value, or undefined if there are none or several. */
-export const findOnly = <T>(values: readonly T[]): T | undefined =>
-  new Set(values).size === 1 ? values[0] : undefined;
 
 /** Lists the ready pods in the workload's namespace. What they use is known to work. */
 export const listReadyNeighbors = ({ cluster, namespace }: WorkloadContext): Pod[] =>
@@ -111,9 +84,11 @@ export const listReadyNeighbors = ({ cluster, namespace }: WorkloadContext): Pod
 export const listNames = ({ cluster, namespace }: WorkloadContext, kind: Kind): string[] =>
   listKnown(cluster, kind, namespace).map(({ metadata }) => metadata.name);
 
-/** Returns the finding's evidence as one text. */
-export const getEvidenceText = ({ analysis }: DerivationContext): string =>
-  analysis.evidence.map(({ message }) => message).join('\n');
+/** Returns the scheduler's message about the workload's pending pod, or an empty string. */
+export function readSchedulerMessage(context: FixContext): string {
+  const view = findSubjectView(context);
+  return (view && findUnschedulablePod(context.cluster, view)?.schedulerEvidence.message) ?? '';
+}
 
 /** Runs the scheduler's filters for a new pod of this template. Returns undefined if the nodes are unknown. */
 export function simulateScheduling(

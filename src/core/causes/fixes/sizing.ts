@@ -1,12 +1,16 @@
-import type { Container } from '../../../../contracts/kubernetes/core.ts';
-import { parseQuantity, type Quantity, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
-import { listKnown } from '../../../actions/edit.ts';
-import { formatAmount, multiplyQuantity } from '../../../actions/quantities.ts';
-import { getAmount, type ResourceField, resourceFields } from '../../../actions/workloads/resources.ts';
-import { listAllContainers, listItems } from '../../../actions/workloads/workload.ts';
-import { asRecord } from '../../../model/cluster-state/parse.ts';
-import { findContainer } from '../../../model/configuration/environment.ts';
-import { type Fix, listReadyNeighbors, type WorkloadContext } from './define.ts';
+import type { Container } from '../../../contracts/kubernetes/core.ts';
+import type { Quantity } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, unitQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { listKnown } from '../../actions/edit.ts';
+import { formatAmount, multiplyQuantity } from '../../actions/quantities.ts';
+import type { ResourceField } from '../../actions/workloads/resources.ts';
+import { getAmount, resourceFields } from '../../actions/workloads/resources.ts';
+import { listAllContainers, listItems } from '../../actions/workloads/workload.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
+import { findContainer } from '../../model/configuration/environment.ts';
+import type { FixValues } from '../fix.ts';
+import type { WorkloadContext } from './workloads.ts';
+import { listReadyNeighbors } from './workloads.ts';
 
 /** Sorts quantities from smallest to largest. */
 export const sortAmounts = (amounts: readonly (Quantity | undefined)[]): Quantity[] =>
@@ -90,7 +94,7 @@ export function listEstimates(
 export function resizeContainers(
   { template }: WorkloadContext,
   choose: (container: Container, field: ResourceField) => Estimate | undefined,
-): Fix | undefined {
+): FixValues | undefined {
   const sources = new Set<string>();
   const [first, ...others] = listAllContainers(template).flatMap((container) => {
     const values: Record<string, string> = {};

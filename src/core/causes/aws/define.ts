@@ -1,0 +1,65 @@
+import type { AwsActionId } from '../../../contracts/aws/changes.ts';
+import { type AwsKind, type AwsStateOf, awsKinds } from '../../../contracts/aws/resources.ts';
+import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import { type AwsView, findAwsView, isViewOf } from '../../model/aws/view.ts';
+import type { Cause, FactSchemas, Facts, ReportedFacts } from '../cause.ts';
+import { bindFacts, parseFacts } from '../cause.ts';
+import type { Derived, FixContext } from '../fix.ts';
+
+/** What was found on a resource. */
+export interface AwsDetection<F = AnalysisResult['facts']> {
+  confidence: number;
+  evidence: string[];
+  /** What a user should do. */
+  advice: string;
+  /** Values that a plan depends on. They must be stable while the problem persists. */
+  facts?: F;
+}
+
+/** One cause on one kind of AWS resource: how to detect it, how to fix it, and how to tell that it is over. */
+interface AwsCauseDefinition<View, S extends FactSchemas> {
+  id: string;
+  title: string;
+  /** Matches the metric names and alert titles that this cause can explain, also on resources that depend on this one. */
+  explains: RegExp;
+  facts?: S;
+  detect(view: View): AwsDetection<ReportedFacts<NoInfer<S>>> | undefined;
+  /** With a fix, `detect` must not depend on logs or CloudTrail. */
+  fix?: { action: AwsActionId; derive(view: View, context: FixContext<Facts<NoInfer<S>>>): Derived };
+  /** Whether there is positive evidence that the problem is over. Required with `fix`. */
+  isRecovered?(view: View, facts: Facts<NoInfer<S>>): boolean;
+}
+
+/** An AWS cause as diagnosis, planning and verification use it. */
+export interface AwsCause extends Pick<Cause, 'id' | 'title' | 'fixes'> {
+  kind: AwsKind;
+  explains: RegExp;
+  detect(view: AwsView): AwsDetection | undefined;
+  isRecovered(view: AwsView, facts: AnalysisResult['facts']): boolean;
+}
+
+/** Defines a cause that ignores other kinds of resource. */
+export function defineAwsCause<K extends keyof typeof awsKinds, S extends FactSchemas = Record<never, never>>(
+  kind: K,
+  { facts = {} as S, detect, fix, isRecovered, ...cause }: AwsCauseDefinition<AwsView<AwsStateOf<K>>, S>,
+): AwsCause {
+  const derive = (context: FixContext<Facts<S>>) => {
+    const view = findAwsView(context.cluster, context.analysis.object);
+    return view && isViewOf(view, kind) ? fix?.derive(view, context) : undefined;
+  };
+  return {
+    ...cause,
+    kind: awsKinds[kind],
+    fixes: bindFacts(facts, fix && [{ action: fix.action, derive }]),
+    detect: (view) => (isViewOf(view, kind) ? (detect(view) as AwsDetection | undefined) : undefined),
+    isRecovered(view, stored) {
+      const parsed = parseFacts(facts, stored);
+      return parsed !== undefined && isViewOf(view, kind) && isRecovered?.(view, parsed) === true;
+    },
+  };
+}
+
+/** For an outage, which can trigger an alarm on any metric. */
+export const anyMetric = /./;
+/** The CPU or memory utilization, in percent, from which a resource counts as saturated. */
+export const saturationPercent = 85;

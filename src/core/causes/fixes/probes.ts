@@ -1,0 +1,81 @@
+import { listKnown } from '../../actions/edit.ts';
+import { readLog } from '../../actions/workloads/rollback-checks.ts';
+import { parseServices } from '../../model/cluster-state/parse.ts';
+import { selectsWorkload } from '../../model/network/services.ts';
+import type { ProbeName } from '../../model/probes/container-probes.ts';
+import { getProbeTarget, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
+import { parseListenPorts } from '../../model/probes/listeners.ts';
+import type { Derived } from '../fix.ts';
+import { findOnly } from '../fix.ts';
+import type { WorkloadContext } from './workloads.ts';
+
+export const readLogs = ({ cluster, pods, container }: WorkloadContext): string =>
+  pods.map((pod) => readLog(cluster, pod, container.name)).join('\n');
+
+/** Applies if the Service and the log agree on a port, and a probe uses a port that the log does not mention. */
+export function followServedPort(context: WorkloadContext): Derived {
+  const { cluster, namespace, template, container } = context;
+  const listening = parseListenPorts(readLogs(context));
+  const served = parseServices(listKnown(cluster, 'Service', namespace))
+    .valid.filter((service) => selectsWorkload(service, { namespace, template }))
+    .flatMap(({ spec }) => spec.ports ?? [])
+    .map((item) => resolvePort(container, item.targetPort ?? item.port));
+  const port = findOnly(listening.filter((item) => served.includes(item)));
+  const probe = probeNames.find((name) => {
+    const target = getProbeTarget(container, name);
+    return target !== undefined && !listening.includes(resolvePort(container, target.port) ?? 0);
+  });
+  if (port === undefined || probe === undefined) return [];
+  return [
+    {
+      params: { container: container.name, probe, port },
+      reason: 'The application logs that it listens on this port, and its Service targets it.',
+    },
+  ];
+}
+
+/** The minimum time for a start, and for one response, after a probe is relaxed. */
+const RELAXED = { startSeconds: 120, timeoutSeconds: 5 };
+/** The container is killed before it shows how long it needs, so the allowance grows by a factor. */
+const RELAX_FACTOR = 3;
+
+/**
+ * Gives a probe more time.
+ *
+ * @param failure - The kubelet's message about the failed probe.
+ */
+export function relaxTiming(context: WorkloadContext<{ probe: ProbeName }>, failure: string | undefined): Derived {
+  const params = { container: context.container.name, probe: context.facts.probe };
+  const {
+    periodSeconds = 10,
+    failureThreshold = 3,
+    timeoutSeconds = 1,
+    initialDelaySeconds = 0,
+  } = context.container[params.probe] ?? {};
+  const isSlow = /timed? ?out|deadline exceeded/i.test(failure ?? '');
+  const tolerance = {
+    ...(isSlow && { timeoutSeconds: Math.max(RELAXED.timeoutSeconds, 2 * Number(timeoutSeconds)) }),
+    ...(failureThreshold < 3 && { failureThreshold: 3 }),
+  };
+  if (params.probe === 'readinessProbe')
+    return isSlow
+      ? [
+          {
+            params: { ...params, ...tolerance },
+            reason: `The probe times out after ${timeoutSeconds} s and passes in between.`,
+          },
+        ]
+      : [];
+  const allowed = Number(initialDelaySeconds) + periodSeconds * failureThreshold;
+  const seconds = Math.max(RELAXED.startSeconds, RELAX_FACTOR * allowed);
+  const start =
+    params.probe === 'startupProbe'
+      ? { failureThreshold: Math.ceil(seconds / periodSeconds) }
+      : { initialDelaySeconds: seconds };
+  return [
+    {
+      params: { ...params, ...tolerance, ...start },
+      reason: `The probe kills the container after ${allowed} s. This allows ${seconds} s, which is an estimate.`,
+    },
+  ];
+}

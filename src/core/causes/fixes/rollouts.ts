@@ -1,0 +1,95 @@
+import { listKnown } from '../../actions/edit.ts';
+import { findAutoscaler } from '../../actions/workloads/rollouts.ts';
+import type { Workload } from '../../actions/workloads/workload.ts';
+import { listItems } from '../../actions/workloads/workload.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
+import { isReady, listContainers } from '../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { findScaleToZeroEvent } from '../../model/workloads/scaling.ts';
+import { diffTemplates } from '../../model/workloads/template-diff.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import type { Fix, FixValues } from '../fix.ts';
+import type { WorkloadContext } from './workloads.ts';
+import { onWorkload } from './workloads.ts';
+
+/** Restores the replica count of a workload that is scaled to zero. */
+export const scaleUp: Fix = {
+  action: 'workload.scale',
+  derive: onWorkload(({ cluster, workload, analysis }) => {
+    const before = Number(/from (\d{1,4})\b/.exec(findScaleToZeroEvent(cluster, workload.object)?.message ?? '')?.[1]);
+    const counts: [number, string][] = [
+      [before, 'It had this many replicas before it was scaled to zero.'],
+      [countStatefulSetClaims(cluster, workload), 'It has PVCs for this many replicas.'],
+      [
+        Number(asRecord(findAutoscaler(cluster, analysis.object)?.spec).minReplicas),
+        'This is the minimum of its autoscaler.',
+      ],
+    ];
+    const [replicas, reason] = counts.find(([count]) => count > 0) ?? [
+      1,
+      'The earlier replica count is unknown, and one replica restores the service.',
+    ];
+    return [{ params: { replicas }, reason }];
+  }),
+};
+
+function countStatefulSetClaims(cluster: ClusterState, { normalized: { metadata, spec } }: Workload): number {
+  const [claim] = listItems(spec.volumeClaimTemplates);
+  if (claim === undefined) return 0;
+  const prefix = `${asRecord(claim.metadata).name}-${metadata.name}`;
+  return listKnown(cluster, 'PersistentVolumeClaim', metadata.namespace).filter(
+    (pvc) => pvc.metadata.name.replace(/-\d{1,9}$/, '') === prefix,
+  ).length;
+}
+
+/** Whether a pod of an earlier revision is running while one of the current revision is not ready. */
+function isWaitingForOldPod({ cluster, workload }: WorkloadContext): boolean {
+  const result = getWorkloadView(cluster, workload.object);
+  return (
+    workload.object.kind === 'Deployment' &&
+    result.is === 'found' &&
+    result.view.olderPods.some(isReady) &&
+    result.view.unready.length > 0
+  );
+}
+
+/** Uses the Recreate strategy if the only replica waits for a volume that its predecessor holds. */
+export const stopOldPodFirst: Fix = {
+  action: 'workload.set-strategy',
+  derive: onWorkload((context) =>
+    isWaitingForOldPod(context) && (context.workload.normalized.spec.replicas ?? 1) === 1
+      ? [
+          {
+            params: { type: 'Recreate' },
+            reason:
+              'The old pod holds the volume until the new pod is ready, and the new pod needs the volume to start.',
+          },
+        ]
+      : [],
+  ),
+};
+
+/** Removes an old pod before creating a new one if the nodes have no room for both. */
+export const avoidSurge: Fix = {
+  action: 'workload.set-strategy',
+  derive: onWorkload((context) => {
+    const { lastGood, template, pods, workload } = context;
+    const changed = lastGood === undefined ? [] : diffTemplates(lastGood.template, template);
+    const hasSamePlacement = !changed.some(({ field }) => ['affinity', 'nodeSelector', 'ports'].includes(field));
+    const isFull = pods.filter(isReady).length >= (workload.normalized.spec.replicas ?? 1);
+    return isWaitingForOldPod(context) && hasSamePlacement && isFull
+      ? [
+          {
+            params: { type: 'RollingUpdate' },
+            reason: 'The nodes have room for every replica, but not for an extra pod during the rollout.',
+          },
+        ]
+      : [];
+  }),
+};
+
+/** Restarts pods whose fault is in the state of the process, unless a restart has already failed to help. */
+export function restartPods({ pods }: WorkloadContext, reason: string): FixValues | undefined {
+  const hasRestarted = pods.flatMap(listContainers).some(({ status }) => !status.ready && status.restartCount > 0);
+  return hasRestarted ? undefined : { params: {}, reason };
+}

@@ -1,0 +1,120 @@
+import type { Container } from '../../../contracts/kubernetes/core.ts';
+import { hasPlaceholder } from '../../common/redaction.ts';
+import type { DependencyEdge } from '../../model/dependencies/edges.ts';
+import { getDependencyEdges } from '../../model/dependencies/edges.ts';
+import { splitSettingName } from '../../model/dependencies/setting-addresses.ts';
+import { parseAddresses } from '../../model/network/address.ts';
+import { resolveAddress } from '../../model/network/resolve.ts';
+import type { Fix, FixContext, FixValues } from '../fix.ts';
+import { askFor, findOnly } from '../fix.ts';
+import type { WorkloadContext } from './workloads.ts';
+import { listNames, onWorkload } from './workloads.ts';
+
+/** Where a wrong address is configured. */
+type AddressFacts = { location: string; host: string };
+/** Returns the host to use, given the configured address. */
+type FindHost<F> = (context: WorkloadContext<F>, edge: DependencyEdge) => string | undefined;
+
+/** Corrects the host or port of a dependency in an environment variable. */
+export const correctVariableAddress = <F extends AddressFacts>(findHost: FindHost<F>): Fix<F> => ({
+  action: 'workload.set-env',
+  derive: onWorkload((context) =>
+    context.facts.location.startsWith('env ') ? proposeAddress(context, findHost) : undefined,
+  ),
+});
+
+/** Corrects the host or port of a dependency in an argument. */
+export const correctArgumentAddress = <F extends AddressFacts>(findHost: FindHost<F>): Fix<F> => ({
+  action: 'workload.set-command',
+  derive: onWorkload((context) => (context.facts.location === 'args' ? proposeAddress(context, findHost) : undefined)),
+});
+
+function proposeAddress<F extends AddressFacts>(
+  context: WorkloadContext<F>,
+  findHost: FindHost<F>,
+): FixValues | undefined {
+  const { cluster, workload, facts, container, previous } = context;
+  const edge = getDependencyEdges(cluster, workload.object).find(
+    ({ location, address }) => location === facts.location && address.host === facts.host,
+  );
+  if (edge === undefined) return undefined;
+  const { host, port, portSetting, isDefaultPort } = edge.address;
+  const at = (name: string) => ({ container: container.name, ...(edge.location !== 'args' && { name }) });
+  const before = getValue(previous, edge.name);
+  if (
+    before !== undefined &&
+    !hasPlaceholder(before) &&
+    isServed(context, before) &&
+    before !== getValue(container, edge.name)
+  )
+    return {
+      params: { ...at(edge.name), value: before },
+      reason: 'The last healthy revision used this address, and its Service exists.',
+    };
+  const written = port === undefined || isDefaultPort || portSetting !== undefined ? host : `${host}:${port}`;
+  const ask = askFor(
+    { ...at(edge.name), replace: written },
+    { name: 'value', description: `The address to use instead of ${written}` },
+  );
+  const intended = findHost(context, edge);
+  const destination =
+    intended === undefined
+      ? undefined
+      : resolveAddress(cluster, { ...edge.address, host: intended }, context.namespace);
+  if (intended === undefined || destination?.to !== 'service') return ask;
+  const reason = `Service ${destination.service.metadata.name} serves this address.`;
+  if (destination.port !== 'not served')
+    return { params: { ...at(edge.name), replace: host, value: intended }, reason };
+  const ports = destination.service.spec.ports ?? [];
+  const served = (
+    ports.find(({ targetPort }) => targetPort === port) ??
+    findOnly(ports.filter(({ name }) => !/metrics|admin/.test(name ?? '')))
+  )?.port;
+  if (portSetting === undefined)
+    return served === undefined
+      ? ask
+      : { params: { ...at(edge.name), replace: written, value: `${intended}:${served}` }, reason };
+  return served === undefined || intended !== host
+    ? undefined
+    : { params: { ...at(portSetting), replace: String(port), value: String(served) }, reason };
+}
+
+export const getValue = (container: Container | undefined, name: string): string | undefined =>
+  container?.env?.findLast((item) => item.name === name)?.value;
+
+export function isServed({ cluster, namespace }: WorkloadContext, value: string): boolean {
+  const destination = resolveAddress(cluster, parseAddresses(value)[0] ?? { text: value, host: value }, namespace);
+  return destination.to === 'service' && destination.port !== 'not served';
+}
+
+export const toHost = (value: string): string => parseAddresses(value)[0]?.host ?? value;
+
+/** Whether a setting such as `CART_SERVICE_ADDR` is named after a Service such as `cart` or `cartservice`. */
+export function isNamedAfter(setting: string, service: string): boolean {
+  const toStem = (words: string[]) => words.join('').replace(/(?:service|svc)$/, '');
+  return toStem(splitSettingName(setting).slice(0, -1)) === toStem(splitSettingName(service));
+}
+
+/** Finds the host for a missing Service. Uses the diagnosis, then the Service that the setting is named after, then the same name without its domain. */
+export function findIntendedHost(
+  context: WorkloadContext<AddressFacts & { suggested: string | undefined }>,
+  { name, address }: DependencyEdge,
+): string | undefined {
+  const { suggested } = context.facts;
+  if (suggested !== undefined) return toHost(suggested);
+  const services = listNames(context, 'Service').filter((service) => service !== context.analysis.object.name);
+  return (
+    findOnly(services.filter((service) => isNamedAfter(name, service))) ??
+    services.find((service) => address.host.startsWith(`${service}.`))
+  );
+}
+
+/** Asks for the command line of a container. */
+export const askForCommand: Fix = {
+  action: 'workload.set-command',
+  derive: onWorkload(({ container: { name } }) => [
+    askFor({ container: name }, { name: 'value', description: `The full command line of container ${name}` }),
+  ]),
+};
+
+export const keepHost = ({ facts }: FixContext<{ host: string }>): string => facts.host;
