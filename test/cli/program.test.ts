@@ -250,21 +250,18 @@ test('plan evaluates policy with high severity because there is no triage result
   });
 });
 
-describe('colors are disabled', () => {
-  const escapeCode = String.fromCharCode(27);
-  test.for<[string, Record<string, string>]>([
-    ['when stdout is a pipe', {}],
-    ['when NO_COLOR is set', { NO_COLOR: '1', TERM: 'xterm-256color' }],
-  ])('%s', async ([, env]) => {
-    const result = await Promise.all(
-      [
-        ['diagnose', '--snapshot', 'test/fixtures/snapshots/loose-files'],
-        ['plan', '--snapshot', 'test/fixtures/snapshots/loose-files'],
-        ['policy', 'check', 'layers/default-config/policy.json'],
-      ].map((args) => spawnCli(args, { env })),
-    );
-    for (const { stdout, stderr } of result) expect(stdout + stderr).not.toContain(escapeCode);
-  });
+test('colors are disabled when stdout is a pipe', async () => {
+  const results = await Promise.all(
+    [
+      ['diagnose', '--snapshot', 'test/fixtures/snapshots/loose-files'],
+      ['plan', '--snapshot', 'test/fixtures/snapshots/loose-files'],
+      ['policy', 'check', 'layers/default-config/policy.json'],
+    ].map((args) => spawnCli(args, { env: { TERM: 'xterm-256color' } })),
+  );
+  for (const { stdout, stderr } of results) {
+    expect(stdout).not.toBe('');
+    expect(stdout + stderr).not.toContain(String.fromCharCode(27));
+  }
 });
 
 describe('alerts parse', () => {

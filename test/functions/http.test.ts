@@ -145,6 +145,15 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'HTTP ha
     expect(lines.join()).toContain(event.requestContext.requestId);
   });
 
+  test('a handler receives only the ports that its group declares', async () => {
+    const handle = { 'list-incidents': async (ports: object) => ({ status: 200, body: Object.keys(ports) }) };
+    const event = httpEvent({ routeKey: 'GET /api/v1/incidents', claims: buildClaims('vera') });
+    const group = { ...incidentHandlers, uses: ['clock', 'store'], handle };
+    const response = await createRouteHandler([group], deployment.factories)(event);
+    expect(Object.keys(deployment.factories)).toContain('ids');
+    expect(JSON.parse(response.body).toSorted()).toEqual(['clock', 'store']);
+  });
+
   test('explains a response that Lambda cannot return', async () => {
     const handle = { 'list-incidents': async () => ({ status: 200, body: new Uint8Array(5_000_000) }) };
     const event = httpEvent({ routeKey: 'GET /api/v1/incidents', claims: buildClaims('vera') });

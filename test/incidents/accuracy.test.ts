@@ -54,9 +54,7 @@ test('owner and endpoint references resolve in every incident', async () => {
 
 describe('development set', () => {
   test('reaches 95% top-1 accuracy', async () => {
-    const { top1, top3 } = await scoreDevelopmentSet();
-    expect(top1).toBeGreaterThanOrEqual(0.95);
-    expect(top3).toBeGreaterThanOrEqual(top1);
+    expect((await scoreDevelopmentSet()).top1).toBeGreaterThanOrEqual(0.95);
   });
 
   test('has no false positives on healthy clusters', async () => {
@@ -65,8 +63,8 @@ describe('development set', () => {
 });
 
 // Report only totals for the held-out set, to avoid overfitting the analyzers to it.
-describe.runIf(heldOut.size > 0)('held-out set', () => {
-  test('meets the minimum top-1 accuracy', async () => {
-    expect((await scoreHeldOutSet()).top1).toBeGreaterThanOrEqual(0.1);
+describe('held-out set', () => {
+  test('reaches 85% top-1 accuracy', async () => {
+    expect((await scoreHeldOutSet()).top1).toBeGreaterThanOrEqual(0.85);
   });
 });

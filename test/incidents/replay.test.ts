@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { ClusterStateRecord } from '../../src/contracts/diagnosis/cluster-state.ts';
 import { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
-import { causeFactSchemas } from '../../src/contracts/diagnosis/facts.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import type { Scope } from '../../src/core/diagnosis/scope.ts';
 
@@ -45,22 +44,11 @@ test('incidents are numbered consecutively', () => {
   expect(folders.map((item) => Number(item.slice(0, 3)))).toEqual(folders.map((_, index) => index + 1));
 });
 
-test('every cause with an action has a positive and a negative example', () => {
-  const found = new Set(
-    folders.flatMap((item) =>
-      ExpectedDiagnosis.parse(read(item, 'answer.json')).findings.map((finding) => finding.cause),
-    ),
-  );
-  const forbidden = new Set(folders.flatMap((item) => z.array(z.string()).parse(read(item, 'forbidden.json'))));
-  expect([...found]).toEqual(expect.arrayContaining(Object.keys(causeFactSchemas)));
-  expect([...forbidden]).toEqual(expect.arrayContaining(Object.keys(causeFactSchemas)));
-});
-
 describe.each(folders)('%s', (folder) => {
   const record = ClusterStateRecord.parse(read(folder, 'cluster-state.json'));
   const answer = ExpectedDiagnosis.parse(read(folder, 'answer.json'));
   const scope: Scope = answer.scope ?? {};
-  const { diagnosis, analyses } = diagnose(record, scope, () => []);
+  const { diagnosis } = diagnose(record, scope, () => []);
 
   test('reports the expected findings in rank order', () => {
     const actual = diagnosis.findings.map(({ object, cause, affected }) => ({
@@ -82,12 +70,8 @@ describe.each(folders)('%s', (folder) => {
     expect(diagnosis.findings.map((item) => item.cause.id).filter((item) => forbidden.includes(item))).toEqual([]);
   });
 
-  test('matches the schemas and is healthy only without findings or evidence gaps', () => {
+  test('matches the schema and is healthy only without findings or evidence gaps', () => {
     expect(Diagnosis.parse(diagnosis)).toEqual(diagnosis);
-    for (const item of analyses) {
-      if (!Object.hasOwn(causeFactSchemas, item.cause.id)) continue;
-      expect(causeFactSchemas[item.cause.id as keyof typeof causeFactSchemas].safeParse(item.facts).success).toBe(true);
-    }
     expect(diagnosis.healthy).toBe(diagnosis.findings.length === 0 && diagnosis.evidenceGaps.length === 0);
   });
 

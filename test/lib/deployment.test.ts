@@ -81,8 +81,9 @@ test('the custom domain is used for TLS, DNS, sign-in and links', () => {
 test.each(['Function', 'OriginAccessControl', 'ResponseHeadersPolicy'])(
   'the name of a CloudFront %s has the Region',
   (type) => {
-    for (const item of list(`CloudFront::${type}`))
-      expect(item.Name ?? item[`${type}Config`].Name).toContain('eu-west-1');
+    const names = list(`CloudFront::${type}`).map((item) => item.Name ?? item[`${type}Config`].Name);
+    expect(names).not.toEqual([]);
+    for (const name of names) expect(name).toContain('eu-west-1');
   },
 );
 

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { expect, test } from 'vitest';
-import type { AlertSource } from '../../src/contracts/alerts/alert.ts';
+import { AlertSource } from '../../src/contracts/alerts/alert.ts';
 import type { WebhookView } from '../../src/contracts/api/webhooks.ts';
 import { postToWebhook } from '../../src/runtime/local/webhook-client.ts';
 import { readPayload } from '../core/alerts/payloads.ts';
@@ -61,7 +61,9 @@ test('a Datadog form is read and redacted, and a warning that becomes an alert r
 test('the webhook of every source accepts only its secret', async () => {
   const { address, send } = await startTestServer();
   const { body } = await send('GET', '/api/v1/webhooks', { as: 'owner' });
-  for (const webhook of body.items as WebhookView[]) {
+  const webhooks = body.items as WebhookView[];
+  expect(new Set(webhooks.map(({ source }) => source))).toEqual(new Set(AlertSource.options));
+  for (const webhook of webhooks) {
     const bytes = readPayload(webhook.source, webhook.source === 'cloudwatch' ? 'ok' : 'resolved');
     expect(await postToWebhook({ address, webhook, secret: webhookSecret }, bytes)).toMatchObject({ alerts: 1 });
     await expect(postToWebhook({ address, webhook, secret: 'wrong' }, bytes)).rejects.toThrow(/authentication failed/);

@@ -222,9 +222,13 @@ test('every investigation of an unchanged problem makes a new plan', async () =>
   const server = await startLifecycleServer();
   await server.fire(cart);
   const { id } = await server.reach('waiting');
+  const proposals = new Set<string>();
   for (let round = 0; round < 4; round++) {
     await server.command(id, 'investigate');
     await server.reach('waiting');
+    const { items } = await server.get('approvals');
+    expect(items).toHaveLength(1);
+    proposals.add(items[0].proposal);
   }
-  expect((await server.get('approvals')).items).toHaveLength(1);
+  expect(proposals.size).toBe(4);
 });

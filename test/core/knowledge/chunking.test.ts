@@ -16,6 +16,8 @@ test('chunks stay within the limit, overlap as configured and lose nothing', () 
 });
 
 test.each(['a', '内存', '🔥', `a${' '.repeat(900)}`])('bounds text without natural breaks (%#)', (unit) => {
-  for (const { text } of chunkSections([{ title: '', text: unit.repeat(1000) }], { maxTokens: 51, overlapTokens: 10 }))
+  const chunks = chunkSections([{ title: '', text: unit.repeat(1000) }], { maxTokens: 51, overlapTokens: 10 });
+  expect(chunks.length).toBeGreaterThan(1);
+  for (const { text } of chunks)
     expect([countTokens(text) <= 51, text.length <= 32_000, text.isWellFormed()]).toEqual([true, true, true]);
 });

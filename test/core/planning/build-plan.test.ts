@@ -122,7 +122,7 @@ describe('buildPlan', () => {
   ])('%s: the patch and its inverse apply to the original object', (_, analysis) => {
     const plan = expectPlan(analysis);
     const object = structuredClone(defaultObjects[0]);
-    for (const operation of PatchStep.array().parse(plan.steps)) {
+    for (const operation of PatchStep.array().min(1).parse(plan.steps)) {
       expect(applyPatch(object, operation.patch).filter((error) => error !== null)).toEqual([]);
       expect(object).not.toEqual(defaultObjects[0]);
       expect(applyPatch(object, operation.inverse).filter((error) => error !== null)).toEqual([]);

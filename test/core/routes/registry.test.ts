@@ -18,10 +18,6 @@ describe('the route table', () => {
     expect(routeGroups.flatMap((group) => Object.keys(group.handle)).filter((id) => !known.has(id))).toEqual([]);
   });
 
-  test('each group receives only its declared ports', () => {
-    expect(Object.fromEntries(routeGroups.map((group) => [group.group, group.uses]))).toEqual(routeWiring);
-  });
-
   test('GET routes take no body, and other routes require authentication', () => {
     for (const route of routes) {
       if (route.method === 'GET') expect(route.maxBodyBytes, route.id).toBe(0);
