@@ -103,7 +103,7 @@ function renderCauses(): string {
   const sections = categories.map((category) => {
     const rows = known
       .filter(({ id }) => id.startsWith(`${category}.`))
-      .map(({ id, title, category, kinds, requiredKinds, actions: causeActions, measured }) => [
+      .map(({ id, title, category, kinds, requiredKinds, actions: causeActions }) => [
         `\`${id}\``,
         category === 'symptom' ? `${title} (symptom)` : title,
         isDeepStrictEqual(kinds, workloadKinds) ? 'all workloads' : kinds.join(', '),
@@ -111,11 +111,10 @@ function renderCauses(): string {
         causeActions
           .map((action) => `\`${action.id}\` (${action.risk}${action.executable ? ', executable' : ''})`)
           .join(', '),
-        measured === undefined ? '' : `${measured.correct} of ${measured.total}`,
       ]);
-    return `## ${category}\n\n${renderTable(['Cause', 'Title', 'Applies to', 'Evidence', 'Actions (risk)', 'Precision'], rows)}\n`;
+    return `## ${category}\n\n${renderTable(['Cause', 'Title', 'Applies to', 'Evidence', 'Actions (risk)'], rows)}\n`;
   });
-  return `# Causes\n\n${generatedNotice}\n\nMendgate detects ${known.length} causes without an LLM. A *symptom* is reported only when\nno root cause is found. *Precision* is the number of correct findings out of all findings for that cause in the recorded incidents.\n\n${sections.join('\n')}`;
+  return `# Causes\n\n${generatedNotice}\n\nMendgate detects ${known.length} causes without an LLM. A *symptom* is reported only when\nno root cause is found.\n\n${sections.join('\n')}`;
 }
 
 const documents: Readonly<Record<string, () => string>> = {

@@ -52,14 +52,7 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
       ...formatSection('Affected', [`${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`], options),
     );
   lines.push(...formatActions(finding, options), ...formatResolution(finding, options));
-  if (options.verbose) {
-    const { measured } = finding;
-    const accuracy =
-      measured === undefined
-        ? ''
-        : `; correct in ${measured.total === measured.correct ? 'all' : measured.correct} of ${measured.total} known incidents`;
-    lines.push(colorize('gray', `   ${'Cause'.padEnd(LABEL_WIDTH - 3)}${cause.id}${accuracy}`));
-  }
+  if (options.verbose) lines.push(colorize('gray', `   ${'Cause'.padEnd(LABEL_WIDTH - 3)}${cause.id}`));
   return lines;
 }
 

@@ -15,7 +15,7 @@ export const SuggestedAction = z.strictObject({
 });
 export type SuggestedAction = z.infer<typeof SuggestedAction>;
 
-/** How many of the findings with this cause were correct on the test corpus, with complete and degraded evidence. */
+/** Correct findings of a cause on the incidents that the rules were developed on. It overstates real accuracy. */
 export const MeasuredPrecision = z.strictObject({ correct: z.int().min(0), total: z.int().min(1) });
 export type MeasuredPrecision = z.infer<typeof MeasuredPrecision>;
 

@@ -313,7 +313,10 @@ export const namedSchemas: Readonly<Record<string, readonly [z.ZodType, string]>
   StrategyView: [StrategyView, 'A strategy with its confidence.'],
   LlmUsageReport: [LlmUsageReport, 'LLM usage by day and by incident.'],
   Liveness: [Liveness, 'The result of a liveness check.'],
-  MeasuredPrecision: [MeasuredPrecision, 'The precision of a cause on the benchmark incidents.'],
+  MeasuredPrecision: [
+    MeasuredPrecision,
+    'Correct findings of a cause on the incidents that the rules were developed on. It overstates real accuracy.',
+  ],
   ObjectRef: [ObjectRef, 'A reference to a Kubernetes object.'],
   OpenApi: [OpenApi, 'This document.'],
   OpenLinkRequest: [OpenLinkRequest, 'The token from the URL fragment of an approval link.'],

@@ -1,4 +1,3 @@
-import type { MeasuredPrecision } from '../../contracts/diagnosis/diagnosis.ts';
 import { recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { Risk } from '../../contracts/remediation/plan.ts';
 import { findAction } from '../actions/registry.ts';
@@ -7,7 +6,6 @@ import type { Cause } from '../causes/cause.ts';
 import { listDerivableActions } from '../causes/derive.ts';
 
 import { causes } from '../causes/registry.ts';
-import { getMeasuredPrecision } from '../diagnosis/precision.ts';
 
 /** An entry in the catalog of causes. */
 export interface KnownCause {
@@ -21,7 +19,6 @@ export interface KnownCause {
   requiredKinds: readonly string[];
   /** In order of preference. */
   actions: { id: string; title: string; risk: Risk; executable: boolean }[];
-  measured?: MeasuredPrecision;
   version: number;
 }
 
@@ -47,7 +44,6 @@ export const listKnownCauses = (): KnownCause[] =>
       const manual = analyzer.recommendations.filter(
         (actionId) => !executable.some((action) => action.id === actionId),
       );
-      const measured = getMeasuredPrecision(id);
       return {
         id,
         title,
@@ -63,7 +59,6 @@ export const listKnownCauses = (): KnownCause[] =>
           })),
           ...manual.map((actionId) => ({ id: actionId, ...recommendedActions[actionId], executable: false })),
         ],
-        ...(measured && { measured }),
         version,
       };
     })

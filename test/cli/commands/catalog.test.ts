@@ -14,7 +14,6 @@ const Causes = z.object({
       actions: z
         .array(z.looseObject({ id: z.string(), risk: z.string(), title: z.string(), executable: z.boolean() }))
         .min(1),
-      measured: z.object({ correct: z.int(), total: z.int() }).optional(),
     }),
   ),
   cursor: z.null(),
