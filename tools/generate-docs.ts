@@ -16,7 +16,6 @@ import { routeWiring, stepWiring } from '../src/contracts/deployment/wiring.ts';
 import { buildOpenApiDocument } from '../src/contracts/openapi/document.ts';
 import { buildRunbookJsonSchema } from '../src/contracts/runbooks/definition.ts';
 import { actions } from '../src/core/actions/registry.ts';
-
 import { buildTicketJsonSchema } from '../src/core/knowledge/formats/tickets.ts';
 import { workloadKinds } from '../src/core/model/workloads/kinds.ts';
 import { listKnownCauses } from '../src/core/planning/cause-catalog.ts';

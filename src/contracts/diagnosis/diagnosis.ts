@@ -106,7 +106,7 @@ export const AnalysisResult = z.strictObject({
   confidence: z.number().min(0).max(1),
   evidence: z.array(z.strictObject({ from: z.string(), message: z.string() })).min(1),
   /**
-   * Values that identify the problem (see `causeFactSchemas`). Revalidation compares them, so they must be stable while
+   * Values that identify the problem (`facts` in `defineCause`). Revalidation compares them, so they must be stable while
    * the problem persists.
    */
   facts: z.record(z.string(), Json),

@@ -6,7 +6,6 @@ import type { Dataset, Reflection } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy, type WeightChange } from '../../contracts/learning/strategy.ts';
 import { listDerivableActions } from '../causes/derive.ts';
-
 import type { Ports, Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { indexes, keys } from '../store/keys.ts';

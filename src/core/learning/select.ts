@@ -6,7 +6,6 @@ import type { FixRecord, Strategy } from '../../contracts/learning/strategy.ts';
 import { type ActionCall, getOrigin, type Plan } from '../../contracts/remediation/plan.ts';
 import type { FindingContext } from '../causes/derive.ts';
 import { deriveActionCalls } from '../causes/derive.ts';
-
 import type { ClusterState } from '../model/types.ts';
 import { buildPlan } from '../planning/build-plan.ts';
 import { type DraftOptions, type DraftResult, draftProposal } from '../planning/proposal.ts';

@@ -47,9 +47,7 @@ export type Detection<F = unknown, Name = PropertyKey> =
   | ({ is: 'finding' } & FindingInput<F> & { factName?: Name });
 
 /** Reports that a candidate has the cause. */
-export const createFinding = <F>(
-  input: FindingInput<F>,
-): Detection<F, keyof F> => ({ is: 'finding', ...input });
+export const createFinding = <F>(input: FindingInput<F>): Detection<F, keyof F> => ({ is: 'finding', ...input });
 
 /** Returns the kind, namespace and name of an object or workload view. */
 export function toTarget(object: WorkloadIdentity | KubeObject): Target {

@@ -11,7 +11,6 @@ import { findAction } from '../actions/registry.ts';
 import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
 import { repeatChange } from '../actions/workloads/repeat-change.ts';
 import { listDerivableActions } from '../causes/derive.ts';
-
 import { hasPlaceholder } from '../common/redaction.ts';
 import type { ClusterState } from '../model/types.ts';
 import { computeBlastRadius } from './blast-radius.ts';

@@ -4,7 +4,6 @@ import { findAction } from '../actions/registry.ts';
 import { awsCauses, awsCausesVersion } from '../causes/aws/registry.ts';
 import type { Cause } from '../causes/cause.ts';
 import { listDerivableActions } from '../causes/derive.ts';
-
 import { causes } from '../causes/registry.ts';
 
 /** An entry in the catalog of causes. */
@@ -38,16 +37,14 @@ const awsDetectors = awsCauses.map(
 /** Lists all causes, sorted by id, for `mendgate catalog causes` and the generated reference. */
 export const listKnownCauses = (): KnownCause[] =>
   [...causes, ...awsDetectors]
-    .map((analyzer): KnownCause => {
-      const { id, title, version, kinds, requiredKinds } = analyzer;
+    .map((cause): KnownCause => {
+      const { id, title, version, kinds, requiredKinds } = cause;
       const executable = listDerivableActions(id).flatMap((actionId) => findAction(actionId) ?? []);
-      const manual = analyzer.recommendations.filter(
-        (actionId) => !executable.some((action) => action.id === actionId),
-      );
+      const manual = cause.recommendations.filter((actionId) => !executable.some((action) => action.id === actionId));
       return {
         id,
         title,
-        category: analyzer.category === undefined ? 'cause' : 'symptom',
+        category: cause.category === undefined ? 'cause' : 'symptom',
         kinds: kinds.length > 0 ? kinds : ['custom resources'],
         requiredKinds,
         actions: [

@@ -12,7 +12,6 @@ import { findResourceManager, type ResourceManager } from '../actions/resource-m
 import type { FindingContext } from '../causes/derive.ts';
 import { deriveActionCalls } from '../causes/derive.ts';
 import { checkRollbackAdvice } from '../causes/fixes/rollback.ts';
-
 import { getCause } from '../causes/registry.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../model/types.ts';

@@ -3,7 +3,6 @@ import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import type { FieldChange, PatchStep } from '../../../src/contracts/remediation/step.ts';
 import { buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
 import { deriveActionCalls } from '../../../src/core/causes/derive.ts';
-
 import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
 import { buildPlan } from '../../../src/core/planning/build-plan.ts';
 import { checkGuardrails } from '../../../src/core/planning/guardrails.ts';

@@ -8,7 +8,6 @@ import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 import { askFor } from '../fix.ts';
-
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
@@ -104,21 +103,17 @@ export const podSecurityViolation = defineCause({
         const needsPrivileges = /"(?:privileged|host(?:Network|PID|IPC))":true|"(?:hostPath|hostPort|add)":/.test(
           JSON.stringify(template.spec),
         );
-        if (needsPrivileges || !facts.rule.includes('restricted')) return [];
+        if (needsPrivileges || !facts.rule.includes('restricted')) return undefined;
         const settings = listAllContainers(template).map((container) => mergeSecurityContexts(template, container));
         if (settings.every(({ runAsUser, runAsNonRoot }) => runAsUser ?? runAsNonRoot))
-          return [
-            {
-              params: { restricted: true },
-              reason: 'The containers already run as non-root users and request no privileges.',
-            },
-          ];
-        return [
-          askFor(
-            { restricted: true },
-            { name: 'runAsUser', type: 'integer', description: 'A non-root user ID that the images support' },
-          ),
-        ];
+          return {
+            params: { restricted: true },
+            reason: 'The containers already run as non-root users and request no privileges.',
+          };
+        return askFor(
+          { restricted: true },
+          { name: 'runAsUser', type: 'integer', description: 'A non-root user ID that the images support' },
+        );
       }),
     },
   ],

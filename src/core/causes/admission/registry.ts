@@ -11,7 +11,7 @@ import { outsideLimitRange, resourcesRequired } from './resource-requirements.ts
 import { serviceAccountMissing, tokenNotMounted } from './service-account.ts';
 import { webhookCallFailed, webhookUnreachable } from './webhooks.ts';
 
-/** Analyzers for requests that the API server rejects: quotas, policies, webhooks, RBAC and missing APIs. */
+/** Causes for requests that the API server rejects: quotas, policies, webhooks, RBAC and missing APIs. */
 export const admissionCauses: readonly Cause[] = [
   tokenNotMounted,
   apiBackendScaledToZero,

@@ -71,18 +71,16 @@ export const outsideLimitRange = defineCause({
         const maxMemory = getBound('max', 'memory');
         const needsMore = ({ name }: Container) =>
           maxMemory !== undefined && getPeakUsage(context, name, 'memory') > maxMemory;
-        if (listAllContainers(context.template).some(needsMore)) return [];
-        return [
-          resizeContainers(context, (container, field) => {
-            const value = getAmount(container, field);
-            if (value === undefined) return undefined;
-            const [amount = value] = sortAmounts([
-              maxAmount(value, getBound('min', field.resource)),
-              getBound('max', field.resource),
-            ]);
-            return amount === value ? undefined : { amount, source: 'the bounds of the LimitRange' };
-          }),
-        ];
+        if (listAllContainers(context.template).some(needsMore)) return undefined;
+        return resizeContainers(context, (container, field) => {
+          const value = getAmount(container, field);
+          if (value === undefined) return undefined;
+          const [amount = value] = sortAmounts([
+            maxAmount(value, getBound('min', field.resource)),
+            getBound('max', field.resource),
+          ]);
+          return amount === value ? undefined : { amount, source: 'the bounds of the LimitRange' };
+        });
       }),
     },
     {

@@ -65,13 +65,11 @@ export const serviceAccountMissing = defineCause({
           .map(({ spec }) => spec.serviceAccountName);
         const free = listNames(context, 'ServiceAccount').filter((name) => !taken.includes(name));
         const name = findSimilarName(context.facts.account, free) ?? free.find((item) => item === own);
-        if (name === undefined) return [];
-        return [
-          {
-            params: { name },
-            reason: `It ${name === own ? 'is named after the workload' : 'is the only near-identical name'}, and no other workload uses it.`,
-          },
-        ];
+        if (name === undefined) return undefined;
+        return {
+          params: { name },
+          reason: `It ${name === own ? 'is named after the workload' : 'is the only near-identical name'}, and no other workload uses it.`,
+        };
       }),
     },
     {

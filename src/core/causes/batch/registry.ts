@@ -5,7 +5,7 @@ import { cronSuspended } from './cron-suspended.ts';
 import { jobDeadlineExceeded, jobFailed } from './job-failed.ts';
 import { sidecarBlocksCompletion } from './sidecar-blocks-completion.ts';
 
-/** Analyzers for Jobs and CronJobs. */
+/** Causes for Jobs and CronJobs. */
 export const batchCauses: readonly Cause[] = [
   runsPileUp,
   sidecarBlocksCompletion,

@@ -18,7 +18,6 @@ import { findUnavailableInjectors } from '../../model/workloads/sidecar-injectio
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import type { RankingHints, WithFixes } from '../cause.ts';
 import { findSubjectView } from '../fixes/objects.ts';
-
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { restartPods, stopOldPodFirst } from '../fixes/rollouts.ts';
 import { askForCommand } from '../fixes/settings.ts';
@@ -124,14 +123,12 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
         action: 'workload.set-volumes',
         derive: onWorkload((context) => {
           const mountPath = SCRATCH_DIRECTORY.exec(context.facts.path ?? '')?.[0];
-          if (mountPath === undefined || findPathMount(context) !== undefined) return [];
+          if (mountPath === undefined || findPathMount(context) !== undefined) return undefined;
           const volume = `scratch${mountPath.toLowerCase().replaceAll(/[^a-z0-9]/g, '-')}`.slice(0, 63);
-          return [
-            {
-              params: { volume, container: context.container.name, mountPath },
-              reason: 'The application writes temporary files there. The root file system stays read-only.',
-            },
-          ];
+          return {
+            params: { volume, container: context.container.name, mountPath },
+            reason: 'The application writes temporary files there. The root file system stays read-only.',
+          };
         }),
       },
     ],
@@ -249,27 +246,25 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
             (findLoggedFailure(context.cluster, view).failure?.signal ??
               listOngoingSignals(context.cluster, view, ['out-of-memory'])[0]);
           // Errors about metaspace, threads or direct buffers are not about the heap.
-          if (!/Java heap space|GC overhead limit|JavaScript heap/.test(signal?.line ?? '')) return [];
+          if (!/Java heap space|GC overhead limit|JavaScript heap/.test(signal?.line ?? '')) return undefined;
           const [match, other] = JSON.stringify([container.env, container.command, container.args]).matchAll(
             HEAP_OPTION,
           );
-          if (match === undefined || other !== undefined) return [];
+          if (match === undefined || other !== undefined) return undefined;
           const [option, flag, size, unit = ''] = match;
           const variable = container.env?.find(({ value }) => value?.includes(option));
           const doubledMib = 2 * Number(size) * (unit.toLowerCase() === 'g' ? 1024 : 1);
           const limitMib = quantityToNumber(parseQuantity(container.resources?.limits?.memory) ?? 0n) / 2 ** 20;
-          if (variable === undefined || doubledMib > limitMib * MAX_HEAP_SHARE) return [];
-          return [
-            {
-              params: {
-                container: container.name,
-                name: variable.name,
-                replace: option,
-                value: `${flag}${2 * Number(size)}${unit}`,
-              },
-              reason: 'Twice the heap fits in the memory limit. If the application leaks memory, this only buys time.',
+          if (variable === undefined || doubledMib > limitMib * MAX_HEAP_SHARE) return undefined;
+          return {
+            params: {
+              container: container.name,
+              name: variable.name,
+              replace: option,
+              value: `${flag}${2 * Number(size)}${unit}`,
             },
-          ];
+            reason: 'Twice the heap fits in the memory limit. If the application leaks memory, this only buys time.',
+          };
         }),
       },
     ],
@@ -310,13 +305,11 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
             fsGroup !== undefined ||
             typeof group !== 'number'
           )
-            return [];
-          return [
-            {
-              params: { fsGroup: group },
-              reason: `The kubelet then gives this group access to volume ${mount.name}. A rollback does not restore file ownership.`,
-            },
-          ];
+            return undefined;
+          return {
+            params: { fsGroup: group },
+            reason: `The kubelet then gives this group access to volume ${mount.name}. A rollback does not restore file ownership.`,
+          };
         }),
       },
     ],

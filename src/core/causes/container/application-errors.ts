@@ -16,7 +16,7 @@ import {
 import { isHealthyOnOtherNodes } from './failing-on-some-nodes.ts';
 import { findReadyPodFailure } from './ready-pod-errors.ts';
 
-/** Analyzers for errors in application logs. Only the most specific error of a workload is reported. */
+/** Causes for errors in application logs. Only the most specific error of a workload is reported. */
 export const applicationErrorCauses: readonly Cause[] = applicationErrorRules.map(defineRuleCause);
 
 function defineRuleCause(rule: ApplicationErrorRule): Cause {

@@ -118,12 +118,10 @@ const rules: readonly Rule[] = [
       rollBack(['image', 'imagePullPolicy']),
       {
         action: 'workload.set-image',
-        derive: onWorkload(({ container: { name, image = '' } }) => [
-          {
-            params: { container: name, image, pullPolicy: 'IfNotPresent' },
-            reason: 'The node does not have the image, and the policy Never forbids pulling it.',
-          },
-        ]),
+        derive: onWorkload(({ container: { name, image = '' } }) => ({
+          params: { container: name, image, pullPolicy: 'IfNotPresent' },
+          reason: 'The node does not have the image, and the policy Never forbids pulling it.',
+        })),
       },
     ],
   },
@@ -164,7 +162,7 @@ const rules: readonly Rule[] = [
   },
 ];
 
-/** Analyzers for image pull failures other than a missing image or a platform mismatch. */
+/** Causes for image pull failures other than a missing image or a platform mismatch. */
 export const imagePullCauses: readonly Cause[] = rules.map(defineRuleCause);
 
 const listNodes = (pulls: readonly FailedPull[]): Target[] =>

@@ -112,14 +112,12 @@ export const listenAddressMismatch = defineCause({
           /LISTEN|BIND|^(?:(?:HTTP|APP|SERVER|GRPC)_)?(?:PORT|HOST|ADDR(?:ESS)?)$|^ASPNETCORE_/i.test(name),
         );
         const variable = findOnly(own.length > 0 || isLoopback ? own : matching);
-        if (variable?.value === undefined) return [];
+        if (variable?.value === undefined) return undefined;
         const value = variable.value.replace(pattern, isLoopback ? '0.0.0.0' : String(facts.expectedPort));
-        return [
-          {
-            params: { container: container.name, name: variable.name, value },
-            reason: `Probes and clients connect to port ${facts.expectedPort} of the pod IP.`,
-          },
-        ];
+        return {
+          params: { container: container.name, name: variable.name, value },
+          reason: `Probes and clients connect to port ${facts.expectedPort} of the pod IP.`,
+        };
       }),
     },
   ],

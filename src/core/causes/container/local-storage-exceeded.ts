@@ -77,27 +77,23 @@ export const localStorageExceeded = defineCause({
       derive: onWorkload((context) => {
         const field = { side: 'limits', resource: 'ephemeral-storage' } as const;
         const limit = getAmount(context.container, field);
-        if (limit === undefined || context.facts.volume !== undefined) return [];
+        if (limit === undefined || context.facts.volume !== undefined) return undefined;
         const storageLimit = formatMemoryLimit(maxAmount(2n * limit, getAmount(context.previous, field)), 'up');
-        return [
-          {
-            params: { container: context.container.name, storageLimit },
-            reason: 'Pods are evicted at the current limit. If usage keeps growing, this only buys time.',
-          },
-        ];
+        return {
+          params: { container: context.container.name, storageLimit },
+          reason: 'Pods are evicted at the current limit. If usage keeps growing, this only buys time.',
+        };
       }),
     },
     {
       action: 'workload.set-volumes',
       derive: onWorkload(({ facts: { volume, bound } }) => {
         const size = parseQuantity(bound);
-        if (volume === undefined || size === undefined) return [];
-        return [
-          {
-            params: { volume, sizeLimit: formatMemoryLimit(2n * size, 'up') },
-            reason: `Pods are evicted at ${bound}. If usage keeps growing, this only buys time.`,
-          },
-        ];
+        if (volume === undefined || size === undefined) return undefined;
+        return {
+          params: { volume, sizeLimit: formatMemoryLimit(2n * size, 'up') },
+          reason: `Pods are evicted at ${bound}. If usage keeps growing, this only buys time.`,
+        };
       }),
     },
   ],

@@ -92,12 +92,10 @@ export const probeWrongPort = defineCause({
       action: 'workload.set-probe',
       derive: onWorkload((context) => {
         const { container, probe, handler, port, expectedPort } = context.facts;
-        return [
-          {
-            params: { container, probe, handler, port: expectedPort },
-            reason: `Nothing answers on port ${port}.`,
-          },
-        ];
+        return {
+          params: { container, probe, handler, port: expectedPort },
+          reason: `Nothing answers on port ${port}.`,
+        };
       }),
     },
   ],

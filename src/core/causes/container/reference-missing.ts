@@ -103,7 +103,7 @@ export const referenceMissing = defineCause({
       action: 'workload.set-reference',
       derive: onWorkload((context) => {
         const { kind, name, key } = context.facts;
-        if (kind !== 'ConfigMap' && kind !== 'Secret') return [];
+        if (kind !== 'ConfigMap' && kind !== 'Secret') return undefined;
         // Secrets are never read, but those that ready pods use must exist.
         const existing: { name: string; key?: string }[] = listReadyNeighbors(context)
           .flatMap(listConfigReferences)
@@ -116,17 +116,15 @@ export const referenceMissing = defineCause({
         const to = findSimilarName(key ?? name, [
           ...new Set(key === undefined ? existing.map((item) => item.name) : listKeys(name)),
         ]);
-        if (to === undefined) return [];
+        if (to === undefined) return undefined;
         const needed = listConfigReferences(context.template).flatMap((item) =>
           item.kind === kind && item.name === name ? (item.key ?? []) : [],
         );
-        if (key === undefined && !needed.every((item) => listKeys(to).includes(item))) return [];
-        return [
-          {
-            params: { kind, name, ...(key !== undefined && { key }), to },
-            reason: `${to} is the only near-identical name that exists.`,
-          },
-        ];
+        if (key === undefined && !needed.every((item) => listKeys(to).includes(item))) return undefined;
+        return {
+          params: { kind, name, ...(key !== undefined && { key }), to },
+          reason: `${to} is the only near-identical name that exists.`,
+        };
       }),
     },
     {

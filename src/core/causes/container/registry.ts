@@ -25,7 +25,7 @@ import { startErrorCauses } from './start-failed.ts';
 import { templateChangeCauses } from './template-changed.ts';
 import { variableMissing } from './variable-missing.ts';
 
-/** Analyzers for containers that fail to start, keep running or become ready. */
+/** Causes for containers that fail to start, keep running or become ready. */
 export const containerCauses: readonly Cause[] = [
   memoryLimitExceeded,
   nodeOutOfMemory,

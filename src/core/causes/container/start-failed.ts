@@ -56,7 +56,7 @@ const startErrorRules: readonly StartErrorRule[] = [
       rollBack(['securityContext', 'image', ...templateFields.volumes]),
       {
         action: 'workload.set-security-context',
-        derive: onWorkload(({ container: { name } }) => [
+        derive: onWorkload(({ container: { name } }) =>
           askFor(
             { container: name },
             {
@@ -65,7 +65,7 @@ const startErrorRules: readonly StartErrorRule[] = [
               description: `A non-root user ID that the image of ${name} supports`,
             },
           ),
-        ]),
+        ),
       },
     ],
   },
@@ -184,7 +184,7 @@ const startErrorRules: readonly StartErrorRule[] = [
   },
 ];
 
-/** Analyzers for containers whose process never starts, one per rule. */
+/** Causes for containers whose process never starts, one per rule. */
 export const startErrorCauses: readonly Cause[] = startErrorRules.map(defineRuleCause);
 
 /** A shell may report a missing command by exit code only. That case falls back to the last of these rules. */

@@ -50,7 +50,7 @@ const rules: readonly Rule[] = [
   },
 ];
 
-/** Analyzers for pods that fail after a change to exactly one group of template fields. */
+/** Causes for pods that fail after a change to exactly one group of template fields. */
 export const templateChangeCauses: readonly Cause[] = rules.map(defineRuleCause);
 
 function defineRuleCause(rule: Rule): Cause {

@@ -79,7 +79,7 @@ export const variableMissing = defineCause({
         const { container, facts, previous } = context;
         const name = facts.variable;
         // A credential belongs in a Secret, not in a plan or its audit log.
-        if (classifyName(name) === 'secret') return [];
+        if (classifyName(name) === 'secret') return undefined;
         const params = { container: container.name, name };
         const toFix = (value: string | undefined, reason: string) =>
           value && !hasPlaceholder(value) ? { params: { ...params, value }, reason } : undefined;
@@ -91,15 +91,15 @@ export const variableMissing = defineCause({
         const suggestions = [...new Set([getValue(container, misspelled ?? '') ?? [], used].flat())].filter(
           (value) => !hasPlaceholder(value),
         );
-        return [
+        return (
           toFix(getValue(previous, name), 'The last healthy revision had this value.') ??
-            toFix(address, 'Ready pods in the namespace use this Service for the same variable.') ??
-            askFor(params, {
-              name: 'value',
-              description: `The value of ${name}. Do not enter a credential`,
-              suggestions: suggestions.slice(0, 5),
-            }),
-        ];
+          toFix(address, 'Ready pods in the namespace use this Service for the same variable.') ??
+          askFor(params, {
+            name: 'value',
+            description: `The value of ${name}. Do not enter a credential`,
+            suggestions: suggestions.slice(0, 5),
+          })
+        );
       }),
     },
   ],

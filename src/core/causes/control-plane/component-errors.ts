@@ -67,7 +67,7 @@ const rules: readonly ErrorRule[] = [
 ];
 
 /**
- * Analyzers for known errors in the logs of static control plane pods. For an unhealthy pod, the first matching rule
+ * Causes for known errors in the logs of static control plane pods. For an unhealthy pod, the first matching rule
  * wins.
  */
 export const componentErrorCauses: readonly Cause[] = rules.map((rule) => {

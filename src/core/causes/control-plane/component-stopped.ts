@@ -26,7 +26,7 @@ interface Outage {
 }
 
 /**
- * Analyzers that detect a stopped scheduler or controller manager. A stale Lease shows this even in managed clusters.
+ * Detects a stopped scheduler or controller manager. A stale Lease shows this even in managed clusters.
  * On a node, the evidence is a failed service check, or waiting pods while the component's pod is missing.
  */
 export const componentStoppedCauses: readonly Cause[] = controlPlaneComponents.map((component) => {

@@ -6,7 +6,7 @@ import { componentStoppedCauses } from './component-stopped.ts';
 import { etcdSlow } from './etcd-slow.ts';
 import { leaseLost } from './lease-lost.ts';
 
-/** Analyzers for the API server, aggregated APIs, etcd, the scheduler and the controller manager. */
+/** Causes for the API server, aggregated APIs, etcd, the scheduler and the controller manager. */
 export const controlPlaneCauses: readonly Cause[] = [
   apiUnavailable,
   ...componentStoppedCauses,

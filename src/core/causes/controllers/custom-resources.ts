@@ -136,5 +136,5 @@ const nodePoolAtLimit = defineCause({
   },
 });
 
-/** Analyzers that apply to every custom resource, and therefore declare no `kinds`. */
+/** Causes that apply to every custom resource, and therefore declare no `kinds`. */
 export const customResourceCauses: readonly Cause[] = [reconcileFailed, nodePoolAtLimit];

@@ -17,7 +17,7 @@ import { readyButFailing } from './ready-but-failing.ts';
 import { certificateExpired, certificateVerificationFailed, protocolMismatch } from './tls.ts';
 import { dataStoreAddressSuspect } from './unverified-address.ts';
 
-/** Analyzers for errors between applications and their dependencies, based mainly on logs. */
+/** Causes for errors between applications and their dependencies, based mainly on logs. */
 export const dependencyCauses: readonly Cause[] = [
   databaseReadOnly,
   connectionsExhausted,

@@ -21,11 +21,11 @@ export const restoreImage = (fault: Fault): Fix => ({
   derive: onWorkload((context) => {
     const { container, previous, lastGood, template, cluster, workload } = context;
     const image = previous?.image;
-    if (lastGood === undefined || image === undefined || !avoidsFailure(context, fault, image)) return [];
+    if (lastGood === undefined || image === undefined || !avoidsFailure(context, fault, image)) return undefined;
     const sharing = listAllContainers(template).filter((other) => other.image === container.image);
-    if (sharing.some(({ name }) => findContainer(lastGood.template, name)?.image !== image)) return [];
-    if (describeAppliedMigration(cluster, workload) !== undefined) return [];
-    return [{ params: { container: container.name, image }, reason: `Revision ${lastGood.number} ran this image.` }];
+    if (sharing.some(({ name }) => findContainer(lastGood.template, name)?.image !== image)) return undefined;
+    if (describeAppliedMigration(cluster, workload) !== undefined) return undefined;
+    return { params: { container: container.name, image }, reason: `Revision ${lastGood.number} ran this image.` };
   }),
 });
 
@@ -129,12 +129,14 @@ export const inferImage = (fault: Fault): Fix => ({
     const hasData =
       workload.object.kind === 'StatefulSet' ||
       listItems(template.spec.volumes).some((volume) => volume.persistentVolumeClaim);
-    if (fix !== undefined && previous === undefined && !isSeenFailing && !hasData) return [fix];
-    if (fault !== 'image') return [];
+    if (fix !== undefined && previous === undefined && !isSeenFailing && !hasData) return fix;
+    if (fault !== 'image') return undefined;
     const suggestions = fix === undefined || isSeenFailing ? [] : [String(fix.params.image)];
-    return [
-      askFor(params, { name: 'image', description: `The image to run instead of ${container.image}`, suggestions }),
-    ];
+    return askFor(params, {
+      name: 'image',
+      description: `The image to run instead of ${container.image}`,
+      suggestions,
+    });
   }),
 });
 
@@ -156,18 +158,17 @@ export const addPullSecret: Fix = {
       .filter((name) => !tried.includes(name));
     const name = findOnly(working);
     if (name !== undefined)
-      return [
-        { params: { name }, reason: 'Ready pods in the namespace pull from the same registry path with this Secret.' },
-      ];
-    return [
-      askFor(
-        {},
-        {
-          name: 'name',
-          description: `The name of an existing pull secret for ${getRegistry(failing)}`,
-          suggestions: [...new Set(working)],
-        },
-      ),
-    ];
+      return {
+        params: { name },
+        reason: 'Ready pods in the namespace pull from the same registry path with this Secret.',
+      };
+    return askFor(
+      {},
+      {
+        name: 'name',
+        description: `The name of an existing pull secret for ${getRegistry(failing)}`,
+        suggestions: [...new Set(working)],
+      },
+    );
   }),
 };

@@ -34,6 +34,7 @@ function getPeakDemand({ view, rejection }: RejectedWorkload, resource: string):
   return Math.max(perPod, missing * perPod - released);
 }
 
+/** Raises each limit of a quota to its usage plus the demand, if that is higher. */
 export function raiseToFit(
   quota: EditableQuota,
   getDemand: (resource: string) => number,
@@ -49,6 +50,7 @@ export function raiseToFit(
     : { target: toTarget(quota), params: { hard: Object.fromEntries(raised) }, reason };
 }
 
+/** Returns the most quota that one pod of any workload in the namespace uses. */
 export function getLargestPodUsage(
   { analysis, cluster }: Pick<FixContext, 'analysis' | 'cluster'>,
   resource: string,

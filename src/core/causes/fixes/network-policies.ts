@@ -67,7 +67,7 @@ export function isolatesMorePods(
     .some((pod) => !policies.some((policy) => isolatesPod(policy, pod, direction)));
 }
 
-export function toFix(cluster: ClusterState, rules: readonly AllowedTraffic[], reason: string): FixValues | undefined {
+function toFix(cluster: ClusterState, rules: readonly AllowedTraffic[], reason: string): FixValues | undefined {
   const allow = [...new Map(rules.map((rule) => [JSON.stringify(rule), rule])).values()];
   if (allow.length === 0 || allow.some((rule) => isolatesMorePods(cluster, rule))) return undefined;
   return { params: { allow: Json.parse(allow) }, reason };
@@ -99,7 +99,7 @@ function allowDns(context: FixContext): AllowedTraffic[] {
   ];
 }
 
-export const isFailing = (cluster: ClusterState, caller: Caller): boolean =>
+const isFailing = (cluster: ClusterState, caller: Caller): boolean =>
   isCallerUnhealthy(cluster, caller) || findCallerErrors(cluster, [caller]).length > 0;
 
 /**

@@ -5,15 +5,16 @@ import { selectsWorkload } from '../../model/network/services.ts';
 import type { ProbeName } from '../../model/probes/container-probes.ts';
 import { getProbeTarget, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
 import { parseListenPorts } from '../../model/probes/listeners.ts';
-import type { Derived } from '../fix.ts';
+import type { FixValues } from '../fix.ts';
 import { findOnly } from '../fix.ts';
 import type { WorkloadContext } from './workloads.ts';
 
+/** Returns the container's logs from all pods of the workload. */
 export const readLogs = ({ cluster, pods, container }: WorkloadContext): string =>
   pods.map((pod) => readLog(cluster, pod, container.name)).join('\n');
 
 /** Applies if the Service and the log agree on a port, and a probe uses a port that the log does not mention. */
-export function followServedPort(context: WorkloadContext): Derived {
+export function followServedPort(context: WorkloadContext): FixValues | undefined {
   const { cluster, namespace, template, container } = context;
   const listening = parseListenPorts(readLogs(context));
   const served = parseServices(listKnown(cluster, 'Service', namespace))
@@ -25,13 +26,11 @@ export function followServedPort(context: WorkloadContext): Derived {
     const target = getProbeTarget(container, name);
     return target !== undefined && !listening.includes(resolvePort(container, target.port) ?? 0);
   });
-  if (port === undefined || probe === undefined) return [];
-  return [
-    {
-      params: { container: container.name, probe, port },
-      reason: 'The application logs that it listens on this port, and its Service targets it.',
-    },
-  ];
+  if (port === undefined || probe === undefined) return undefined;
+  return {
+    params: { container: container.name, probe, port },
+    reason: 'The application logs that it listens on this port, and its Service targets it.',
+  };
 }
 
 /** The minimum time for a start, and for one response, after a probe is relaxed. */
@@ -44,7 +43,10 @@ const RELAX_FACTOR = 3;
  *
  * @param failure - The kubelet's message about the failed probe.
  */
-export function relaxTiming(context: WorkloadContext<{ probe: ProbeName }>, failure: string | undefined): Derived {
+export function relaxTiming(
+  context: WorkloadContext<{ probe: ProbeName }>,
+  failure: string | undefined,
+): FixValues | undefined {
   const params = { container: context.container.name, probe: context.facts.probe };
   const {
     periodSeconds = 10,
@@ -59,23 +61,19 @@ export function relaxTiming(context: WorkloadContext<{ probe: ProbeName }>, fail
   };
   if (params.probe === 'readinessProbe')
     return isSlow
-      ? [
-          {
-            params: { ...params, ...tolerance },
-            reason: `The probe times out after ${timeoutSeconds} s and passes in between.`,
-          },
-        ]
-      : [];
+      ? {
+          params: { ...params, ...tolerance },
+          reason: `The probe times out after ${timeoutSeconds} s and passes in between.`,
+        }
+      : undefined;
   const allowed = Number(initialDelaySeconds) + periodSeconds * failureThreshold;
   const seconds = Math.max(RELAXED.startSeconds, RELAX_FACTOR * allowed);
   const start =
     params.probe === 'startupProbe'
       ? { failureThreshold: Math.ceil(seconds / periodSeconds) }
       : { initialDelaySeconds: seconds };
-  return [
-    {
-      params: { ...params, ...tolerance, ...start },
-      reason: `The probe kills the container after ${allowed} s. This allows ${seconds} s, which is an estimate.`,
-    },
-  ];
+  return {
+    params: { ...params, ...tolerance, ...start },
+    reason: `The probe kills the container after ${allowed} s. This allows ${seconds} s, which is an estimate.`,
+  };
 }

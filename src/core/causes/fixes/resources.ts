@@ -8,7 +8,7 @@ import { findContainer } from '../../model/configuration/environment.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { hasUnusableMemoryLimit } from '../../model/pods/resources.ts';
 import type { NodeFilterResult } from '../../model/scheduling/filters.ts';
-import type { Derived, Fix, FixValues } from '../fix.ts';
+import type { Fix, FixValues } from '../fix.ts';
 import { askFor, findOnly } from '../fix.ts';
 import {
   getLimitRangeBound,
@@ -35,11 +35,11 @@ export const raiseMemory: Fix<MemoryFacts> = {
       parseQuantity(guardrails.maxMemoryLimit),
       getLimitRangeBound(context, 'max', 'memory'),
     ]);
-    if (limit === undefined || ceiling === undefined) return [];
+    if (limit === undefined || ceiling === undefined) return undefined;
     const params = { container: container.name };
     const first = estimateMemoryLimit(context, text, limit);
     if (first === undefined)
-      return [askFor(params, { name: 'memoryLimit', description: `The memory limit to use instead of ${text}` })];
+      return askFor(params, { name: 'memoryLimit', description: `The memory limit to use instead of ${text}` });
     const larger = formatMemoryLimit(multiplyQuantity(parseQuantity(first.value) ?? 0n, guardrails.memoryFactor), 'up');
     return [first, { value: larger, reason: `It leaves more headroom than ${first.value}.` }].map(
       ({ value, reason }) => {
@@ -109,13 +109,11 @@ export const lowerRequests = (minFactor: bigint, otherwise: 'ask' | 'skip'): Fix
     // The workload was meant to be large, so try the size of its largest neighbor before the median.
     const fix = fitRequests(context, scarce, minFactor, 1) ?? fitRequests(context, scarce, minFactor, 0.5);
     const [field] = scarce;
-    if (fix !== undefined || field === undefined || otherwise === 'skip') return [fix];
-    return [
-      askFor(
-        { container: context.container.name },
-        { name: field.param, description: `A ${describeField(field)} that fits on a node` },
-      ),
-    ];
+    if (fix !== undefined || field === undefined || otherwise === 'skip') return fix;
+    return askFor(
+      { container: context.container.name },
+      { name: field.param, description: `A ${describeField(field)} that fits on a node` },
+    );
   }),
 });
 
@@ -148,7 +146,7 @@ function fitRequests(
  *
  * @param listed - Entries such as `limits.cpu`, or for requests also `cpu` and `CONTAINER: cpu`.
  */
-export function addMissingResources(context: WorkloadContext, listed: readonly string[]): Derived {
+export function addMissingResources(context: WorkloadContext, listed: readonly string[]): FixValues | undefined {
   const isMissing = (container: Container, field: ResourceField) => {
     const { side, resource } = field;
     const names = [`${side}.${resource}`, ...(side === 'requests' ? [resource, `${container.name}: ${resource}`] : [])];
@@ -164,14 +162,14 @@ export function addMissingResources(context: WorkloadContext, listed: readonly s
     unknown.push([container.name, field]);
     return undefined;
   });
-  if (unknown.length === 0) return [fix];
+  if (unknown.length === 0) return fix;
   const container = findOnly(unknown.map(([name]) => name));
-  if (container === undefined || (fix !== undefined && fix.params.container !== container)) return [];
+  if (container === undefined || (fix !== undefined && fix.params.container !== container)) return undefined;
   const inputs = unknown.map(([, field]) => ({
     name: field.param,
     description: `The ${describeField(field)} of ${container}`,
   }));
-  return [{ params: { ...fix?.params, container }, inputs, reason: 'No usage was observed.' }];
+  return { params: { ...fix?.params, container }, inputs, reason: 'No usage was observed.' };
 }
 
 /** Restores the blamed resources if the current revision raised or removed them. */

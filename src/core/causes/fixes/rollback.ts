@@ -14,7 +14,7 @@ import { canSchedule, onWorkload } from './workloads.ts';
 const command = ['command', 'args', 'workingDir'];
 const environment = ['env', 'envFrom'];
 const volumes = ['volumes', 'volumeMounts'];
-export const settings = [...environment, ...command, ...volumes];
+const settings = [...environment, ...command, ...volumes];
 
 /** Groups of fields of a pod template. */
 export const templateFields = {

@@ -29,7 +29,7 @@ export const scaleUp: Fix = {
       1,
       'The earlier replica count is unknown, and one replica restores the service.',
     ];
-    return [{ params: { replicas }, reason }];
+    return { params: { replicas }, reason };
   }),
 };
 
@@ -58,14 +58,11 @@ export const stopOldPodFirst: Fix = {
   action: 'workload.set-strategy',
   derive: onWorkload((context) =>
     isWaitingForOldPod(context) && (context.workload.normalized.spec.replicas ?? 1) === 1
-      ? [
-          {
-            params: { type: 'Recreate' },
-            reason:
-              'The old pod holds the volume until the new pod is ready, and the new pod needs the volume to start.',
-          },
-        ]
-      : [],
+      ? {
+          params: { type: 'Recreate' },
+          reason: 'The old pod holds the volume until the new pod is ready, and the new pod needs the volume to start.',
+        }
+      : undefined,
   ),
 };
 
@@ -78,13 +75,11 @@ export const avoidSurge: Fix = {
     const hasSamePlacement = !changed.some(({ field }) => ['affinity', 'nodeSelector', 'ports'].includes(field));
     const isFull = pods.filter(isReady).length >= (workload.normalized.spec.replicas ?? 1);
     return isWaitingForOldPod(context) && hasSamePlacement && isFull
-      ? [
-          {
-            params: { type: 'RollingUpdate' },
-            reason: 'The nodes have room for every replica, but not for an extra pod during the rollout.',
-          },
-        ]
-      : [];
+      ? {
+          params: { type: 'RollingUpdate' },
+          reason: 'The nodes have room for every replica, but not for an extra pod during the rollout.',
+        }
+      : undefined;
   }),
 };
 

@@ -31,12 +31,13 @@ export const changeScheduling = (listOptions: (context: WorkloadContext) => Opti
       const check = fits
         ? 'With this change, a node accepts the pod.'
         : 'The nodes could not be read, so this is not confirmed.';
-      return [{ params: params as FixValues['params'], reason: `${reason} ${check}` }];
+      return { params: params as FixValues['params'], reason: `${reason} ${check}` };
     }
-    return [];
+    return undefined;
   }),
 });
 
+/** A null value removes a field. */
 export const nullIfEmpty = (fields: object): object | null => (Object.keys(fields).length === 0 ? null : fields);
 
 /** Returns the pod's affinity with one type replaced, or removed if `value` is null. */

@@ -18,8 +18,10 @@ const toPod = ({ object: { metadata }, template: { spec } }: WorkloadSummary): P
   metadata,
   spec,
 });
+/** Lists the ports that a workload's containers declare. */
 export const listPorts = (workload: WorkloadSummary): DeclaredPort[] => listDeclaredPorts(toPod(workload));
 
+/** Lists the workloads with replicas that labels select in an object's namespace. */
 export const selectWorkloads = (cluster: ClusterState, { metadata }: KubeObject, matchLabels: Record<string, string>) =>
   listWorkloadSummaries(cluster, metadata.namespace).filter(
     ({ labels, hasReplicas }) => hasReplicas && matchesLabelSelector({ matchLabels }, labels),

@@ -79,14 +79,17 @@ function proposeAddress<F extends AddressFacts>(
     : { params: { ...at(portSetting), replace: String(port), value: String(served) }, reason };
 }
 
+/** Returns the literal value of an environment variable. */
 export const getValue = (container: Container | undefined, name: string): string | undefined =>
   container?.env?.findLast((item) => item.name === name)?.value;
 
+/** Whether an address leads to a port that a Service exposes. */
 export function isServed({ cluster, namespace }: WorkloadContext, value: string): boolean {
   const destination = resolveAddress(cluster, parseAddresses(value)[0] ?? { text: value, host: value }, namespace);
   return destination.to === 'service' && destination.port !== 'not served';
 }
 
+/** Returns the host of an address. */
 export const toHost = (value: string): string => parseAddresses(value)[0]?.host ?? value;
 
 /** Whether a setting such as `CART_SERVICE_ADDR` is named after a Service such as `cart` or `cartservice`. */
@@ -95,7 +98,7 @@ export function isNamedAfter(setting: string, service: string): boolean {
   return toStem(splitSettingName(setting).slice(0, -1)) === toStem(splitSettingName(service));
 }
 
-/** Finds the host for a missing Service. Uses the diagnosis, then the Service that the setting is named after, then the same name without its domain. */
+/** Replaces a host with the suggested one, the Service that the setting is named after, or the host without its domain. */
 export function findIntendedHost(
   context: WorkloadContext<AddressFacts & { suggested: string | undefined }>,
   { name, address }: DependencyEdge,
@@ -112,9 +115,10 @@ export function findIntendedHost(
 /** Asks for the command line of a container. */
 export const askForCommand: Fix = {
   action: 'workload.set-command',
-  derive: onWorkload(({ container: { name } }) => [
+  derive: onWorkload(({ container: { name } }) =>
     askFor({ container: name }, { name: 'value', description: `The full command line of container ${name}` }),
-  ]),
+  ),
 };
 
+/** For an address whose host is right and whose port is wrong. */
 export const keepHost = ({ facts }: FixContext<{ host: string }>): string => facts.host;

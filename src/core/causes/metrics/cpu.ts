@@ -91,20 +91,18 @@ export const cpuThrottled = defineCause({
         const before = getAmount(context.previous, field) ?? 0n;
         const wanted = before > limit ? before : maxAmount(multiplyQuantity(limit, CPU_FACTOR), unitQuantity);
         const [amount = 0n] = sortAmounts([wanted, getLimitRangeBound(context, 'max', 'cpu')]);
-        if (limit === 0n || amount <= limit) return [];
+        if (limit === 0n || amount <= limit) return undefined;
         // A missing request defaults to the limit, and the pod may then no longer fit on a node.
         const request = context.container.resources?.requests?.cpu === undefined && {
           cpuRequest: formatAmount('cpu', limit, 'up'),
         };
-        return [
-          {
-            params: { container: context.container.name, cpuLimit: formatAmount('cpu', amount, 'up'), ...request },
-            reason:
-              amount === before
-                ? 'The last healthy revision had this limit.'
-                : 'Throttling hides the real demand, so the value is an estimate.',
-          },
-        ];
+        return {
+          params: { container: context.container.name, cpuLimit: formatAmount('cpu', amount, 'up'), ...request },
+          reason:
+            amount === before
+              ? 'The last healthy revision had this limit.'
+              : 'Throttling hides the real demand, so the value is an estimate.',
+        };
       }),
     },
   ],

@@ -9,7 +9,7 @@ import { dependencyDegraded, requestErrors } from './request-errors.ts';
 import { serviceCheckFailing } from './service-checks.ts';
 import { serviceProxyFailing, servicesUnreachable } from './service-routing.ts';
 
-/** Analyzers for problems that appear in metrics, traces or connectivity checks while pods are ready. */
+/** Causes for problems that appear in metrics, traces or connectivity checks while pods are ready. */
 export const metricCauses: readonly Cause[] = [
   networkDegraded,
   cpuThrottled,

@@ -70,9 +70,10 @@ export const dnsMisconfigured = defineCause({
     rollBack(['dnsPolicy', 'dnsConfig', 'hostNetwork']),
     {
       action: 'workload.use-cluster-dns',
-      derive: onWorkload(() => [
-        { params: {}, reason: 'The pods call Services by name, and only the cluster DNS resolves those names.' },
-      ]),
+      derive: onWorkload(() => ({
+        params: {},
+        reason: 'The pods call Services by name, and only the cluster DNS resolves those names.',
+      })),
     },
   ],
 });

@@ -96,7 +96,7 @@ const rules: readonly ErrorRule[] = [
   },
 ];
 
-/** Analyzers for Ingress problems that appear only in the ingress controller's logs. */
+/** Causes for Ingress problems that appear only in the ingress controller's logs. */
 export const ingressControllerErrorCauses: readonly Cause[] = rules.map((rule) => {
   return defineCause({
     id: rule.id,

@@ -27,7 +27,7 @@ import { serviceMissing } from './service-missing.ts';
 import { serviceWithoutWorkload } from './service-without-workload.ts';
 import { targetPortNotServed } from './target-port-not-served.ts';
 
-/** Analyzers for Services, configured addresses, Ingresses, Gateways, NetworkPolicies and DNS. */
+/** Causes for Services, configured addresses, Ingresses, Gateways, NetworkPolicies and DNS. */
 export const networkCauses: readonly Cause[] = [
   selectorMatchesNothing,
   targetPortNotServed,

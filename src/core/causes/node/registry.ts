@@ -7,7 +7,7 @@ import { pressureCauses } from './pressure.ts';
 import { nodeProblemReported } from './problem-detector.ts';
 import { hostDown, kubeletStopped } from './unreachable.ts';
 
-/** Analyzers for node readiness, resource pressure and host-level problems. */
+/** Causes for node readiness, resource pressure and host-level problems. */
 export const nodeCauses: readonly Cause[] = [
   kubeletStopped,
   hostDown,

@@ -58,7 +58,9 @@ export const rolloutPaused = defineCause({
         const isFailing = pods.some(
           (pod) => matchesTemplate(template, pod) && findPodProblem(pod, cluster.at) !== undefined,
         );
-        return isFailing ? [] : [{ params: {}, reason: 'A change is waiting, and no pod that has it is failing.' }];
+        return isFailing
+          ? undefined
+          : { params: {}, reason: 'A change is waiting, and no pod that has it is failing.' };
       }),
     },
   ],

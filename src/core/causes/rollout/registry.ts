@@ -9,7 +9,7 @@ import { rolloutPaused } from './paused.ts';
 import { rolloutStuck } from './stuck.ts';
 import { unknownCause } from './unknown-cause.ts';
 
-/** Analyzers for revisions, rollouts and workload controllers. */
+/** Causes for revisions, rollouts and workload controllers. */
 export const rolloutCauses: readonly Cause[] = [
   misscheduled,
   matchesNoNode,

@@ -3,7 +3,7 @@ import { autoscalerNoMetrics, requestsMissing } from './autoscaler-metrics.ts';
 import { autoscalerAtMaximum, autoscalerTargetMissing, autoscalerTargetShared } from './autoscaler-spec.ts';
 import { pdbBlocksDrain } from './disruption-budget.ts';
 
-/** Analyzers for HorizontalPodAutoscalers and PodDisruptionBudgets. */
+/** Causes for HorizontalPodAutoscalers and PodDisruptionBudgets. */
 export const scalingCauses: readonly Cause[] = [
   autoscalerNoMetrics,
   requestsMissing,

@@ -8,7 +8,7 @@ import { podConflictCauses } from './pod-conflicts.ts';
 import { podsPreempted } from './preemption.ts';
 import { nodesUnschedulable, unschedulableNodeCauses } from './unschedulable-nodes.ts';
 
-/** Analyzers for pods that cannot be scheduled. */
+/** Causes for pods that cannot be scheduled. */
 export const schedulingCauses: readonly Cause[] = [
   ...nodeConstraintCauses,
   ...podConflictCauses,

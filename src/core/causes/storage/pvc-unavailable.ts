@@ -56,25 +56,21 @@ export const pvcMissing = defineSchedulingCause({
         const free = listNames(context, 'PersistentVolumeClaim').filter(
           (name) => name !== facts.claim && !taken.includes(name),
         );
-        if (volume === undefined || free.length === 0) return [];
+        if (volume === undefined || free.length === 0) return undefined;
         const claim = findSimilarName(facts.claim, free);
         if (claim !== undefined)
-          return [
-            {
-              params: { volume, claim },
-              reason: `${claim} is the only near-identical PVC, and no other workload uses it.`,
-            },
-          ];
-        return [
-          askFor(
-            { volume },
-            {
-              name: 'claim',
-              description: `The PVC to mount instead of ${facts.claim}`,
-              suggestions: free.slice(0, 10),
-            },
-          ),
-        ];
+          return {
+            params: { volume, claim },
+            reason: `${claim} is the only near-identical PVC, and no other workload uses it.`,
+          };
+        return askFor(
+          { volume },
+          {
+            name: 'claim',
+            description: `The PVC to mount instead of ${facts.claim}`,
+            suggestions: free.slice(0, 10),
+          },
+        );
       }),
     },
   ],

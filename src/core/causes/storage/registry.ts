@@ -6,7 +6,7 @@ import { mountFailureCauses } from './mount-failures.ts';
 import { provisioningCauses } from './provisioning.ts';
 import { pvcInUse, pvcMissing, pvcUnbound } from './pvc-unavailable.ts';
 
-/** Analyzers for volume provisioning, binding, mounting and capacity. */
+/** Causes for volume provisioning, binding, mounting and capacity. */
 export const storageCauses: readonly Cause[] = [
   ...provisioningCauses,
   ...volumeBindingCauses,

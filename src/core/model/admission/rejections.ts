@@ -112,7 +112,7 @@ export interface AdmissionRejection extends PodRejection {
   error: AdmissionError;
 }
 
-/** Creates an analysis function for workloads rejected with one of `kinds`. It reports all others as healthy. */
+/** Wraps a detection for workloads rejected with one of `kinds`. It reports all others as healthy. */
 export const analyzeRejection = <R extends Detection>(
   kinds: readonly AdmissionErrorKind[],
   analyze: (cluster: ClusterState, view: WorkloadView, rejection: AdmissionRejection) => R,

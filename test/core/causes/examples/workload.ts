@@ -117,16 +117,4 @@ export const workloadExamples: Example[] = [
     ],
     ...rollBack,
   },
-  {
-    cause: 'workload.killed-at-shutdown',
-    evidence: [
-      ...workloadFixtures('shop/cart'),
-      ...eventsOfDeletedPods(
-        'ExceededGracePeriod',
-        'Container runtime did not kill the pod within specified grace period.',
-      ),
-    ],
-    action: 'workload.set-grace-period',
-    answers: { seconds: 120 },
-  },
 ];

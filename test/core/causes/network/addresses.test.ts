@@ -9,7 +9,6 @@ import { serviceMissing } from '../../../../src/core/causes/network/service-miss
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
-
 import { app, appLog, cluster, configMap, object } from '../../diagnosis/builders/network.ts';
 import {
   container,

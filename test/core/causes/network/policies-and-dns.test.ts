@@ -7,7 +7,6 @@ import { dnsMisconfigured } from '../../../../src/core/causes/network/dns-miscon
 import { policyBlocksClient } from '../../../../src/core/causes/network/policy-blocks-client.ts';
 import { policyBlocksDns } from '../../../../src/core/causes/network/policy-blocks-dns.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
-
 import { app, appLog, cluster, object } from '../../diagnosis/builders/network.ts';
 import {
   ago,

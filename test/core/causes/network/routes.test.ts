@@ -8,7 +8,6 @@ import {
 import { ingressCertificateInvalid } from '../../../../src/core/causes/network/ingress-certificate-invalid.ts';
 import { ingressClassMissing } from '../../../../src/core/causes/network/ingress-class-missing.ts';
 import { routeNotAccepted } from '../../../../src/core/causes/network/route-not-accepted.ts';
-
 import { cluster, namespace, object } from '../../diagnosis/builders/network.ts';
 import { ago, log, pod, service } from '../../diagnosis/builders/objects.ts';
 import { analyzeFixture, verdictFacts } from '../../diagnosis/builders/verdicts.ts';

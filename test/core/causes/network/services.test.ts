@@ -9,7 +9,6 @@ import { selectorTooBroad } from '../../../../src/core/causes/network/selector-t
 import { serviceWithoutWorkload } from '../../../../src/core/causes/network/service-without-workload.ts';
 import { targetPortNotServed } from '../../../../src/core/causes/network/target-port-not-served.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
-
 import { app, appLog, cluster, namespace, object } from '../../diagnosis/builders/network.ts';
 import { AT, ago, container, event, pod, service } from '../../diagnosis/builders/objects.ts';
 import { analyzeFixture, verdictFacts } from '../../diagnosis/builders/verdicts.ts';
