@@ -126,7 +126,7 @@ export function defineClientCause<S extends FactSchemas = Record<never, never>>(
   diagnose,
   ...cause
 }: ClientCauseDefinition<S>): Cause {
-  return defineCause({
+  return defineCause<S & typeof clientFacts>({
     facts: { ...facts, ...clientFacts },
     ...cause,
     version: 1,
