@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import * as z from 'zod';
+import { getCause } from '../../../src/core/causes/registry.ts';
 import { listKnownCauses } from '../../../src/core/planning/cause-catalog.ts';
 import { admissionExamples } from './examples/admission.ts';
 import { awsExamples } from './examples/aws.ts';
@@ -34,8 +36,11 @@ const examples: readonly Example[] = [
 for (const example of examples) {
   const { cause, action, params = {}, answers = {}, target } = example;
   test(action === undefined ? `${cause} is reported` : `${cause} is fixed by ${action}`, async () => {
-    const { causes, suggestions, plan } = await diagnoseExample(example);
+    const { causes, facts, suggestions, plan } = await diagnoseExample(example);
     expect(causes[0], `findings: ${causes.join(', ')}`).toBe(cause);
+    // A fix gets no facts, and derives nothing, unless they parse. AWS causes do not expose their schemas.
+    const schemas = getCause(cause)?.facts;
+    if (schemas) expect(z.strictObject(schemas).safeParse(facts).error?.issues).toBeUndefined();
     if (action === undefined) return;
 
     const proposed = await plan(action);

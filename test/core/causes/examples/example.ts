@@ -99,5 +99,5 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
     if ('refused' in result) throw new Error(`${id} was refused: ${result.refused}`);
     return result.plan;
   }
-  return { causes: diagnosis.findings.map(({ cause }) => cause.id), suggestions, plan };
+  return { causes: diagnosis.findings.map(({ cause }) => cause.id), facts: analyses[0]?.facts, suggestions, plan };
 }
