@@ -226,9 +226,9 @@ test('every investigation of an unchanged problem makes a new plan', async () =>
   for (let round = 0; round < 4; round++) {
     await server.command(id, 'investigate');
     await server.reach('waiting');
-    const { items } = await server.get('approvals');
+    const items = (await server.get('approvals')).items as { proposal: string }[];
     expect(items).toHaveLength(1);
-    proposals.add(items[0].proposal);
+    for (const { proposal } of items) proposals.add(proposal);
   }
   expect(proposals.size).toBe(4);
 });

@@ -65,7 +65,7 @@ export interface CauseDefinition<S extends FactSchemas> extends RankingHints, Wi
   /** Manual actions in order of preference, for findings that recommend none of their own. */
   readonly recommendations: readonly RecommendedActionId[];
   followUpQueries?(cluster: ClusterState, candidate: KubeObject): EvidenceQuery[];
-  detect(cluster: ClusterState, candidate: KubeObject): Detected<NoInfer<S>>;
+  detect(cluster: ClusterState, candidate: KubeObject): Detected<S>;
 }
 
 /** A cause as diagnosis and planning use it. */

@@ -1,8 +1,10 @@
+import * as z from 'zod';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { Guardrails } from '../../../src/contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import type { Kind, KubeObject } from '../../../src/contracts/kubernetes/core.ts';
+import { getCause } from '../../../src/core/causes/registry.ts';
 import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
 
 export const guardrails: Guardrails = {
@@ -77,7 +79,8 @@ export const buildAnalysis = (cause: string, facts: Fields): AnalysisResult => (
     { from: 'pod/cart-h2-a', message: 'first observation' },
     { from: 'event/cart-h2-a', message: 'second observation' },
   ],
-  facts,
+  // Facts that do not match the cause would get no fix, and a test that expects none could not fail.
+  facts: z.looseObject(getCause(cause)?.facts ?? {}).parse(facts) as Fields,
   failureStats: { restarts: 4, longestGapSeconds: 20 },
 });
 export const outOfMemory = (memoryLimit = '64Mi') =>

@@ -192,7 +192,11 @@ test.each<[string, KubeObject, AnalysisResult, RegExp]>([
   [
     'an injected sidecar',
     deployment(),
-    { ...outOfMemory(), facts: { container: 'proxy', memoryLimit: '64Mi' } },
+    {
+      ...outOfMemory(),
+      object: { ...outOfMemory().object, container: 'proxy' },
+      facts: { container: 'proxy', memoryLimit: '64Mi' },
+    },
     /; however, the pod template of cart has no container proxy: if it is injected, change the injector's configuration/,
   ],
 ])('marks an action as manual if planning would refuse it: %s', (_, object, analysis, message) => {

@@ -86,6 +86,8 @@ describe('without an earlier revision', () => {
     service('payment', { app: 'payment' }),
   ];
   const location = 'env PAYMENT_ADDR';
+  const image = { container: 'app', image: 'registry.example/cart:2' };
+  const selector = { where: 'nodeSelector', required: 'pool' };
   const gpu = {
     nodeAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: {
@@ -96,23 +98,23 @@ describe('without an earlier revision', () => {
   const misspelledAccount = [cart({}, { serviceAccountName: 'admins' }), object('ServiceAccount', 'admin')];
 
   test.each<[cause: string, facts: Fields, objects: KubeObject[], written: Json[]]>([
-    ['pod.image-not-found', {}, [cart(), ...release], ['registry.example/cart:7']],
+    ['pod.image-not-found', image, [cart(), ...release], ['registry.example/cart:7']],
     [
       'pod.registry-unreachable',
-      {},
+      image,
       [cart({ image: 'nowhere.example/cart:7' }), ...release],
       ['registry.example/cart:7'],
     ],
     [
       'pod.image-pull-unauthorized',
-      {},
+      image,
       [cart(), readyPod('web', {}, { imagePullSecrets: [{ name: 'pull' }] })],
       [[{ name: 'pull' }]],
     ],
-    ['pod.node-selector-matches-nothing', {}, [cart({}, { nodeSelector: { pool: 'bacth' } }), node()], ['batch']],
+    ['pod.node-selector-matches-nothing', selector, [cart({}, { nodeSelector: { pool: 'bacth' } }), node()], ['batch']],
     [
       'pod.node-selector-matches-nothing',
-      {},
+      selector,
       [cart({}, { affinity: gpu, nodeSelector: { pool: 'batch' } }), node()],
       ['removed'],
     ],
@@ -124,19 +126,19 @@ describe('without an earlier revision', () => {
     ],
     [
       'pod.requests-exceed-nodes',
-      {},
+      { resource: 'memory', request: '1Ti' },
       [cart({ resources: { requests: { memory: '1Ti' } } }), node(), ...release],
       ['32Mi'],
     ],
     [
       'pod.probe-mismatch',
-      { field: 'protocol' },
+      { container: 'app', probe: 'readinessProbe', field: 'protocol' },
       [cart({ livenessProbe: { grpc: { port: 8081 } } })],
       ['removed', { port: 8081, service: '' }],
     ],
     [
       'pod.probe-mismatch',
-      { field: 'path' },
+      { container: 'app', probe: 'readinessProbe', field: 'path' },
       [cart({ livenessProbe: { httpGet: { port: 8081, path: '/up' } } })],
       ['/up'],
     ],
@@ -146,7 +148,7 @@ describe('without an earlier revision', () => {
       address('http://billing@billing:81/billing'),
       ['http://billing@payment:80/billing'],
     ],
-    ['address.port-not-served', { location, host: 'payment' }, address('payment:8080'), ['payment:80']],
+    ['address.port-not-served', { location, host: 'payment', port: 8080 }, address('payment:8080'), ['payment:80']],
     [
       'pod.reference-missing',
       { kind: 'ConfigMap', name: 'setings' },
@@ -174,18 +176,18 @@ describe('without an earlier revision', () => {
     [
       'drop a selector if no node would fit',
       'pod.node-selector-matches-nothing',
-      {},
+      selector,
       [cart({}, { affinity: gpu }), taint('team')],
     ],
-    ['change the tag if the registry is down', 'pod.registry-unreachable', {}, [cart(), ...release]],
+    ['change the tag if the registry is down', 'pod.registry-unreachable', image, [cart(), ...release]],
     [
       "take another workload's account",
       'workload.service-account-missing',
       { account: 'admins' },
       [...misspelledAccount, readyPod('web', {}, { serviceAccountName: 'admin' })],
     ],
-    ['ask for a credential', 'pod.variable-missing', { variable: 'DB_PASSWORD' }, [cart()]],
-    ['restart a crashing application', 'pod.application-crash', {}, [cart()]],
+    ['ask for a credential', 'pod.variable-missing', { container: 'app', variable: 'DB_PASSWORD' }, [cart()]],
+    ['restart a crashing application', 'pod.application-crash', { container: 'app' }, [cart()]],
   ])('does not %s', (_, cause, facts, objects) => {
     expect(plan(buildAnalysis(cause, facts), objects)).toBeUndefined();
   });
@@ -206,7 +208,11 @@ test.each([
   ['6Gi', '10Gi', ['8Gi']],
   ['8Gi', undefined, []],
 ])('ranks the memory limits after %s, when the last good one was %s', (memoryLimit, lastGoodLimit, expected) => {
-  const analysis = buildAnalysis('pod.memory-limit-exceeded', { memoryLimit, ...(lastGoodLimit && { lastGoodLimit }) });
+  const analysis = buildAnalysis('pod.memory-limit-exceeded', {
+    container: 'app',
+    memoryLimit,
+    ...(lastGoodLimit && { lastGoodLimit }),
+  });
   const calls = filterPlannable(suggestRemediations(analysis, guardrails, toRecord(cart())));
   expect(calls.map(({ params }) => params.memoryLimit)).toEqual(expected);
 });
