@@ -12,12 +12,12 @@ import type { Runbook, RunbookOrigin } from '../../contracts/runbooks/runbook.ts
 import { findAction } from '../actions/registry.ts';
 import { getCause } from '../causes/registry.ts';
 import { loadCommandGuard } from '../command-guard/guard.ts';
-import { listCitations, toCitation } from '../incidents/citations.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import type { SearchPorts } from '../knowledge/retrieval/search.ts';
 import { getDataset } from '../learning/fixes.ts';
 import type { LlmPorts } from '../llm/client.ts';
 import type { Store } from '../ports.ts';
+import { listCitations, toCitation } from '../proposals/citations.ts';
 import { listRunbooks } from '../runbooks/store.ts';
 import { hashJson } from '../store/hash.ts';
 import { draftOutboxId, keys } from '../store/keys.ts';

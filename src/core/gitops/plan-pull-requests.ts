@@ -5,7 +5,7 @@ import type { GitStep } from '../../contracts/remediation/step.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
 import { redactText } from '../common/redaction.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
-import type { DraftResult } from '../planning/proposal.ts';
+import type { DraftResult } from '../planning/select-plan.ts';
 import { setsSecret } from '../planning/source-changes.ts';
 import type { GitRepository, Ports } from '../ports.ts';
 import { locateSource } from './locate.ts';

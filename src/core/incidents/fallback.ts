@@ -5,7 +5,7 @@ import { keys } from '../store/keys.ts';
 import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
 import { loadItem } from '../store/read.ts';
 import { type Stored, schemas } from '../store/schemas.ts';
-import { hasExecutableFix } from './citations.ts';
+import { hasExecutableFix } from './relevant-findings.ts';
 import { buildNextInvestigation, combine, fromStep, type Transition } from './transitions.ts';
 
 /**

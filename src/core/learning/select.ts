@@ -8,7 +8,7 @@ import type { FindingContext } from '../causes/derive.ts';
 import { deriveActionCalls } from '../causes/derive.ts';
 import type { ClusterState } from '../model/types.ts';
 import { buildPlan } from '../planning/build-plan.ts';
-import { type DraftOptions, type DraftResult, draftProposal } from '../planning/proposal.ts';
+import { type DraftOptions, type DraftResult, draftProposal } from '../planning/select-plan.ts';
 import type { Ports, Store } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';

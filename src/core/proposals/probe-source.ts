@@ -4,7 +4,7 @@ import type { FindingRecord, Incident } from '../../contracts/incidents/incident
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import type { BuiltPlans, DraftResult } from '../planning/proposal.ts';
+import type { BuiltPlans, DraftResult } from '../planning/select-plan.ts';
 import type { ProbePorts } from '../probes/run-probe.ts';
 import { collectProbeEvidence } from '../probes/services/evidence.ts';
 import { openPlanningSource, type PlanningSource } from './planning-source.ts';

@@ -8,7 +8,7 @@ import { redactText } from '../common/redaction.ts';
 import { isResultUnknown } from '../execution/executors/executor.ts';
 import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
-import type { DraftOptions } from '../planning/proposal.ts';
+import type { DraftOptions } from '../planning/select-plan.ts';
 import type { Ports } from '../ports.ts';
 import { compileRunbook } from '../runbooks/compile.ts';
 import { loadActiveVersion } from '../runbooks/store.ts';

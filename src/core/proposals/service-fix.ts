@@ -3,7 +3,7 @@ import { Service } from '../../contracts/probes/manifest.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import { isJsonEqual } from '../common/json.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
-import type { DraftResult } from '../planning/proposal.ts';
+import type { DraftResult } from '../planning/select-plan.ts';
 import type { Ports } from '../ports.ts';
 import { describeCall } from '../probes/fixes.ts';
 import { buildContainerPlan, buildProbePrecondition, type FixRequest, hasLiteralCredential } from '../probes/plan.ts';

@@ -7,11 +7,11 @@ import {
   type RemediationContext,
   RemediationInput,
 } from '../incidents/remediation.ts';
-import { applySafeguards } from '../incidents/safeguards.ts';
 import { decideApproval } from '../learning/autonomy.ts';
 import { isAllowedBySeverity } from '../policy/evaluate.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { getEarliestRunTime } from '../policy/maintenance-window.ts';
+import { applySafeguards } from '../proposals/safeguards.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { queueAnnouncement } from '../store/outbox.ts';
 import { schemas, updateItem } from '../store/schemas.ts';

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { requireCluster } from '../access/tenancy/clusters.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
-import { emptyReasoning } from '../incidents/citations.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { searchKnowledge } from '../knowledge/retrieval/search.ts';
 import { getDataset } from '../learning/fixes.ts';
@@ -9,6 +8,7 @@ import { listSolutions } from '../learning/graph.ts';
 import { investigate } from '../llm/investigation/agent.ts';
 import { needsInvestigation } from '../llm/investigation/findings.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
+import { emptyReasoning } from '../proposals/citations.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems, requireItem } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';

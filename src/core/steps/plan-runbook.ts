@@ -4,7 +4,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import { combine, requireInvestigatedIncident, type Transition } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { selectRunbook } from '../proposals/select-runbook.ts';
+import { selectRunbook } from '../proposals/sources/runbook.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';

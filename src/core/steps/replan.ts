@@ -9,7 +9,6 @@ import { deriveApprovalId } from '../approvals/requests.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../diagnosis/revalidate.ts';
 import { attachPullRequests } from '../gitops/plan-pull-requests.ts';
-import { addCitations } from '../incidents/citations.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -19,14 +18,15 @@ import {
 import { loadEpisodes } from '../learning/memory.ts';
 import { draftBestProposal, reviseCandidates } from '../learning/select.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import type { DraftOptions, DraftResult } from '../planning/proposal.ts';
+import type { DraftOptions, DraftResult } from '../planning/select-plan.ts';
 import { suggestRemediations, toPlanningFields } from '../planning/suggestions.ts';
 import { probeAnalyzerId } from '../probes/plan.ts';
-import { draftRevision } from '../proposals/edited-proposal.ts';
+import { addCitations } from '../proposals/citations.ts';
+import { draftRevision } from '../proposals/edit.ts';
 import { openFindingSource } from '../proposals/probe-source.ts';
 import { draftRunbookProposal } from '../proposals/runbook-proposal.ts';
-import { selectRunbook } from '../proposals/select-runbook.ts';
-import { draftSubmittedProposal } from '../proposals/submissions/draft.ts';
+import { selectRunbook } from '../proposals/sources/runbook.ts';
+import { draftSubmittedProposal } from '../proposals/sources/submission.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';

@@ -1,15 +1,10 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Reasoning } from '../../contracts/llm/reasoning.ts';
-import {
-  emptyReasoning,
-  hasExecutableFix,
-  listCauses,
-  listCitations,
-  retrieveCitations,
-} from '../incidents/citations.ts';
+import { hasExecutableFix } from '../incidents/relevant-findings.ts';
 import { buildFailureNote, StepInput } from '../incidents/workflow-state.ts';
 import { getDataset } from '../learning/fixes.ts';
 import { listSolutions } from '../learning/graph.ts';
+import { emptyReasoning, listCauses, listCitations, retrieveCitations } from '../proposals/citations.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems, requireItem } from '../store/read.ts';

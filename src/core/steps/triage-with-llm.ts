@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { selectRelevantFindings } from '../incidents/citations.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
+import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { listSources } from '../llm/sources.ts';
 import { requestTriage } from '../llm/triage.ts';

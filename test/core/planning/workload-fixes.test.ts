@@ -5,7 +5,7 @@ import type { AnalysisResult } from '../../../src/contracts/diagnosis/diagnosis.
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import { findAction } from '../../../src/core/actions/registry.ts';
 import { causes } from '../../../src/core/causes/registry.ts';
-import { draftProposal } from '../../../src/core/planning/proposal.ts';
+import { draftProposal } from '../../../src/core/planning/select-plan.ts';
 import { filterPlannable, suggestRemediations } from '../../../src/core/planning/suggestions.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
 import {

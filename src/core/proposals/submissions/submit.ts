@@ -18,7 +18,7 @@ import { buildEntry, type Origin } from '../../incidents/transitions.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { deriveId } from '../../store/hash.ts';
-import { type DraftPorts, draftSubmittedProposal } from './draft.ts';
+import { type DraftPorts, draftSubmittedProposal } from '../sources/submission.ts';
 import { describeNewSubmission } from './status.ts';
 
 /**

@@ -9,7 +9,7 @@ import { diagnose } from '../../diagnosis/diagnose.ts';
 import { attachPullRequests } from '../../gitops/plan-pull-requests.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
 import { computePlanHash } from '../../planning/plan-hash.ts';
-import type { DraftResult } from '../../planning/proposal.ts';
+import type { DraftResult } from '../../planning/select-plan.ts';
 import type { Ports } from '../../ports.ts';
 import { deriveId } from '../../store/hash.ts';
 import { openPlanningSource, type PlanningSource } from '../planning-source.ts';

@@ -1,5 +1,4 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
-import { isApplicationResource, isAwsResource } from '../../contracts/common/resource.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -9,6 +8,7 @@ import type { Reasoning, ReasoningNote } from '../../contracts/llm/reasoning.ts'
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { getCause } from '../causes/registry.ts';
 import { redactText } from '../common/redaction.ts';
+import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { measureTermOverlap } from '../knowledge/retrieval/relevance.ts';
 import { searchKnowledge } from '../knowledge/retrieval/search.ts';
 import { getDataset } from '../learning/fixes.ts';
@@ -41,22 +41,6 @@ export const emptyReasoning: Reasoning = {
   solutions: [],
   notes: [],
 };
-
-/** Selects the findings that explain the alerts. Those of the rules always do, but an LLM may name any object. */
-export const selectRelevantFindings = (incident: Incident): Finding[] =>
-  (incident.diagnosis?.findings ?? []).filter((finding) => finding.origin !== 'llm' || isAbout(incident, finding));
-
-/** Whether Mendgate has an action for a finding that explains the alerts. */
-export const hasExecutableFix = (incident: Incident): boolean =>
-  selectRelevantFindings(incident).some(({ actions }) => actions.some(({ executable }) => executable));
-
-function isAbout({ resource, namespace, workload }: Incident, { object, affected }: Finding): boolean {
-  const targets = [object, ...affected];
-  if (resource !== undefined && isAwsResource(resource)) return isAwsResource(object);
-  if (resource !== undefined && !isApplicationResource(resource))
-    return targets.some(({ kind, name }) => kind === resource.kind && name === resource.name);
-  return workload === undefined ? namespace !== undefined : targets.some(({ name }) => name === workload);
-}
 
 /** Lists the highest-ranked distinct causes that are relevant to the alert. */
 export const listCauses = (incident: Incident): Finding['cause'][] =>

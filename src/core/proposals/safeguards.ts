@@ -3,12 +3,12 @@ import { truncateText } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { loadRemediations } from '../incidents/transitions.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { loadRemediations } from './transitions.ts';
 
 /** Requires approval where the incident itself gives reason for doubt, whatever policy and autonomy allow. */
 export async function applySafeguards(

@@ -1,19 +1,19 @@
-import type { Json } from '../../contracts/common/json.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
-import { hasFailed } from '../../contracts/learning/episode.ts';
-import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { loadRemediations } from '../incidents/transitions.ts';
-import { getProblem } from '../learning/fixes.ts';
-import { loadEpisodes } from '../learning/memory.ts';
-import { rankPlans } from '../learning/rank.ts';
-import { loadHistory } from '../learning/select.ts';
-import type { Store } from '../ports.ts';
-import { getIncidentVariables, matchRunbooks } from '../runbooks/match.ts';
-import { listRunbooks } from '../runbooks/store.ts';
-import { incidentPartition, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
-import { draftRunbookProposal, type RunbookDraftOptions, type RunbookPorts } from './runbook-proposal.ts';
+import type { Json } from '../../../contracts/common/json.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { hasFailed } from '../../../contracts/learning/episode.ts';
+import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { loadRemediations } from '../../incidents/transitions.ts';
+import { getProblem } from '../../learning/fixes.ts';
+import { loadEpisodes } from '../../learning/memory.ts';
+import { rankPlans } from '../../learning/rank.ts';
+import { loadHistory } from '../../learning/select.ts';
+import type { Store } from '../../ports.ts';
+import { getIncidentVariables, matchRunbooks } from '../../runbooks/match.ts';
+import { listRunbooks } from '../../runbooks/store.ts';
+import { incidentPartition, prefixes } from '../../store/keys.ts';
+import { loadItems } from '../../store/read.ts';
+import { schemas } from '../../store/schemas.ts';
+import { draftRunbookProposal, type RunbookDraftOptions, type RunbookPorts } from '../runbook-proposal.ts';
 
 const maxCandidates = 5;
 
