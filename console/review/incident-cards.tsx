@@ -4,8 +4,8 @@ import Button from '@cloudscape-design/components/button';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, Suspense, useState } from 'react';
 import type { ApprovalRequestView, IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { RemediationView } from '../../src/contracts/api/incidents.ts';
 import { Incident } from '../../src/contracts/incidents/incident.ts';
-import { Remediation } from '../../src/contracts/remediation/remediation.ts';
 import { formatSchedule } from '../../src/contracts/remediation/timing.ts';
 import { fetchJson } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
@@ -70,7 +70,7 @@ export function WaitingPlanCard({
   const client = useQueryClient();
   const title = details.proposals.find(({ id }) => id === request.proposal)?.plan.title ?? '';
   const cancel = async (body: FormValues) => {
-    await fetchJson(Remediation, `/api/v1/approvals/${request.incident}.${request.id}/cancel`, {
+    await fetchJson(RemediationView, `/api/v1/approvals/${request.incident}.${request.id}/cancel`, {
       method: 'POST',
       body,
     });

@@ -77,7 +77,7 @@ export async function seedApprovalRequest(store: Store, serial: number): Promise
     id: 'r',
     incident,
     tenant,
-    finding: 'f',
+    source: { type: 'finding', finding: 'f' },
     status: 'waiting',
     outcome: 'pending',
     reason: 'waiting',

@@ -17,7 +17,7 @@ export async function planReplay(replay: IncidentReplay): Promise<OfflinePlans> 
   );
   const { findings } = diagnosis;
   const records = analyses.map((analysis, index) => ({ analysis, ...toPlanningFields(findings[index]) }));
-  return buildOfflinePlans({ cluster: replay.cluster, source: state.source, at: state.at, records, findings, config });
+  return buildOfflinePlans({ cluster: replay.cluster, at: state.at, records, findings, config });
 }
 
 /** Hides earlier revisions and their pods, as if each workload had been deployed with its fault. */

@@ -1,9 +1,10 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
-import { ApprovalRequest, OperationRecord, Remediation } from '../remediation/remediation.ts';
+import { ApprovalRequest, OperationRecord, type Remediation } from '../remediation/remediation.ts';
 import { RunbookName } from '../runbooks/definition.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
+import { RemediationView } from './incidents.ts';
 
 const IncidentId = z.string().regex(/^\w{1,64}$/, 'must be an incident ID');
 
@@ -29,7 +30,7 @@ export type StartExecutionResponse = z.infer<typeof StartExecutionResponse>;
 export const ExecutionQuery = PageQuery.extend({ runbook: RunbookName.optional(), incident: IncidentId.optional() });
 
 /** The remediations that run a runbook, newest first. */
-export const ExecutionList = pageSchema(Remediation);
+export const ExecutionList = pageSchema(RemediationView);
 export type ExecutionList = z.infer<typeof ExecutionList>;
 
 /** A step or its rollback, with redacted output. */
@@ -68,7 +69,7 @@ export const outcomeLabels: Readonly<Record<ExecutionStep['outcome'], string>> =
 
 /** One run of a runbook. */
 export const Execution = z.strictObject({
-  remediation: Remediation,
+  remediation: RemediationView,
   title: z.string(),
   params: z.record(z.string(), Json),
   /** What humans approve: single steps, only the plan, or nothing. */

@@ -17,6 +17,10 @@ export type IncidentList = z.infer<typeof IncidentList>;
 export const AlertView = AlertRecord.extend({ count: z.int().min(1) });
 export type AlertView = z.infer<typeof AlertView>;
 
+/** A remediation as the API returns it. Version 1 of the API has `finding`, which is `none` for other sources. */
+export const RemediationView = Remediation.extend({ finding: z.string() });
+export type RemediationView = z.infer<typeof RemediationView>;
+
 /** An approval request without its task token, which the API never returns. */
 export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true });
 export type ApprovalRequestView = z.infer<typeof ApprovalRequestView>;
@@ -28,7 +32,7 @@ export const IncidentDetails = z.strictObject({
   alerts: z.array(AlertView),
   evidence: z.array(EvidenceRecord),
   findings: z.array(FindingRecord),
-  remediations: z.array(Remediation),
+  remediations: z.array(RemediationView),
   proposals: z.array(Proposal),
   approvalRequests: z.array(ApprovalRequestView),
   decisions: z.array(Decision),

@@ -53,6 +53,7 @@ import {
   CreateIncidentResponse,
   IncidentDetails,
   IncidentList,
+  RemediationView,
 } from '../api/incidents.ts';
 import {
   AddDocumentRequest,
@@ -190,7 +191,6 @@ import {
   Decision,
   OperationRecord,
   Proposal,
-  Remediation,
   RemediationOutcome,
 } from '../remediation/remediation.ts';
 import { FieldChange, PlanStep } from '../remediation/step.ts';
@@ -391,7 +391,7 @@ export const namedSchemas: Readonly<Record<string, readonly [z.ZodType, string]>
   Readiness: [Readiness, 'The status of each dependency.'],
   Reasoning: [Reasoning, 'What the knowledge base and the LLM added to an incident.'],
   RecoverySettings: [RecoverySettings, 'Settings for verifying recovery.'],
-  Remediation: [Remediation, 'The progress of fixing one finding.'],
+  Remediation: [RemediationView, 'The progress of fixing one finding.'],
   RemediationOutcome: [RemediationOutcome, 'The result of a remediation.'],
   ReplayResponse: [ReplayResponse, 'The delivery created by replaying a dead letter.'],
   Report: [Report, 'A stored on-demand diagnosis.'],

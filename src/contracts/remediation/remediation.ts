@@ -26,13 +26,24 @@ export const RemediationOutcome = z.enum([
 ]);
 export type RemediationOutcome = z.infer<typeof RemediationOutcome>;
 
-/** Tracks the fix of one finding across attempts. */
+/** Where a remediation's plans come from. It decides how the next plan is built, but not how a plan is checked or run. */
+export const PlanSource = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('finding'), finding: z.string().describe('The finding of the current plan') }),
+  // A runbook that matched the alert, or that a user requested.
+  z.strictObject({ type: z.literal('runbook') }),
+  z.strictObject({ type: z.literal('submission') }),
+  // A fix that a user selected in `mendgate review`.
+  z.strictObject({ type: z.literal('probe_review') }),
+]);
+export type PlanSource = z.infer<typeof PlanSource>;
+
+/** Tracks one fix across attempts. */
 export const Remediation = z.strictObject({
   id: z.string(),
   incident: z.string(),
   tenant: z.string(),
-  finding: z.string(),
-  /** Set if it runs a runbook instead of fixing a finding. */
+  source: PlanSource,
+  /** Set if it runs a runbook. */
   runbook: RunbookRef.optional(),
   status: z.enum(['planning', 'waiting', 'running', 'verifying', 'ended']),
   outcome: RemediationOutcome,

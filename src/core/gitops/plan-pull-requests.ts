@@ -5,7 +5,6 @@ import type { GitStep } from '../../contracts/remediation/step.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
 import { redactText } from '../common/redaction.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
-import type { DraftResult } from '../planning/select-plan.ts';
 import { setsSecret } from '../planning/source-changes.ts';
 import type { GitRepository, Ports } from '../ports.ts';
 import { locateSource } from './locate.ts';
@@ -18,12 +17,11 @@ type PlanningPorts = Pick<Ports, 'store' | 'clusters' | 'secrets' | 'git'>;
 const maxDiffLength = 30_000;
 
 /**
- * Prepares a pull request for each Git step of a draft, and puts its diff first in the plan. Where that fails, even
+ * Prepares a pull request for each Git step of a proposal, and puts its diff first in the plan. Where that fails, even
  * because the host is down, the plan says why and keeps the patch for a human to commit.
  */
-export async function attachPullRequests(ports: PlanningPorts, draft: DraftResult): Promise<DraftResult> {
-  if ('refused' in draft || !draft.proposal.plan.steps.some(({ type }) => type === 'git.change')) return draft;
-  const { proposal } = draft;
+export async function attachPullRequests(ports: PlanningPorts, proposal: Proposal): Promise<Proposal> {
+  if (!proposal.plan.steps.some(({ type }) => type === 'git.change')) return proposal;
   const plan = structuredClone(proposal.plan);
   for (const [index, step] of plan.steps.entries()) {
     if (step.type !== 'git.change') continue;
@@ -36,7 +34,7 @@ export async function attachPullRequests(ports: PlanningPorts, draft: DraftResul
       plan.solution += ` No pull request can be opened, because ${reason}. Approve, then commit the patch yourself: Mendgate watches for recovery.`;
     }
   }
-  return { proposal: { ...proposal, plan, planHash: computePlanHash(plan) } };
+  return { ...proposal, plan, planHash: computePlanHash(plan) };
 }
 
 async function planPullRequest(

@@ -1,5 +1,6 @@
-import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import type { IncidentDetails, RemediationView } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { redactStep } from '../common/redaction.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import type { Store } from '../ports.ts';
@@ -18,6 +19,12 @@ async function loadAlerts(store: Store, pk: string) {
   );
   return [...firing, ...resolved].slice(0, maxAlerts);
 }
+
+/** Converts a remediation for the API. */
+export const toRemediationView = (remediation: Remediation): RemediationView => ({
+  ...remediation,
+  finding: remediation.source.type === 'finding' ? remediation.source.finding : 'none',
+});
 
 /** Loads an incident's related records for the API, without task tokens and with secrets redacted. */
 export async function loadIncidentDetails(store: Store, incident: Incident): Promise<IncidentDetails> {
@@ -52,7 +59,7 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     alerts: values(alerts).map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
     evidence: values(evidence),
     findings: values(findings),
-    remediations: values(remediations),
+    remediations: values(remediations).map(toRemediationView),
     proposals: values(proposals).map((proposal) => ({
       ...proposal,
       plan: { ...proposal.plan, steps: proposal.plan.steps.map(redactStep) },

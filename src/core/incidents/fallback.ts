@@ -19,8 +19,8 @@ export async function buildRunbookFallback(
   ended: Remediation,
   now: string,
 ): Promise<Transition | undefined> {
-  const { tenant, incident, runbook, finding, outcome } = ended;
-  if (runbook === undefined || finding !== 'none' || outcome !== 'rolled_back') return undefined;
+  const { tenant, incident, runbook, source, outcome } = ended;
+  if (source.type !== 'runbook' || runbook === undefined || outcome !== 'rolled_back') return undefined;
   const proposal = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, ended.proposal));
   const episode = await loadItem(store, schemas.episode, keys.episode(tenant, incident, ended.proposal));
   if (!proposal?.value.plan.strategy || !episode?.value.learned || !hasExecutableFix(stored.value)) return undefined;

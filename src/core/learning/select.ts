@@ -8,7 +8,7 @@ import type { FindingContext } from '../causes/derive.ts';
 import { deriveActionCalls } from '../causes/derive.ts';
 import type { ClusterState } from '../model/types.ts';
 import { buildPlan } from '../planning/build-plan.ts';
-import { type DraftOptions, type DraftResult, draftProposal } from '../planning/select-plan.ts';
+import { type SelectOptions, type SelectResult, selectPlan } from '../planning/select-plan.ts';
 import type { Ports, Store } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
@@ -48,11 +48,8 @@ export async function loadHistory(
   };
 }
 
-/** Drafts a proposal with the best strategy for a finding. Fixes that worked on the resource before are candidates too. */
-export async function draftBestProposal(
-  ports: SelectionPorts,
-  options: DraftOptions & Selection,
-): Promise<DraftResult> {
+/** Selects the plan with the best strategy for a finding. Fixes that worked on the resource before are candidates too. */
+export async function selectBestPlan(ports: SelectionPorts, options: SelectOptions & Selection): Promise<SelectResult> {
   const { incident, finding, demo, chosen } = options;
   const problem = toProblem({ ...incident, demo }, finding.analysis.cause.id, finding.analysis.object);
   const history = await loadHistory(ports, problem, options);
@@ -62,11 +59,11 @@ export async function draftBestProposal(
       [...plans.map((plan) => ({ plan })), ...(canRecall ? recallFixes(history, plans, options) : [])],
       history,
     );
-  return draftProposal({ ...options, rank });
+  return selectPlan({ ...options, rank });
 }
 
 /** A fix is offered again only if it would replace the same values, so an old image or limit never overwrites a newer one. */
-function recallFixes({ strategies }: History, derived: readonly Plan[], options: DraftOptions): PlanCandidate[] {
+function recallFixes({ strategies }: History, derived: readonly Plan[], options: SelectOptions): PlanCandidate[] {
   const isDerived = ({ call, hash }: FixRecord) =>
     derived.some((plan) => plan.action.id === call.id && hashFix(plan) === hash);
   return strategies

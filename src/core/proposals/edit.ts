@@ -5,11 +5,10 @@ import type { PlanEdit, Proposal } from '../../contracts/remediation/remediation
 import { redactText } from '../common/redaction.ts';
 import { attachPullRequests } from '../gitops/plan-pull-requests.ts';
 import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
-import { computePlanHash } from '../planning/plan-hash.ts';
-import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
+import { createProposal } from './create-proposal.ts';
 import { openPlanningSource } from './planning-source.ts';
 import { draftRunbookProposal, type RunbookPorts } from './runbook-proposal.ts';
 
@@ -50,23 +49,17 @@ async function draftEdit(ports: EditPorts, revision: Revision, edit: PlanEdit): 
   const built = await (runbook ? rebuildRunbook(ports, revision, runbook, edit) : rebuildAction(ports, revision, edit));
   if ('refused' in built) return toNextProposal(proposal, revision, built.refused);
   const plan = replaceChange(proposal.plan, built.plan);
-  const edited = { ...proposal, plan, planHash: computePlanHash(plan), edit, hasSuppliedInputs: true };
-  const draft = await attachPullRequests(ports, { proposal: toNextProposal(edited, revision) });
-  return 'refused' in draft ? toNextProposal(proposal, revision, draft.refused) : draft.proposal;
+  return attachPullRequests(ports, toNextProposal({ ...proposal, plan, edit, hasSuppliedInputs: true }, revision));
 }
 
-/** The copy has its own id, so it inherits no dry run, policy decision or approval. */
-function toNextProposal(source: Proposal, { proposal, now }: Revision, refusal?: string): Proposal {
-  const { dryRun: _dryRun, policy: _policy, inputError: _inputError, ...rest } = source;
-  const alternative = proposal.alternative + 1;
-  return {
-    ...rest,
-    id: deriveId(proposal.remediation, proposal.attempt, alternative),
-    alternative,
-    status: 'drafted',
-    createdAt: now,
-    ...(refusal !== undefined && { inputError: redactText(refusal) }),
-  };
+/** A revision collects no evidence, so it keeps the cluster and alert revision of the proposal that it copies. */
+function toNextProposal(source: Proposal, { incident, proposal, now }: Revision, refusal?: string): Proposal {
+  const { remediation, attempt, alternative } = proposal;
+  const planned = { ...incident, cluster: source.cluster, alertRevision: source.alertRevision };
+  return createProposal(
+    { incident: planned, remediation, attempt, alternative: alternative + 1, now },
+    { ...source, inputError: refusal && redactText(refusal) },
+  );
 }
 
 /** An edit changes what is done. The origin, evidence and preconditions stay. */
@@ -84,9 +77,9 @@ async function rebuildRunbook(
   runbook: PlanRunbook,
   edit: PlanEdit,
 ): Promise<BuildResult> {
-  const { remediation, attempt, alternative, plan } = proposal;
-  const chosen = { previousAlternative: alternative, action: plan.action.id, inputs: edit.after };
-  const draft = await draftRunbookProposal(ports, { incident, remediation, attempt, runbook, chosen, now });
+  const { remediation, plan } = proposal;
+  const chosen = { action: plan.action.id, inputs: edit.after };
+  const draft = await draftRunbookProposal(ports, { incident, remediation, runbook, chosen, now });
   if ('refused' in draft) return draft;
   if (draft.proposal.plan.runbook?.version !== runbook.version)
     return { refused: 'another version of the runbook was activated' };

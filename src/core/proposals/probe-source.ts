@@ -4,9 +4,10 @@ import type { FindingRecord, Incident } from '../../contracts/incidents/incident
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import type { BuiltPlans, DraftResult } from '../planning/select-plan.ts';
+import type { BuiltPlans } from '../planning/select-plan.ts';
 import type { ProbePorts } from '../probes/run-probe.ts';
 import { collectProbeEvidence } from '../probes/services/evidence.ts';
+import type { DraftResult } from './create-proposal.ts';
 import { openPlanningSource, type PlanningSource } from './planning-source.ts';
 import { draftFixProposal } from './service-fix.ts';
 

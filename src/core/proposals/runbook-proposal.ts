@@ -2,29 +2,27 @@ import { toMendgateError } from '../../contracts/common/errors.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ActionCall, Plan, PlanRunbook } from '../../contracts/remediation/plan.ts';
-import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { loadCommandGuard } from '../command-guard/guard.ts';
 import { redactText } from '../common/redaction.ts';
 import { isResultUnknown } from '../execution/executors/executor.ts';
 import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
-import { computePlanHash } from '../planning/plan-hash.ts';
-import type { DraftOptions } from '../planning/select-plan.ts';
+import type { Choice } from '../planning/select-plan.ts';
 import type { Ports } from '../ports.ts';
 import { compileRunbook } from '../runbooks/compile.ts';
 import { loadActiveVersion } from '../runbooks/store.ts';
 import { createRunbookError } from '../runbooks/template.ts';
-import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
+import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
 import { openPlanningSource } from './planning-source.ts';
 
 /** The ports that drafting a runbook's plan uses. */
 export type RunbookPorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'connectors'>;
 
 /** The runbook to propose. Its active version is used. */
-export interface RunbookDraftOptions extends Pick<DraftOptions, 'remediation' | 'attempt' | 'chosen' | 'now'> {
-  incident: Incident;
+export interface RunbookDraftOptions extends ProposalOptions {
+  chosen?: Choice | undefined;
   runbook: Omit<PlanRunbook, 'version'>;
 }
 
@@ -33,14 +31,14 @@ export interface RunbookDraftOptions extends Pick<DraftOptions, 'remediation' | 
  *
  * @throws MendgateError only if a retry may succeed.
  */
-export async function draftRunbookProposal(
-  ports: RunbookPorts,
-  options: RunbookDraftOptions,
-): Promise<{ proposal: Proposal } | { refused: string }> {
+export async function draftRunbookProposal(ports: RunbookPorts, options: RunbookDraftOptions): Promise<DraftResult> {
   const { chosen, runbook } = options;
   try {
     const located = { ...options, incident: await addWebhookCluster(ports, options.incident) };
-    return { proposal: toProposal(await compile(ports, located), located) };
+    const plan = await compile(ports, located);
+    const inputs = { hasSuppliedInputs: chosen?.inputs !== undefined, inputError: chosen?.inputError };
+    // Connections are real even if the incident is in the demo cluster.
+    return { proposal: createProposal(located, { plan, demo: false, ...inputs }) };
   } catch (thrown) {
     const error = toMendgateError(thrown);
     if (isResultUnknown(error)) throw error;
@@ -86,26 +84,4 @@ async function planAction(
   const result = buildPlan({ analysis, action, cluster, guardrails, demo: source.demo, chosenBy: 'runbook' });
   if ('refused' in result) throw createRunbookError(result.refused);
   return result.plan;
-}
-
-function toProposal(plan: Plan, { incident, remediation, attempt, chosen, now }: RunbookDraftOptions): Proposal {
-  const alternative = chosen === undefined ? 0 : chosen.previousAlternative + 1;
-  return {
-    id: deriveId(remediation, attempt, alternative),
-    remediation,
-    incident: incident.id,
-    tenant: incident.tenant,
-    attempt,
-    alternative,
-    cluster: incident.cluster,
-    plan,
-    planHash: computePlanHash(plan),
-    // Connections are real even if the incident is in the demo cluster.
-    demo: false,
-    hasSuppliedInputs: chosen?.inputs !== undefined,
-    inputError: chosen?.inputError,
-    status: 'drafted',
-    createdAt: now,
-    alertRevision: incident.alertRevision,
-  };
 }

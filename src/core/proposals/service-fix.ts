@@ -1,50 +1,27 @@
-import type { Incident } from '../../contracts/incidents/incident.ts';
 import { Service } from '../../contracts/probes/manifest.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import { isJsonEqual } from '../common/json.ts';
-import { computePlanHash } from '../planning/plan-hash.ts';
-import type { DraftResult } from '../planning/select-plan.ts';
 import type { Ports } from '../ports.ts';
 import { describeCall } from '../probes/fixes.ts';
 import { buildContainerPlan, buildProbePrecondition, type FixRequest, hasLiteralCredential } from '../probes/plan.ts';
-import { deriveId } from '../store/hash.ts';
+import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
 import { draftRunbookProposal } from './runbook-proposal.ts';
 
 type FixPorts = Parameters<typeof draftRunbookProposal>[0] & Pick<Ports, 'docker'>;
 type PlanResult = { plan: Plan } | { refused: string };
 
 /** A fix from a probe report and the remediation that it is for. */
-export interface FixDraftOptions extends FixRequest {
-  incident: Incident;
-  remediation: string;
-  now: string;
-}
+export type FixDraftOptions = FixRequest & ProposalOptions;
 
 /** Drafts the proposal for a fix from the current state. It is refused if that state no longer leads to the same fix. */
 export async function draftFixProposal(ports: FixPorts, options: FixDraftOptions): Promise<DraftResult> {
-  const { incident, remediation, fix, now } = options;
+  const { fix } = options;
   if (hasLiteralCredential(options.probes))
     return {
       refused: `a probe of ${fix.service} contains a credential, which a plan must not store: move it to an environment variable`,
     };
   const result = await (fix.action === 'runbook.run' ? planRunbook(ports, options) : planContainer(ports, options));
-  if ('refused' in result) return result;
-  return {
-    proposal: {
-      id: deriveId(remediation, 1, 0),
-      remediation,
-      incident: incident.id,
-      tenant: incident.tenant,
-      attempt: 1,
-      alternative: 0,
-      cluster: incident.cluster,
-      plan: result.plan,
-      planHash: computePlanHash(result.plan),
-      demo: false,
-      status: 'drafted',
-      createdAt: now,
-    },
-  };
+  return 'refused' in result ? result : { proposal: createProposal(options, { plan: result.plan, demo: false }) };
 }
 
 async function planContainer({ docker, settings }: FixPorts, options: FixDraftOptions): Promise<PlanResult> {
@@ -66,7 +43,7 @@ async function planRunbook(ports: FixPorts, options: FixDraftOptions): Promise<P
   if (call === undefined) return { refused: 'the fix names no runbook' };
   const variables = { resource: { kind: 'Application', name: fix.service }, causes: [issue.cause.id] };
   const runbook = { name: call.name, reason: issue.cause.title, given: call.params ?? {}, variables };
-  const draft = await draftRunbookProposal(ports, { incident, remediation, now, attempt: 1, runbook });
+  const draft = await draftRunbookProposal(ports, { incident, remediation, now, runbook });
   if ('refused' in draft) return draft;
   const { plan } = draft.proposal;
   if (plan.inputs !== undefined)

@@ -14,6 +14,7 @@ import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
 import { assertTenantCluster } from '../access/tenancy/clusters.ts';
 import { authorizeTarget, selectProject } from '../access/tenancy/projects.ts';
 import { getCheckpointTopic } from '../execution/executors/runbook.ts';
+import { toRemediationView } from '../incidents/details.ts';
 import {
   buildEntry,
   buildReinvestigation,
@@ -85,7 +86,7 @@ export const executionHandlers = defineHandlers('executions', {
         incidentPartition(tenant, incident),
         prefixes.remediation,
       );
-      const items = stored.map(({ value }) => value).filter(matches);
+      const items = stored.map(({ value }) => toRemediationView(value)).filter(matches);
       return ok({ items: items.sort((a, b) => secondsBetween(a.openedAt, b.openedAt)), cursor: null });
     }
     const read = (limit: number, cursor: string | undefined) =>
@@ -95,7 +96,8 @@ export const executionHandlers = defineHandlers('executions', {
         limit,
         ...(cursor !== undefined && { cursor }),
       });
-    return ok(await readFilteredPage(schemas.remediation, query, { read, matches }));
+    const page = await readFilteredPage(schemas.remediation, query, { read, matches });
+    return ok({ ...page, items: page.items.map(toRemediationView) });
   },
 
   'get-execution': async ({ store }, request) => {
@@ -185,7 +187,7 @@ async function loadExecution(store: Store, remediation: Remediation, proposal: P
     return record ? toStep(step, index, record) : [];
   });
   return {
-    remediation,
+    remediation: toRemediationView(remediation),
     title: plan.title,
     params: plan.action.params,
     mode: getMode(proposal),

@@ -68,7 +68,11 @@ async function loadLinkDetails(store: Store, link: ApprovalLink, now: string): P
     loadItem(store, schemas.notification, getNotificationKey(approvalRequest, recipient.id)),
     loadItems(store, schemas.decision, pk, prefixes.decision),
   ]);
-  const record = await loadItem(store, schemas.finding, keys.finding(tenant, incident, remediation.value.finding));
+  const { source } = remediation.value;
+  const record =
+    source.type === 'finding'
+      ? await loadItem(store, schemas.finding, keys.finding(tenant, incident, source.finding))
+      : undefined;
   const requestDecisions = decisions
     .map(({ value }) => value)
     .filter((item) => item.approvalRequest === approvalRequest.id);

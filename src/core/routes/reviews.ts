@@ -7,6 +7,7 @@ import { assertWithinWindows } from '../approvals/schedule.ts';
 import { submitDecision, submitReplacement } from '../approvals/submit.ts';
 import { cancelExecution } from '../incidents/cancel-execution.ts';
 import { buildCommand } from '../incidents/commands.ts';
+import { toRemediationView } from '../incidents/details.ts';
 import { listPendingActions } from '../incidents/pending-actions.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { type ApiRequest, defineHandlers, getCaller, getPathParam, ok, parseBody, type RoutePorts } from './handler.ts';
@@ -33,7 +34,7 @@ export const reviewHandlers = defineHandlers('reviews', {
   'cancel-execution': async (ports, request) => {
     const { reason } = parseBody(request, CancelRequest);
     const name = getPathParam(request, 'approvalRequest');
-    return ok(await cancelExecution(ports, { user: getCaller(request), name, reason }));
+    return ok(toRemediationView(await cancelExecution(ports, { user: getCaller(request), name, reason })));
   },
   'list-pending-actions': async (ports, request) => ok({ items: await loadActions(ports, request), cursor: null }),
   'answer-pending-action': async (ports, request) => {

@@ -3,8 +3,9 @@ import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { ServiceFixRequest } from '../../contracts/probes/review.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { buildPlanEntries, buildPlannedIncident } from '../incidents/planned-incident.ts';
-import { buildEntry, type Origin } from '../incidents/transitions.ts';
+import { buildPlannedIncident } from '../incidents/planned-incident.ts';
+import { buildEntry, combine, type Origin } from '../incidents/transitions.ts';
+import { openRemediation } from '../proposals/open-remediation.ts';
 import { draftFixProposal } from '../proposals/service-fix.ts';
 import { commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
@@ -26,8 +27,8 @@ export const serviceFixHandlers = defineHandlers('service-fixes', {
       if (await loadItem(ports.store, schemas.incident, keys.incident(tenant, id))) return { output: false };
       const draft = await draftFixProposal(ports, { ...body, incident, remediation, now });
       if ('refused' in draft) throw new MendgateError('Unprocessable', draft.refused, 'Probe and review again.');
-      const log = buildLog({ at: now, actor: { kind: 'user', id: user } }, body, incident, draft.proposal);
-      return { output: true, writes: buildPlannedIncident(incident, [draft.proposal]), log };
+      const origin: Origin = { at: now, actor: { kind: 'user', id: user } };
+      return { output: true, ...buildOpening(origin, body, incident, draft.proposal) };
     });
     return { status: 202, body: { incident: id, remediation, opened } };
   },
@@ -68,10 +69,12 @@ function buildIncident(
   };
 }
 
-function buildLog(origin: Origin, request: ServiceFixRequest, { id, title, source }: Incident, proposal: Proposal) {
+function buildOpening(origin: Origin, request: ServiceFixRequest, incident: Incident, proposal: Proposal) {
   const { report, manifestHash, overrides } = request;
-  return [
-    buildEntry(origin, 'incident_opened', id, { title, source, report, manifestHash }),
-    ...buildPlanEntries(origin, proposal, overrides ? { overrides } : {}),
-  ];
+  const { id, title, source } = incident;
+  const log = [buildEntry(origin, 'incident_opened', id, { title, source, report, manifestHash })];
+  return combine(
+    { writes: buildPlannedIncident(incident), log },
+    openRemediation(origin, { type: 'probe_review' }, proposal, { detail: overrides ? { overrides } : {} }),
+  );
 }

@@ -1,21 +1,26 @@
 import pMap from 'p-map';
 import * as z from 'zod';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import { attachPullRequests } from '../gitops/plan-pull-requests.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
-import { requireInvestigatedIncident } from '../incidents/transitions.ts';
+import {
+  buildEntry,
+  combine,
+  fromStep,
+  requireInvestigatedIncident,
+  type Transition,
+} from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { draftBestProposal } from '../learning/select.ts';
 import { isRecordOf, selectFindingsToPlan } from '../planning/select-findings.ts';
 import { addCitations } from '../proposals/citations.ts';
+import { openRemediation, refuseRemediation } from '../proposals/open-remediation.ts';
 import { openFindingSource } from '../proposals/probe-source.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
+import { draftFindingProposal } from '../proposals/sources/finding.ts';
+import { commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
-import { createItem, schemas, updateItem } from '../store/schemas.ts';
+import { schemas, updateItem } from '../store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** More findings than this indicate a cluster-wide problem, which is escalated. */
@@ -37,24 +42,9 @@ export const planRemediation = defineStep({
     const drafts = await pMap(findings, async (finding) => {
       // An unchanged finding can have the record of an earlier investigation.
       const remediation = deriveId(incident, input.execution, 'remediation', finding.id);
-      return {
-        finding,
-        remediation,
-        draft: await attachPullRequests(
-          ports,
-          await draftBestProposal(ports, {
-            incident: initial.value,
-            remediation,
-            finding,
-            attempt: 1,
-            cluster: state,
-            built: await source.buildPlans?.(finding, remediation),
-            guardrails,
-            demo: source.demo,
-            now,
-          }),
-        ),
-      };
+      const built = await source.buildPlans?.(finding, remediation);
+      const options = { incident: initial.value, remediation, finding, cluster: state, built, guardrails, now };
+      return { finding, remediation, draft: await draftFindingProposal(ports, { ...options, demo: source.demo }) };
     });
     return commit<{ verdict: 'planned' | 'none' | 'stale' }>(
       store,
@@ -63,81 +53,33 @@ export const planRemediation = defineStep({
         const storedIncident = await requireInvestigatedIncident(store, input);
         // Investigate alerts that joined since the diagnosis before requesting approval.
         if (hasStaleEvidence(storedIncident.value, now)) return { output: { verdict: 'stale' } };
-        const writes = [];
-        const log = [];
+        const origin = fromStep('plan-remediation', now);
+        const changes: Partial<Transition>[] = [];
         const opened: string[] = [];
         const refusals: string[] = [];
         for (const { finding, remediation, draft } of drafts) {
-          const object = `${finding.analysis.object.kind}/${finding.analysis.object.name}`;
-          const base = { id: remediation, incident, tenant, finding: finding.id, attempt: 1, openedAt: now };
+          const planSource = { type: 'finding', finding: finding.id } as const;
           if ('refused' in draft) {
-            // Store a refused remediation, so that the incident cannot end as recovered with an unfixed finding.
+            const object = `${finding.analysis.object.kind}/${finding.analysis.object.name}`;
             const reason = `${object}: ${draft.refused}`;
             refusals.push(reason);
-            const refused: Remediation = {
-              ...base,
-              status: 'ended',
-              outcome: 'refused',
-              reason,
-              proposal: 'none',
-              endedAt: now,
-            };
-            writes.push(createItem(schemas.remediation, keys.remediation(tenant, incident, remediation), refused));
-            log.push(
-              buildSystemEntry('plan-remediation', now, 'remediation_closed', remediation, {
-                object,
-                outcome: 'refused',
-                reason,
-              }),
+            changes.push(
+              refuseRemediation(origin, { id: remediation, incident, tenant, source: planSource, reason }, object),
             );
-            continue;
+          } else {
+            opened.push(remediation);
+            const proposal = await addCitations(store, draft.proposal);
+            changes.push(openRemediation(origin, planSource, proposal, { problem: finding.analysis }));
           }
-          const proposal = await addCitations(store, draft.proposal);
-          const { runbook } = proposal.plan;
-          const record: Remediation = {
-            ...base,
-            ...(runbook && { runbook: { name: runbook.name, version: runbook.version } }),
-            status: 'planning',
-            outcome: 'pending',
-            reason: 'planning in progress',
-            proposal: proposal.id,
-          };
-          opened.push(remediation);
-          writes.push(
-            createItem(schemas.remediation, keys.remediation(tenant, incident, remediation), record),
-            createItem(schemas.proposal, keys.proposal(tenant, incident, proposal.id), proposal),
-          );
-          log.push(
-            buildSystemEntry('plan-remediation', now, 'remediation_opened', remediation, {
-              object,
-              cause: finding.analysis.cause.id,
-            }),
-            buildSystemEntry('plan-remediation', now, 'plan_created', proposal.id, {
-              action: proposal.plan.action.id,
-              planHash: proposal.planHash,
-              confidence: proposal.plan.confidence,
-              basis: proposal.plan.basis,
-            }),
-          );
         }
         const planned = opened.length > 0;
         const reason = planned
           ? storedIncident.value.reason
           : `no plan: ${refusals.join('; ') || 'the findings do not explain this alert'}`;
-        if (!planned) log.push(buildSystemEntry('plan-remediation', now, 'plan_invalidated', incident, { refusals }));
-        return {
-          output: { verdict: planned ? ('planned' as const) : ('none' as const) },
-          writes: [
-            ...writes,
-            updateItem(schemas.incident, storedIncident, {
-              ...storedIncident.value,
-              reason,
-              remediations: opened,
-              updatedAt: now,
-            }),
-          ],
-          log,
-        };
+        if (!planned) changes.push({ log: [buildEntry(origin, 'plan_invalidated', incident, { refusals })] });
+        const next = { ...storedIncident.value, reason, remediations: opened, updatedAt: now };
+        changes.push({ writes: [updateItem(schemas.incident, storedIncident, next)] });
+        return { output: { verdict: planned ? 'planned' : 'none' }, ...combine(...changes) };
       },
     );
   },

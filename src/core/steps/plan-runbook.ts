@@ -1,14 +1,13 @@
 import * as z from 'zod';
 import { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
-import { combine, requireInvestigatedIncident, type Transition } from '../incidents/transitions.ts';
+import { combine, fromStep, requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
+import { getRunbookRef, openRemediation } from '../proposals/open-remediation.ts';
 import { selectRunbook } from '../proposals/sources/runbook.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { createItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { schemas, updateItem } from '../store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 const id = 'plan-runbook';
@@ -32,52 +31,21 @@ export const planRunbook = defineStep({
     return commit<{ verdict: 'planned' | 'none' }>(ports.store, scope, async () => {
       const stored = await requireInvestigatedIncident(ports.store, input);
       const remediation = deriveId(incident, execution, 'runbook');
-      const options = { incident: stored.value, remediation, attempt: 1, now };
+      const options = { incident: stored.value, remediation, now };
       const { proposal, refusals } = await selectRunbook(ports, options, state.runbook);
       const log = refusals.map((message) => buildSystemEntry(id, now, 'plan_invalidated', incident, { message }));
-      if (proposal) return { output: { verdict: 'planned' }, ...combine({ log }, openRemediation(stored, proposal)) };
+      const update = (changes: Partial<Incident>) => [
+        updateItem(schemas.incident, stored, { ...stored.value, ...changes, updatedAt: now }),
+      ];
+      if (proposal) {
+        const { plan } = proposal;
+        const writes = update({ runbook: getRunbookRef(plan), reason: plan.rootCause, remediations: [remediation] });
+        const opened = openRemediation(fromStep(id, now), { type: 'runbook' }, proposal);
+        return { output: { verdict: 'planned' }, ...combine({ writes, log }, opened) };
+      }
       if (refusals.length === 0) return { output: { verdict: 'none' } };
-      const next = { ...stored.value, reason: [stored.value.reason, ...refusals].join('; '), updatedAt: now };
-      return { output: { verdict: 'none' }, writes: [updateItem(schemas.incident, stored, next)], log };
+      const writes = update({ reason: [stored.value.reason, ...refusals].join('; ') });
+      return { output: { verdict: 'none' }, writes, log };
     });
   },
 });
-
-function openRemediation(stored: Stored<Incident>, proposal: Proposal): Transition {
-  const { tenant, incident, remediation, plan, planHash, createdAt: now } = proposal;
-  const runbook = plan.runbook && { name: plan.runbook.name, version: plan.runbook.version };
-  const record: Remediation = {
-    id: remediation,
-    incident,
-    tenant,
-    finding: 'none',
-    runbook,
-    status: 'planning',
-    outcome: 'pending',
-    reason: 'planning in progress',
-    attempt: 1,
-    proposal: proposal.id,
-    openedAt: now,
-  };
-  const { target, action, confidence, basis } = plan;
-  return {
-    writes: [
-      createItem(schemas.remediation, keys.remediation(tenant, incident, remediation), record),
-      createItem(schemas.proposal, keys.proposal(tenant, incident, proposal.id), proposal),
-      updateItem(schemas.incident, stored, {
-        ...stored.value,
-        runbook,
-        reason: plan.rootCause,
-        remediations: [remediation],
-        updatedAt: now,
-      }),
-    ],
-    log: [
-      buildSystemEntry(id, now, 'remediation_opened', remediation, {
-        object: `${target.kind}/${target.name}`,
-        cause: plan.pattern,
-      }),
-      buildSystemEntry(id, now, 'plan_created', proposal.id, { action: action.id, planHash, confidence, basis }),
-    ],
-  };
-}

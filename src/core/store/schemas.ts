@@ -61,6 +61,7 @@ import {
 import { Projects } from '../../contracts/tenancy/project.ts';
 import { Tenants } from '../../contracts/tenancy/tenant.ts';
 import type { Item, Key, Write } from '../ports.ts';
+import { deriveId } from './hash.ts';
 import { approvalOrderPrefix, indexes } from './keys.ts';
 
 /** Defines an item type: its name, schema version, schema and optional secondary index keys. */
@@ -89,6 +90,14 @@ const defineSchema = <T>(
   ...(list && { list }),
 });
 
+/** Version 1 had only `finding`, with `none` for the other sources. A probe review is known by how its ID was derived. */
+function addPlanSource({ finding = 'none', ...body }: Item['body']): Item['body'] {
+  if (finding !== 'none') return { ...body, source: { type: 'finding', finding } };
+  if (body.id === deriveId(String(body.tenant), String(body.incident), 'remediation'))
+    return { ...body, source: { type: 'probe_review' } };
+  return { ...body, source: { type: body.runbook === undefined ? 'submission' : 'runbook' } };
+}
+
 /** All item types. A test pins these schemas: changing one requires a new version and a migration. */
 export const schemas = {
   incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 5),
@@ -106,6 +115,8 @@ export const schemas = {
     'REMEDIATION',
     Remediation,
     (value) => value.runbook && { list: indexes.executions(value.tenant), order: `${value.openedAt}#${value.id}` },
+    2,
+    { 1: addPlanSource },
   ),
   proposal: defineSchema('PROPOSAL', Proposal, undefined, 5),
   // Only open requests are indexed.

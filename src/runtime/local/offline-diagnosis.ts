@@ -163,7 +163,7 @@ export async function diagnoseOffline(
   return {
     at,
     diagnosis,
-    ...(await buildOfflinePlans({ cluster, source, at, records, findings: diagnosis.findings, config })),
+    ...(await buildOfflinePlans({ cluster, at, records, findings: diagnosis.findings, config })),
   };
 }
 

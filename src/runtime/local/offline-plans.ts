@@ -8,7 +8,7 @@ import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { fetchPlanningState } from '../../core/planning/live-state.ts';
 import { isRecordOf, selectFindingsToPlan } from '../../core/planning/select-findings.ts';
-import { draftProposal } from '../../core/planning/select-plan.ts';
+import { selectPlan } from '../../core/planning/select-plan.ts';
 import { evaluatePolicy } from '../../core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../core/policy/facts.ts';
 import type { Cluster } from '../../core/ports.ts';
@@ -26,13 +26,12 @@ const assumedDryRun = { ok: true, rollback: { ok: true } };
 /** Builds a plan for each finding and evaluates policy for it, without a triage severity. */
 export async function buildOfflinePlans(options: {
   cluster: Cluster;
-  source: string;
   at: Instant;
   records: readonly Pick<FindingRecord, 'analysis' | 'actions'>[];
   findings: Diagnosis['findings'];
   config: DefaultConfig;
 }): Promise<OfflinePlans> {
-  const { cluster, source, at, records, findings, config } = options;
+  const { cluster, at, records, findings, config } = options;
   const { demo } = cluster;
   const policyVersion = { document: 'policy', version: 0, sha256: hashJson(config.policy as Json) };
   const plans: OfflinePlans['plans'] = [];
@@ -41,29 +40,19 @@ export async function buildOfflinePlans(options: {
     (finding) => records.find((record) => isRecordOf(record, finding)) ?? [],
   );
   const state = await fetchPlanningState(cluster, selected, at).catch(toMendgateError);
-  for (const [index, record] of selected.entries()) {
-    const finding = { ...record, id: String(index), rank: index + 1 };
+  for (const record of selected) {
     const object = `${record.analysis.object.kind} ${record.analysis.object.name}`;
     // The diagnosis is still worth printing after a failed read.
     if (state instanceof Error) {
       unplanned.push({ object, reason: state.message });
       continue;
     }
-    const draft = draftProposal({
-      incident: { id: 'offline', tenant: 'offline', cluster: source },
-      remediation: String(index),
-      finding,
-      attempt: 1,
-      cluster: state,
-      guardrails: config.guardrails,
-      demo,
-      now: at,
-    });
+    const draft = selectPlan({ finding: record, cluster: state, guardrails: config.guardrails, demo });
     if ('refused' in draft) {
       unplanned.push({ object, reason: draft.refused });
       continue;
     }
-    const { plan } = draft.proposal;
+    const { plan } = draft;
     if (plan.inputs !== undefined) {
       const needed = plan.inputs.map(({ description }) => description).join('; ');
       unplanned.push({ object, reason: `${plan.action.id} needs a value from an approver: ${needed}` });

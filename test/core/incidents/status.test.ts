@@ -6,7 +6,7 @@ const remediation = (outcome: RemediationOutcome, status: Remediation['status'] 
   id: `${outcome} ${status}`,
   incident: 'i',
   tenant: 'default',
-  finding: 'f',
+  source: { type: 'finding', finding: 'f' },
   status,
   outcome,
   reason: `because ${outcome}`,

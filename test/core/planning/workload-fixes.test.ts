@@ -5,7 +5,7 @@ import type { AnalysisResult } from '../../../src/contracts/diagnosis/diagnosis.
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import { findAction } from '../../../src/core/actions/registry.ts';
 import { causes } from '../../../src/core/causes/registry.ts';
-import { draftProposal } from '../../../src/core/planning/select-plan.ts';
+import { selectPlan } from '../../../src/core/planning/select-plan.ts';
 import { filterPlannable, suggestRemediations } from '../../../src/core/planning/suggestions.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
 import {
@@ -58,18 +58,14 @@ function plan(analysis: AnalysisResult, objects: KubeObject[], inputs?: Fields) 
   const suggestions = suggestRemediations(analysis, guardrails, record);
   expect(JSON.stringify(suggestions)).not.toContain('planning failed');
   const actions = filterPlannable(suggestions).filter(({ id }) => id.startsWith('workload.'));
-  const result = draftProposal({
-    incident: { id: 'i', tenant: 't', cluster: 'c' },
-    remediation: 'r',
-    attempt: 1,
-    finding: { id: 'f', rank: 1, analysis, actions },
-    ...(inputs && { chosen: { previousAlternative: 0, action: actions[0]?.id ?? '', inputs } }),
+  const result = selectPlan({
+    finding: { analysis, actions },
+    ...(inputs && { chosen: { action: actions[0]?.id ?? '', inputs } }),
     cluster: toState(...objects),
     guardrails,
     demo: false,
-    now: record.at,
   });
-  return 'refused' in result ? undefined : result.proposal.plan;
+  return 'refused' in result ? undefined : result.plan;
 }
 
 test('every derivation names known causes and actions', () => {

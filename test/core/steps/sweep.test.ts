@@ -89,7 +89,7 @@ async function setup(scenario: Scenario) {
         id: 'r',
         incident,
         tenant,
-        finding: 'f',
+        source: { type: 'finding', finding: 'f' },
         status: scenario.remediation.status,
         outcome: 'pending',
         reason: 'in progress',

@@ -1,5 +1,5 @@
-import { Remediation } from '../../remediation/remediation.ts';
 import { AlternativeResponse } from '../approvals.ts';
+import { RemediationView } from '../incidents.ts';
 import { ActionAnswer, CancelRequest, EditCheck, EditRequest, PendingActionList } from '../reviews.ts';
 import { approverRoles, defineGetRoute, type Route } from './route.ts';
 
@@ -42,7 +42,7 @@ export const reviewRoutes = [
     summary: 'Cancel an approved plan that has not started',
     idempotency: 'response',
     body: CancelRequest,
-    response: Remediation,
+    response: RemediationView,
   },
   defineGetRoute(
     'list-pending-actions',

@@ -14,6 +14,7 @@ import { incidentPartition, prefixes } from '../../store/keys.ts';
 import { loadItems } from '../../store/read.ts';
 import { schemas } from '../../store/schemas.ts';
 import { draftRunbookProposal, type RunbookDraftOptions, type RunbookPorts } from '../runbook-proposal.ts';
+import type { RebuildOptions, RebuildResult } from './rebuild.ts';
 
 const maxCandidates = 5;
 
@@ -52,6 +53,15 @@ export async function selectRunbook(
   }
   viable.sort((a, b) => Math.min(0, b.gain) - Math.min(0, a.gain) || b.conditions - a.conditions || b.gain - a.gain);
   return { proposal: viable[0]?.proposal, refusals };
+}
+
+/** Builds the same runbook again. If it failed, the next one that matches follows, unless a user requested it. */
+export async function rebuildFromRunbook(ports: RunbookPorts, options: RebuildOptions): Promise<RebuildResult> {
+  const { previous, failure } = options;
+  const { runbook, strategy } = previous.plan;
+  if (runbook && failure?.id !== previous.id) return draftRunbookProposal(ports, { ...options, runbook });
+  const proposal = strategy && (await selectRunbook(ports, options)).proposal;
+  return proposal ? { proposal } : { refused: 'there is no other runbook to try' };
 }
 
 async function listCandidates(

@@ -1,6 +1,5 @@
 import { formatResource } from '../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { ProposedAction, Submitted } from '../../../contracts/remediation/submission.ts';
 import { actions } from '../../actions/registry.ts';
@@ -8,27 +7,21 @@ import { listSecretParams } from '../../approvals/edits.ts';
 import { diagnose } from '../../diagnosis/diagnose.ts';
 import { attachPullRequests } from '../../gitops/plan-pull-requests.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
-import { computePlanHash } from '../../planning/plan-hash.ts';
-import type { DraftResult } from '../../planning/select-plan.ts';
 import type { Ports } from '../../ports.ts';
-import { deriveId } from '../../store/hash.ts';
+import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
 import { openPlanningSource, type PlanningSource } from '../planning-source.ts';
+import type { RebuildOptions } from './rebuild.ts';
 
 /** The ports that drafting a submitted plan uses. */
 export type DraftPorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'secrets' | 'git'>;
 
-/** A submitted action and the remediation that it is for. */
-export interface SubmittedDraftOptions {
-  incident: Incident;
-  remediation: string;
-  submission: Submitted;
-  attempt: number;
-  now: string;
-}
-
 /** Builds the proposal for a submitted action from live state, within the guardrails. */
-export async function draftSubmittedProposal(ports: DraftPorts, options: SubmittedDraftOptions): Promise<DraftResult> {
-  const { incident, remediation, submission, attempt, now } = options;
+export async function draftSubmittedProposal(
+  ports: DraftPorts,
+  options: ProposalOptions,
+  submission: Submitted,
+): Promise<DraftResult> {
+  const { incident, now } = options;
   const { action: id, params, target } = submission.request;
   // `findAction` would also return internal actions, which can patch any field.
   const risk = actions.find((action) => action.id === id)?.risk;
@@ -46,24 +39,17 @@ export async function draftSubmittedProposal(ports: DraftPorts, options: Submitt
   if ('refused' in result) return { refused: result.refused };
 
   const plan = attributePlan(result.plan, submission);
-  return attachPullRequests(ports, {
-    proposal: {
-      id: deriveId(remediation, attempt, 0),
-      remediation,
-      incident: incident.id,
-      tenant: incident.tenant,
-      project: incident.project,
-      attempt,
-      alternative: 0,
-      cluster: incident.cluster,
-      plan,
-      planHash: computePlanHash(plan),
-      submission,
-      demo: source.demo,
-      status: 'drafted',
-      createdAt: now,
-    },
-  });
+  return {
+    proposal: await attachPullRequests(ports, createProposal(options, { plan, demo: source.demo, submission })),
+  };
+}
+
+/** Builds the submitted action again, with the values that an approver may have edited. */
+export async function rebuildFromSubmission(ports: DraftPorts, options: RebuildOptions): Promise<DraftResult> {
+  const { submission, plan } = options.previous;
+  if (submission === undefined) return { refused: 'the submission was not stored; submit it again' };
+  const request = { ...submission.request, params: plan.action.params };
+  return draftSubmittedProposal(ports, options, { ...submission, request });
 }
 
 /** Policy can match on the cause, so it must come from Mendgate's own diagnosis. */

@@ -4,7 +4,6 @@ import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
-import type { AuditEntryDraft } from '../../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { Kind, kinds } from '../../../contracts/kubernetes/core.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
@@ -13,11 +12,12 @@ import { NamespaceName } from '../../../contracts/tenancy/project.ts';
 import { assertTenantCluster } from '../../access/tenancy/clusters.ts';
 import { authorizeTarget } from '../../access/tenancy/projects.ts';
 import { redactText } from '../../common/redaction.ts';
-import { buildPlanEntries, buildPlannedIncident } from '../../incidents/planned-incident.ts';
-import { buildEntry, type Origin } from '../../incidents/transitions.ts';
+import { buildPlannedIncident } from '../../incidents/planned-incident.ts';
+import { buildEntry, combine, type Origin, type Transition } from '../../incidents/transitions.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { deriveId } from '../../store/hash.ts';
+import { openRemediation } from '../open-remediation.ts';
 import { type DraftPorts, draftSubmittedProposal } from '../sources/submission.ts';
 import { describeNewSubmission } from './status.ts';
 
@@ -62,9 +62,8 @@ export async function submitProposals(
 
   const remediations = proposals.map(({ remediation }) => remediation);
   const incident = { ...draft, title: buildTitle(body, proposals), remediations };
-  const log = buildLog({ at: now, actor: { kind: 'user', id: caller.id } }, incident, proposals);
-  const writes = buildPlannedIncident(incident, proposals);
-  await commit(store, { tenant, incident: incident.id }, async () => ({ output: null, writes, log }));
+  const opening = buildOpening({ at: now, actor: { kind: 'user', id: caller.id } }, incident, proposals);
+  await commit(store, { tenant, incident: incident.id }, async () => ({ output: null, ...opening }));
   return describeNewSubmission(incident, proposals);
 }
 
@@ -112,13 +111,11 @@ async function draftAll(
   caller: Principal,
   requests: readonly ProposedAction[],
 ): Promise<Proposal[]> {
-  const common = { incident, attempt: 1, now: incident.openedAt };
-  const draftOne = (request: ProposedAction, index: number) =>
-    draftSubmittedProposal(ports, {
-      ...common,
-      remediation: deriveId(incident.tenant, incident.id, 'remediation', index),
-      submission: { by: caller.id, countsAs: caller.credential?.issuedBy, request },
-    });
+  const draftOne = (request: ProposedAction, index: number) => {
+    const remediation = deriveId(incident.tenant, incident.id, 'remediation', index);
+    const submission = { by: caller.id, countsAs: caller.credential?.issuedBy, request };
+    return draftSubmittedProposal(ports, { incident, remediation, now: incident.openedAt }, submission);
+  };
   const drafts = await pMap(requests, draftOne, { concurrency: 4 });
   const proposals: Proposal[] = [];
   const refusals: string[] = [];
@@ -149,11 +146,15 @@ function buildTitle({ title, reference }: SubmissionRequest, [first, ...others]:
   return cleanText(`${reference ? `[${reference}] ` : ''}${title ?? fallback}`, 200);
 }
 
-function buildLog(origin: Origin, { id, title, source }: Incident, proposals: readonly Proposal[]): AuditEntryDraft[] {
+function buildOpening(origin: Origin, incident: Incident, proposals: readonly Proposal[]): Transition {
+  const { id, title, source } = incident;
   const ids = proposals.map((proposal) => proposal.id);
-  return [
+  const log = [
     buildEntry(origin, 'incident_opened', id, { title, source }),
     buildEntry(origin, 'proposals_submitted', id, { count: ids.length, proposals: ids }),
-    ...proposals.flatMap((proposal) => buildPlanEntries(origin, proposal, { reason: proposal.plan.rootCause })),
   ];
+  const remediations = proposals.map((proposal) =>
+    openRemediation(origin, { type: 'submission' }, proposal, { detail: { reason: proposal.plan.rootCause } }),
+  );
+  return combine({ writes: buildPlannedIncident(incident), log }, ...remediations);
 }

@@ -1,0 +1,124 @@
+import type { Guardrails } from '../../../contracts/config/settings.ts';
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
+import { getOrigin, type Plan, type Precondition, type Target } from '../../../contracts/remediation/plan.ts';
+import { diagnose } from '../../diagnosis/diagnose.ts';
+import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
+import { attachPullRequests } from '../../gitops/plan-pull-requests.ts';
+import { reviseCandidates, selectBestPlan } from '../../learning/select.ts';
+import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import type { SelectOptions } from '../../planning/select-plan.ts';
+import { suggestRemediations, toPlanningFields } from '../../planning/suggestions.ts';
+import { deriveId } from '../../store/hash.ts';
+import { keys } from '../../store/keys.ts';
+import { requireItem } from '../../store/read.ts';
+import { createItem, schemas } from '../../store/schemas.ts';
+import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
+import { openFindingSource } from '../probe-source.ts';
+import type { RebuildOptions, RebuildResult } from './rebuild.ts';
+
+/** The ports that planning for a finding uses. */
+export type FindingPorts = Parameters<typeof openFindingSource>[0] & Parameters<typeof attachPullRequests>[0];
+type Refusal = Extract<RebuildResult, { refused: string }>;
+
+/** Drafts the proposal with the best plan for a finding. */
+export async function draftFindingProposal(
+  ports: FindingPorts,
+  options: ProposalOptions & SelectOptions,
+): Promise<DraftResult> {
+  const selected = await selectBestPlan(ports, options);
+  if ('refused' in selected) return selected;
+  const plan = addReportedCause(selected.plan, options.incident.correction?.likelyCause);
+  return {
+    proposal: await attachPullRequests(ports, createProposal(options, { ...selected, plan, demo: options.demo })),
+  };
+}
+
+/** Approvers see a user's likely cause beside the diagnosed one. The plan hash does not cover this text. */
+const addReportedCause = (plan: Plan, cause: string | undefined): Plan =>
+  cause === undefined ? plan : { ...plan, rootCause: `${plan.rootCause} (likely cause according to a user: ${cause})` };
+
+/** Diagnoses the finding's object again, and drafts a proposal for what is wrong with it now. */
+export async function rebuildFromFinding(
+  ports: FindingPorts,
+  options: RebuildOptions,
+  { finding: previousId }: { finding: string },
+): Promise<RebuildResult> {
+  const { incident, remediation, attempt, alternative, previous, chosen, failure, now } = options;
+  const getKey = (id: string) => keys.finding(incident.tenant, incident.id, id);
+  const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
+  const source = await openFindingSource(ports, incident, { session: previous.id, at: now });
+  const previousFinding = (await requireItem(ports.store, schemas.finding, getKey(previousId), 'finding')).value;
+  const { object } = previousFinding.analysis;
+  const record = await source.collectEvidence(object.namespace === undefined ? {} : { namespace: object.namespace });
+  const [precondition] = previous.plan.preconditions;
+  const current =
+    precondition !== undefined && getOrigin(precondition) === 'llm'
+      ? reuseLlmFinding(previousFinding, precondition, record)
+      : diagnoseAgain(object, precondition, record, guardrails);
+  if ('refused' in current) return { ...current, isCauseMissing: true };
+  const evidence = { analysis: current.analysis, cluster: createClusterState(record), guardrails };
+  const finding: FindingRecord = {
+    ...current,
+    ...(failure && { actions: reviseCandidates(current.actions, failure, evidence) }),
+    id: deriveId(remediation, 'finding', attempt, ...(chosen ? [alternative] : [])),
+  };
+  const draft = await draftFindingProposal(ports, {
+    ...options,
+    finding,
+    cluster: await source.fetchState([finding]),
+    built: await source.buildPlans?.(finding, remediation),
+    guardrails,
+    demo: source.demo,
+  });
+  const isCauseMissing = finding.analysis.cause.id !== failure?.cause;
+  if ('refused' in draft) return { ...draft, isCauseMissing };
+  const writes = [createItem(schemas.finding, getKey(finding.id), finding)];
+  return { ...draft, source: { type: 'finding', finding: finding.id }, writes, isCauseMissing };
+}
+
+/** Keeps an LLM's finding while its precondition holds. Rules do not take over: their plan could be auto-approved. */
+function reuseLlmFinding(
+  finding: FindingRecord,
+  precondition: Precondition,
+  clusterState: ClusterStateRecord,
+): FindingRecord | Refusal {
+  const result = revalidatePrecondition(precondition, clusterState);
+  if (result.is === 'valid') return finding;
+  return result.is === 'gone' && result.state === 'healthy'
+    ? { refused: `withdrawn because the problem has resolved: ${result.message}`, isResolved: true }
+    : { refused: `the LLM's finding can no longer be confirmed: ${result.message}` };
+}
+
+function diagnoseAgain(
+  object: Target,
+  precondition: Precondition | undefined,
+  clusterState: ClusterStateRecord,
+  guardrails: Guardrails,
+): Omit<FindingRecord, 'id'> | Refusal {
+  const scope = object.namespace === undefined ? {} : { namespace: object.namespace };
+  const { diagnosis, analyses } = diagnose(clusterState, scope, (analysis) =>
+    suggestRemediations(analysis, guardrails, clusterState),
+  );
+  const rank = analyses.findIndex(
+    (analysis) => analysis.object.kind === object.kind && analysis.object.name === object.name,
+  );
+  const analysis = analyses[rank];
+  if (analysis === undefined) {
+    const gap = diagnosis.evidenceGaps[0];
+    if (gap !== undefined) return { refused: `could not collect evidence for a new plan: ${gap.reason}` };
+    if (clusterState.probes?.services.some(({ name, status }) => name === object.name && status === 'healthy'))
+      return { refused: 'withdrawn because all probes pass', isResolved: true };
+    // Revalidation distinguishes recovery from a workload that was deleted or scaled to zero.
+    const revalidation =
+      precondition && !clusterState.probes ? revalidatePrecondition(precondition, clusterState) : undefined;
+    if (revalidation?.is === 'gone' && revalidation.state === 'healthy')
+      return { refused: `withdrawn because the problem has resolved: ${revalidation.message}`, isResolved: true };
+    const message =
+      revalidation !== undefined && 'message' in revalidation
+        ? revalidation.message
+        : 'there are no longer any findings';
+    return { refused: `no other plan for ${object.kind} ${object.name}: ${message}` };
+  }
+  return { rank: rank + 1, analysis, ...toPlanningFields(diagnosis.findings[rank]) };
+}
