@@ -1,6 +1,7 @@
 import type { Event, LookupAttribute, LookupEventsRequest, LookupEventsResponse } from '@aws-sdk/client-cloudtrail';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { tryParseJson } from '../../contracts/common/json.ts';
 import { toInstant } from '../../contracts/common/time.ts';
 import type { ObservedChange } from '../../contracts/diagnosis/signals.ts';
 
@@ -79,7 +80,7 @@ function toChange(
   { EventName, EventTime, Username, CloudTrailEvent }: Event,
   cluster: string,
 ): ObservedChange | undefined {
-  const record = EventRecord.safeParse(tryParseJson(CloudTrailEvent)).data;
+  const record = EventRecord.safeParse(tryParseJson(CloudTrailEvent ?? '')).data;
   if (EventName === undefined || EventTime === undefined || record === undefined || record.errorCode) return undefined;
   // `readOnly` is an optional field of the record.
   const isWrite = record.readOnly === false || WRITE_EVENTS.includes(EventName);
@@ -91,12 +92,4 @@ function toChange(
     object: { kind: 'Cluster', name: cluster },
     message: EventName,
   };
-}
-
-function tryParseJson(text: string | undefined): unknown {
-  try {
-    return JSON.parse(text ?? '');
-  } catch {
-    return undefined;
-  }
 }

@@ -24,10 +24,6 @@ export interface Connection extends CallerInfo {
   credentials(refresh: boolean): Promise<RequestOptions>;
 }
 
-/** Whether the URL points to this machine. */
-export const isLoopback = (server: string): boolean =>
-  ['127.0.0.1', 'localhost', '[::1]'].includes(new URL(server).hostname);
-
 /** Time and size limits for requests and paginated lists. */
 export interface RequestLimits {
   /** Connection timeout, including the TLS handshake. */

@@ -4,7 +4,8 @@ import { KubeConfig } from '@kubernetes/client-node';
 import * as yaml from 'yaml';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { type Connection, isLoopback } from './connection.ts';
+import { isLocalhost } from '../../contracts/common/hosts.ts';
+import type { Connection } from './connection.ts';
 
 type KubeconfigSection = Readonly<Record<string, unknown>>;
 
@@ -150,7 +151,7 @@ async function loadContext(source: KubeconfigSource, context: string) {
   const isPlainHttp = url.protocol === 'http:';
   // Plain HTTP would expose the token, so it is allowed only on loopback (kubectl proxy). The library requires
   // `skipTLSVerify` for it, which is set below.
-  if (isPlainHttp && !isLoopback(cluster.server))
+  if (isPlainHttp && !isLocalhost(new URL(cluster.server).hostname))
     throw kubeconfigError(path, `cluster ${selected.cluster} is served over http`, 'Use its https address.');
 
   const rawUser: User = rawConfig.users?.find((entry) => entry.name === selected.user)?.user ?? {};

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { tryParseJson } from '../../contracts/common/json.ts';
 import type { CallerInfo } from './connection.ts';
 import type { HttpResponse } from './request.ts';
 
@@ -22,11 +23,7 @@ export interface RequestContext {
 
 /** Parses the response body as a `Status`. Returns undefined for any other body. */
 export function parseStatus(response: HttpResponse): Status | undefined {
-  try {
-    return Status.parse(JSON.parse(response.body.toString('utf8')));
-  } catch {
-    return undefined;
-  }
+  return Status.safeParse(tryParseJson(response.body.toString('utf8'))).data;
 }
 
 /** Whether the requested object does not exist. A 404 without an object name means that the kind is not served. */

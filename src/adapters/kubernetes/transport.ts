@@ -4,7 +4,8 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import pLimit from 'p-limit';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { type Connection, isLoopback, type RequestLimits } from './connection.ts';
+import { isLocalhost } from '../../contracts/common/hosts.ts';
+import type { Connection, RequestLimits } from './connection.ts';
 import { type HttpResponse, type HttpRequest as Request, type RequestOutcome, sendRequest } from './request.ts';
 
 /** A request to the API server. The transport decides whether to use compression. */
@@ -28,7 +29,7 @@ export interface Transport {
 export function createTransport(connection: Connection, limits: RequestLimits): Transport {
   const isPlainHttp = connection.server.startsWith('http:');
   // Like kubectl, honor HTTPS_PROXY and NO_PROXY except for loopback addresses.
-  const local = isLoopback(connection.server);
+  const local = isLocalhost(new URL(connection.server).hostname);
   const createAgent = (keepAlive: boolean): HttpAgent => {
     // No `maxSockets`: a request queued in the agent would time out behind stalled ones.
     const options = local ? { keepAlive } : { keepAlive, proxyEnv: process.env };

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { tryParseJson } from '../../contracts/common/json.ts';
 
 /** Maps Mendgate label names to Prometheus label names. */
 export type SeriesLabels = Readonly<Record<string, string>>;
@@ -54,12 +55,4 @@ export function parsePrometheusResponse(status: number, text: string): Prometheu
       .map(([at, number]): [number, number] => [at, Number(number)])
       .filter(([, number]) => Number.isFinite(number)),
   }));
-}
-
-function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -26,16 +26,16 @@ export function isReservedAddress(text: string): boolean {
 }
 
 /** Whether an IP address is this machine's loopback interface. */
-const isLoopback = (text: string): boolean => parseAddress(text).range() === 'loopback';
+const isLoopbackAddress = (text: string): boolean => parseAddress(text).range() === 'loopback';
 
 /** Whether an IP address and port are the runtime API of this Lambda function. */
 export const isLambdaRuntime = (text: string, port: number): boolean =>
-  isLoopback(text) && process.env.AWS_LAMBDA_RUNTIME_API?.endsWith(`:${port}`) === true;
+  isLoopbackAddress(text) && process.env.AWS_LAMBDA_RUNTIME_API?.endsWith(`:${port}`) === true;
 
 function assertAllowed(host: string, port: number, text: string): void {
   if (isReservedAddress(text))
     throw new Error(`${text} is a metadata, link-local or reserved address, which connections cannot use`);
-  if (!isLoopback(text)) return;
+  if (!isLoopbackAddress(text)) return;
   if (host !== text && host !== 'localhost')
     throw new Error(`${host} resolves to the loopback address ${text}. If that is intended, use the address`);
   if (isLambdaRuntime(text, port)) throw new Error(`port ${port} belongs to the Lambda runtime`);

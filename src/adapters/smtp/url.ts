@@ -1,4 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { isLoopback } from '../../contracts/common/hosts.ts';
 
 /** SMTP connection settings. `tls` selects implicit TLS, mandatory STARTTLS, STARTTLS if available, or plain text. */
 export interface SmtpServer {
@@ -7,8 +8,6 @@ export interface SmtpServer {
   user?: string;
   tls: 'implicit' | 'required' | 'opportunistic' | 'never';
 }
-
-const loopback = /^(localhost|127(\.\d{1,3}){3}|::1)$/;
 
 /**
  * Parses an SMTP URL. `smtps://[user@]host[:465]` uses implicit TLS. `smtp://[user@]host[:587]` requires STARTTLS,
@@ -42,12 +41,12 @@ export function parseSmtpUrl(address: string): SmtpServer {
       'Authentication requires TLS. Remove one of the two settings.',
     );
   const port = url.port === '' ? (secure ? 465 : 587) : Number(url.port);
-  const isLoopback = loopback.test(host);
+  const isLocal = isLoopback(host);
   const tls = secure
     ? 'implicit'
-    : tlsDisabled || (isLoopback && user === '')
+    : tlsDisabled || (isLocal && user === '')
       ? 'never'
-      : isLoopback
+      : isLocal
         ? 'opportunistic'
         : 'required';
   return { host, port, tls, ...(user !== '' && { user }) };

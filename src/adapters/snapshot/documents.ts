@@ -1,4 +1,5 @@
 import * as yaml from 'yaml';
+import { tryParseJson } from '../../contracts/common/json.ts';
 import { decodeText } from './files.ts';
 
 /** Parsing 1 to 2 MB of YAML takes about a second and 100 MB of memory. */
@@ -29,7 +30,7 @@ const removeTerminalText = (text: string): string =>
 
 function parseJsonDocuments(name: string, text: string, report: (problem: string) => void): unknown[] {
   const single = tryParseJson(text);
-  if (single !== undefined) return [single.value];
+  if (single !== undefined) return [single];
   const multiple = parseConcatenatedJson(text, report);
   if (multiple !== undefined) return multiple;
   // A YAML flow mapping starts with the same character.
@@ -51,7 +52,7 @@ function parseConcatenatedJson(text: string, report: (problem: string) => void):
     const end = isMultiline ? close + 2 : lineEnd;
     const document = tryParseJson(text.slice(from, end));
     // Skip log lines that only resemble JSON.
-    if (document !== undefined) documents.push(document.value);
+    if (document !== undefined) documents.push(document);
     else if (OBJECT_START.test(text.slice(from, end))) damaged.push(documents.length + damaged.length + 1);
     starts.lastIndex = end;
   }
@@ -60,14 +61,6 @@ function parseConcatenatedJson(text: string, report: (problem: string) => void):
   return documents;
 }
 const indexOrEnd = (index: number, text: string): number => (index < 0 ? text.length : index);
-
-function tryParseJson(text: string): { value: unknown } | undefined {
-  try {
-    return { value: JSON.parse(text) };
-  } catch {
-    return undefined;
-  }
-}
 
 function parseYamlDocuments(text: string, report: (problem: string) => void): unknown[] {
   if (text.length > MAX_YAML_CHARS) {

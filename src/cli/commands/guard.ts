@@ -2,6 +2,7 @@ import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
 import * as z from 'zod';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { tryParseJson } from '../../contracts/common/json.ts';
 import { emptyGuardSettings, GuardRequest, GuardSettings } from '../../contracts/config/guard.ts';
 import { type CommandGuard, loadCommandGuard } from '../../runtime/local/guard.ts';
 import { formatExamples, readInputText } from '../options.ts';
@@ -71,12 +72,4 @@ export function readGuardSettings(file: string | undefined): GuardSettings {
     `${file} is not a valid JSON rules file: ${formatIssues(parsed.error)}`,
     example,
   );
-}
-
-function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -7,6 +7,7 @@ import type { CurrentUser } from '../../contracts/api/users.ts';
 import { describeCredential } from '../../contracts/auth/principal.ts';
 import { formatLoginCode, tokenPrefix } from '../../contracts/auth/token.ts';
 import { errorCodes, MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
+import { isLocalhost } from '../../contracts/common/hosts.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { type ApiClient, createApiClient } from '../client/api-client.ts';
 import { findLoginToken, readLogins, removeLogin, saveLogin } from '../client/logins.ts';
@@ -71,7 +72,7 @@ async function logIn(session: Session, server: string, useBrowser: boolean): Pro
   const client = createApiClient({ data: session.data, server, token });
   const id = getTokenId(token);
   const link = `${await findConsoleUrl(client)}/cli-login#${new URLSearchParams({ id, name: hostname().slice(0, 100) })}`;
-  if (/^http:\/\/(?!(localhost|127\.0\.0\.1|\[::1\])(:|$))/.test(server))
+  if (server.startsWith('http:') && !isLocalhost(new URL(server).hostname))
     printStderr(`Warning: ${server} does not use HTTPS, so others on the network can read your token.`);
   printStderr(`Open this link in any browser:\n\n  ${link}\n\nThen enter the code ${formatLoginCode(id)}. Waiting...`);
   if (useBrowser && process.stderr.isTTY && process.env.SSH_CONNECTION === undefined) {

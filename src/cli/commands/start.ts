@@ -1,12 +1,12 @@
 import { Command, Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
+import { isLocalhost } from '../../contracts/common/hosts.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
 import type { ClusterConfig } from '../../contracts/deployment/clusters.ts';
 import type { AwsOptions } from '../../runtime/local/aws.ts';
 import { getInClusterConfig, loadClusters } from '../../runtime/local/cluster-file.ts';
 import { checkKubeconfigs } from '../../runtime/local/clusters.ts';
 import { type NetworkOptions, parseNetwork } from '../../runtime/local/http/listener.ts';
-import { isLoopback } from '../../runtime/local/http/origin.ts';
 import type { SearchModelOptions } from '../../runtime/local/knowledge.ts';
 import type { HostAccess } from '../../runtime/local/probes/ports.ts';
 import {
@@ -244,7 +244,7 @@ function toServerOptions(options: StartOptions, session: Session): ServerOptions
 }
 
 /** Whether the server is set up for a team, as opposed to a trial in a terminal. */
-const isDeployed = ({ config, host }: StartOptions): boolean => config !== undefined || !isLoopback(host);
+const isDeployed = ({ config, host }: StartOptions): boolean => config !== undefined || !isLocalhost(host);
 
 function shouldRunDemo(options: StartOptions, clusters: readonly ClusterConfig[]): boolean {
   const hasTargets = clusters.length > 0 || options.awsRegion || options.docker || options.dockerExecutor;
@@ -259,7 +259,7 @@ function shouldRunDemo(options: StartOptions, clusters: readonly ClusterConfig[]
 }
 
 function printAccess(server: ServerHandle, options: StartOptions, { data, commandPrefix }: Session): void {
-  const isExposed = !isLoopback(options.host);
+  const isExposed = !isLocalhost(options.host);
   printLine(`Mendgate is listening on ${server.address}${isExposed ? ` (bound to ${options.host})` : ''}`);
   printLine(`  data      ${data}`);
   const newLink = `${commandPrefix} users sign-in-link`;

@@ -55,6 +55,15 @@ function copyWith(fields: Record<string, unknown>, changes: ReadonlyMap<string, 
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 export const Json: z.ZodType<Json> = z.json() as z.ZodType<Json>;
 
+/** Parses JSON text, or returns undefined if it is not JSON. It sets no limit on size or depth. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
 /** A JSON Patch operation (RFC 6902). Mendgate changes Kubernetes objects only through these. */
 export const PatchOp = z.discriminatedUnion('op', [
   z.strictObject({ op: z.literal('test'), path: z.string(), value: Json }),

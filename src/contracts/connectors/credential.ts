@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { formatIssues, MendgateError } from '../common/errors.ts';
+import { tryParseJson } from '../common/json.ts';
 
 /** The name of a connection or credential. */
 export const Name = z.string().regex(/^[a-z0-9][a-z0-9_-]{0,62}$/, 'must be 1 to 63 lowercase letters, digits, - or _');
@@ -81,11 +82,7 @@ export const EncryptedValue = z.strictObject({ ciphertext: z.string() });
 
 /** Parses a JSON object. It never throws, because a syntax error would quote the secret text. */
 export function parseSecretObject(text: string): Record<string, unknown> | undefined {
-  try {
-    return z.record(z.string(), z.unknown()).parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return z.record(z.string(), z.unknown()).safeParse(tryParseJson(text)).data;
 }
 
 /**

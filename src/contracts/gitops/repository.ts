@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { isLocalhost } from '../common/hosts.ts';
 import { Instant } from '../common/time.ts';
 
 /** The prefix of the secrets that hold repository tokens. */
@@ -7,8 +8,10 @@ export const repositorySecretPrefix = 'repository-';
 function isSafeUrl(text: string): boolean {
   if (!URL.canParse(text)) return false;
   const { protocol, hostname, username, password, search, hash } = new URL(text);
-  const isLoopback = ['127.0.0.1', '[::1]', 'localhost'].includes(hostname);
-  return (protocol === 'https:' || (protocol === 'http:' && isLoopback)) && username + password + search + hash === '';
+  return (
+    (protocol === 'https:' || (protocol === 'http:' && isLocalhost(hostname))) &&
+    username + password + search + hash === ''
+  );
 }
 
 const HttpsUrl = z.string().max(500).refine(isSafeUrl, 'must be an https URL without credentials or a query');

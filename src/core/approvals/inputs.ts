@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { Json } from '../../contracts/common/json.ts';
+import { Json, tryParseJson } from '../../contracts/common/json.ts';
 import type { PlanInput } from '../../contracts/remediation/plan.ts';
 import { redactJson } from '../common/redaction.ts';
 
@@ -42,10 +42,5 @@ function parseInput({ name, description, type = 'string' }: PlanInput, text: str
 }
 
 function parseSmallJson(text: string): unknown {
-  if ((text.match(/[[{]/g) ?? []).length > maxJsonContainers) return undefined;
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return (text.match(/[[{]/g) ?? []).length > maxJsonContainers ? undefined : tryParseJson(text);
 }

@@ -1,3 +1,4 @@
+import { tryParseJson } from '../../../contracts/common/json.ts';
 import { type LogLevel, parseLogLevel } from './level.ts';
 
 /** The fields of a structured log line that diagnosis uses. */
@@ -38,12 +39,7 @@ const MAX_LINES = 60;
  */
 export function parseJsonLogLine(line: string): JsonLogLine | undefined {
   if (!line.startsWith('{') || !line.endsWith('}')) return undefined;
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(line);
-  } catch {
-    return undefined;
-  }
+  const parsed = tryParseJson(line);
   if (!isFields(parsed)) return undefined;
   const messages: string[] = [];
   const errors: string[] = [];

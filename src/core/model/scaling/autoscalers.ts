@@ -1,3 +1,4 @@
+import { tryParseJson } from '../../../contracts/common/json.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { Autoscaler } from '../../../contracts/kubernetes/workloads.ts';
 import { createListParser } from '../cluster-state/parse.ts';
@@ -22,19 +23,11 @@ function convertToV2(object: KubeObject): KubeObject {
     converted = {
       ...object,
       spec: { ...(object.spec as object), metrics },
-      status: { ...(object.status as object), conditions: parseConditions(annotation) },
+      status: { ...(object.status as object), conditions: tryParseJson(annotation) },
     };
     conversionCache.set(object, converted);
   }
   return converted;
-}
-
-function parseConditions(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 const indexCache = new WeakMap<readonly KubeObject[], Map<string, Autoscaler[]>>();

@@ -1,9 +1,10 @@
-import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { memoizeByState } from '../cluster-state/list-cache.ts';
 import { parsePods } from '../cluster-state/parse.ts';
 import type { ClusterState } from '../types.ts';
+import { getController } from '../workloads/ownership.ts';
 import { getPodRequests, listNodeInfos, parseResourceAmounts } from './node-resources.ts';
 import { listUnschedulablePods } from './unschedulable.ts';
 
@@ -42,15 +43,13 @@ function computeLargestPendingWorkload(cluster: ClusterState): Target | undefine
   return largest === undefined ? undefined : getTopLevelOwner(cluster, largest[1].pod);
 }
 
-const getController = (metadata: KubeObject['metadata']) =>
-  metadata.ownerReferences?.find((reference) => reference.controller !== false);
 const getOwnerKey = (pod: Pod): string =>
-  `${pod.metadata.namespace ?? ''}/${getController(pod.metadata)?.name ?? pod.metadata.name}`;
+  `${pod.metadata.namespace ?? ''}/${getController(pod)?.name ?? pod.metadata.name}`;
 
 /** Resolves a pod to its top-level owner, such as a Deployment or CronJob. */
 export function getTopLevelOwner(cluster: ClusterState, pod: Pod): Target {
   const { namespace, name } = pod.metadata;
-  const owner = getController(pod.metadata);
+  const owner = getController(pod);
   const createTarget = (kind: string, objectName: string): Target => ({
     kind,
     ...(namespace === undefined ? {} : { namespace }),
@@ -61,6 +60,6 @@ export function getTopLevelOwner(cluster: ClusterState, pod: Pod): Target {
   const listed = cluster.list(owner.kind, namespace);
   const ownerObject =
     listed.is === 'found' ? listed.objects.find((object) => object.metadata.name === owner.name) : undefined;
-  const top = ownerObject === undefined ? undefined : getController(ownerObject.metadata);
+  const top = ownerObject === undefined ? undefined : getController(ownerObject);
   return createTarget((top ?? owner).kind, (top ?? owner).name);
 }

@@ -6,6 +6,7 @@ import type { ClusterState } from '../types.ts';
 import { findTrueCondition } from './jobs.ts';
 import { isBuiltInKind } from './kinds.ts';
 import { inferWorkloadSpec, normalizeWorkload } from './normalize.ts';
+import { getController } from './ownership.ts';
 
 /**
  * Lists the pod labels of ReplicaSets owned by a custom controller, including those scaled to zero. A preview Service
@@ -26,8 +27,6 @@ const hasCustomController = ({ metadata }: KubeObject): boolean =>
   (metadata.ownerReferences ?? []).some(({ kind, controller }) => controller !== false && !isBuiltInKind(kind));
 
 type Owner = NonNullable<KubeObject['metadata']['ownerReferences']>[number];
-const getController = ({ metadata }: KubeObject | Pod): Owner | undefined =>
-  (metadata.ownerReferences ?? []).find((reference) => reference.controller !== false);
 
 interface CustomWorkload {
   owner: Owner;

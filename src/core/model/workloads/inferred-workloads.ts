@@ -4,6 +4,7 @@ import { parsePods } from '../cluster-state/parse.ts';
 import { ageSeconds } from '../pods/pod-state.ts';
 import type { ClusterState } from '../types.ts';
 import { inferWorkloadSpec } from './normalize.ts';
+import { getController } from './ownership.ts';
 
 const apiVersions: Partial<Record<Kind, string>> = {
   Deployment: 'apps/v1',
@@ -80,7 +81,7 @@ function isLatestRun(key: string, owners: ReadonlyMap<string, InferredWorkload>)
 
 /** A Deployment's name is its ReplicaSet's name without the `pod-template-hash` suffix. */
 function getOwnerName({ metadata }: Pod, kind: Kind): string | undefined {
-  const owner = (metadata.ownerReferences ?? []).find((reference) => reference.controller !== false);
+  const owner = getController({ metadata });
   if (owner?.kind === kind) return owner.name;
   const hash = metadata.labels?.['pod-template-hash'];
   const isDeploymentPod = kind === 'Deployment' && owner?.kind === 'ReplicaSet' && hash !== undefined;

@@ -6,7 +6,7 @@ import { isActivePod } from '../pods/pod-state.ts';
 import type { ClusterState } from '../types.ts';
 import { isWorkloadKind, workloadKinds } from './kinds.ts';
 import { inferWorkloadSpec, normalizeWorkload } from './normalize.ts';
-import { isOwner, listActivePodsByOwner } from './ownership.ts';
+import { getController, isOwner, listActivePodsByOwner } from './ownership.ts';
 import { resolveWorkloadPods } from './workload-pods.ts';
 
 /**
@@ -42,9 +42,6 @@ export function findOrphanedWorkloads(
   // Earlier runs of a known CronJob are analyzed with that CronJob.
   return orphans.filter((workload) => workload.kind !== 'Job' || !known.has(getControllerKey(workload)));
 }
-
-const getController = ({ metadata }: KubeObject) =>
-  metadata.ownerReferences?.find((reference) => reference.controller !== false);
 
 function getControllerKey(object: KubeObject): string {
   const owner = getController(object);

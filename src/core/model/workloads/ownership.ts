@@ -2,6 +2,11 @@ import type { Deployment, KubeObject, Pod, PodTemplate } from '../../../contract
 import { isActivePod } from '../pods/pod-state.ts';
 
 type OwnerReferences = KubeObject['metadata']['ownerReferences'];
+
+/** Returns the reference to an object's controller. Some operators omit `controller`, so only `false` excludes one. */
+export const getController = ({ metadata }: Pick<KubeObject, 'metadata'>) =>
+  metadata.ownerReferences?.find(({ controller }) => controller !== false);
+
 /** Whether the owner references point to this object. */
 export const isOwner = (owner: KubeObject, references: OwnerReferences): boolean =>
   (references ?? []).some(

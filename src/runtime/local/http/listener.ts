@@ -3,7 +3,8 @@ import { type AddressInfo, isIP, isIPv6 } from 'node:net';
 import ipaddr from 'ipaddr.js';
 import * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { isAllowedHost, isLoopback, parseHostname } from './origin.ts';
+import { isLocalhost } from '../../../contracts/common/hosts.ts';
+import { isAllowedHost, parseHostname } from './origin.ts';
 
 /** Values of `--host`, `--allowed-host` and `--trusted-proxy`. */
 export interface NetworkOptions {
@@ -44,7 +45,7 @@ export function parseNetwork({
   return {
     host,
     allowedHosts: allowedHost.map(parseHostname),
-    isExposed: !isLoopback(host) || allowedHost.length > 0 || trusted.length > 0,
+    isExposed: !isLocalhost(host) || allowedHost.length > 0 || trusted.length > 0,
     isTrustedProxy: (address) =>
       trusted.length > 0 &&
       ipaddr.isValid(address) &&

@@ -1,8 +1,9 @@
 import { hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import { isLocalhost } from '../../../contracts/common/hosts.ts';
 import type { ServerTelemetry } from '../telemetry/prometheus.ts';
-import { isLoopback, parseHostname } from './origin.ts';
+import { parseHostname } from './origin.ts';
 
 /** Configures `GET /metrics`. */
 export interface MetricsEndpoint {
@@ -50,7 +51,7 @@ export async function serveMetrics(endpoint: MetricsEndpoint, headers: IncomingH
 
 function isAuthorized({ token, isExposed }: MetricsEndpoint, headers: IncomingHttpHeaders): boolean {
   if (token === undefined)
-    return !isExposed && isLoopback(parseHostname(headers.host)) && !proxyHeaders.some((name) => name in headers);
+    return !isExposed && isLocalhost(parseHostname(headers.host)) && !proxyHeaders.some((name) => name in headers);
   const presented = /^Bearer (.+)$/i.exec(headers.authorization ?? '')?.[1] ?? '';
   return timingSafeEqual(hash('sha256', presented, 'buffer'), hash('sha256', token, 'buffer'));
 }

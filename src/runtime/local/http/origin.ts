@@ -4,9 +4,6 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 /** Returns the lowercase hostname of a Host header, without the port. */
 export const parseHostname = (host: string | undefined): string => (host ?? '').replace(/:\d+$/, '').toLowerCase();
 
-/** Whether a hostname or listen address is reachable only from this host. */
-export const isLoopback = (host: string): boolean => ['127.0.0.1', '::1', '[::1]', 'localhost'].includes(host);
-
 /**
  * Whether the server answers to a hostname. Restricting names prevents DNS rebinding. An IP address cannot be rebound,
  * and is what health checks and scrapers send.

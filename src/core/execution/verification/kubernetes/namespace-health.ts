@@ -4,7 +4,7 @@ import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { parsePods, parseReplicaSets, parseServices, parseWorkload } from '../../../model/cluster-state/parse.ts';
 import { isActivePod, isReady } from '../../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../../model/types.ts';
-import { getController } from './subjects.ts';
+import { getController } from '../../../model/workloads/ownership.ts';
 
 const runToCompletionPolicies: ReadonlySet<unknown> = new Set(['Never', 'OnFailure']);
 

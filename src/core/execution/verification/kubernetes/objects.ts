@@ -7,9 +7,9 @@ import { getCustomWorkload } from '../../../diagnosis/revalidate.ts';
 import { asRecord, parsePods } from '../../../model/cluster-state/parse.ts';
 import type { ClusterState } from '../../../model/types.ts';
 import { isWorkloadKind } from '../../../model/workloads/kinds.ts';
+import { getController } from '../../../model/workloads/ownership.ts';
 import type { RecoveryCheck } from '../verifier.ts';
 import { countReadyEndpoints } from './namespace-health.ts';
-import { getController } from './subjects.ts';
 import { describeStartError, isSince, toPassedCheck } from './workload.ts';
 
 /** What the check of one object needs besides the object. */

@@ -1,9 +1,9 @@
-import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { changesPodTemplate } from '../../../actions/patch.ts';
 import type { ClusterState } from '../../../model/types.ts';
 import { longRunningKinds } from '../../../model/workloads/kinds.ts';
+import { getController } from '../../../model/workloads/ownership.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
 
 /** Whether the object is a Deployment, StatefulSet or DaemonSet. */
@@ -86,7 +86,3 @@ function findWorkload(clusterState: ClusterState, { namespace, name }: Target): 
   if (owner === undefined || !(isLongRunning(owner) || owner.kind === 'Rollout')) return undefined;
   return { kind: owner.kind, namespace, name: owner.name };
 }
-
-/** Returns the owner that manages an object. */
-export const getController = ({ metadata }: Pick<KubeObject, 'metadata'>) =>
-  (metadata.ownerReferences ?? []).find((owner) => owner.controller !== false);
