@@ -77,6 +77,8 @@ export const Alert = z.strictObject({
   cluster: z.string().max(256).optional(),
   /** The cluster that the alert names, if its webhook cannot use it. */
   unknownCluster: z.string().max(256).optional(),
+  /** Set if the alert is about several clusters. `unknownCluster` then describes them, such as "all except a". */
+  spansClusters: z.literal(true).optional(),
   /** Set if `cluster` is a guess: the deployment's default, or a namesake of an ARN whose account cannot be compared. */
   isClusterAssumed: z.literal(true).optional(),
   namespace: z.string().max(256).optional(),

@@ -8,7 +8,7 @@ import { inferCronJobName, inferDeploymentName, inferWorkloadName } from './work
 /** The severity and location fields of an alert. */
 export type AlertContext = Pick<
   Alert,
-  'severity' | 'environment' | 'cluster' | 'namespace' | 'workload' | 'service' | 'resource'
+  'severity' | 'environment' | 'cluster' | 'spansClusters' | 'namespace' | 'workload' | 'service' | 'resource'
 >;
 
 /**

@@ -16,8 +16,7 @@ export const alarmDescriptionHint =
 
 /** Says why an incident has no cluster, and how to supply one. The text is the same for alerts with the same remedy. */
 export function explainMissingCluster({ webhook, source }: Incident, alert: Alert | undefined): string {
-  // An alarm over several clusters has a phrase in place of a name, such as "a, b" or "all except a".
-  if (alert?.alarm && alert.unknownCluster?.includes(' '))
+  if (alert?.spansClusters && alert.unknownCluster !== undefined)
     return `the alarm is not about one cluster (${truncateText(alert.unknownCluster, 200)}). Create a separate alarm for each cluster.`;
   if (alert?.unknownCluster !== undefined) {
     const { account, region } = getAlertLocation(alert);

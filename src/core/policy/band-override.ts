@@ -1,6 +1,6 @@
 import type { BandOverride } from '../../contracts/incidents/incident.ts';
 import type { Policy, PolicyDecision } from '../../contracts/remediation/policy.ts';
-import { evaluatePolicy } from './evaluate.ts';
+import { evaluateBand } from './evaluate.ts';
 import type { PolicyFacts } from './facts.ts';
 
 /**
@@ -15,9 +15,8 @@ export function applyBandOverride(
   { policy, facts, requiredApprovals }: { policy: Policy; facts: PolicyFacts; requiredApprovals: number },
 ): PolicyDecision {
   if (decision.verdict === 'refuse') return decision;
-  const inBand = evaluatePolicy({ ...policy, conditions: [], order: [], defaultBand: band }, facts, decision.by);
-  const [explanation] = inBand.reason.split(':');
+  const { flags, verdict, explanation } = evaluateBand(policy, facts, band);
   const reason = `${explanation}: ${by} selected band "${band}" instead of "${decision.band}".`;
-  const overridden = { ...inBand, matched: 'override', overriddenBy: by, reason };
-  return inBand.verdict !== 'allow' || (canSkipApproval && requiredApprovals === 1) ? overridden : decision;
+  const overridden = { ...decision, band, flags, verdict, matched: 'override', overriddenBy: by, reason };
+  return verdict !== 'allow' || (canSkipApproval && requiredApprovals === 1) ? overridden : decision;
 }

@@ -54,10 +54,15 @@ function evaluateInNamespace(policy: Policy, facts: PolicyFacts, by: SettingRef)
   return applyBand(policy, facts, by);
 }
 
+/** Returns a band's flags and its verdict on a plan. `explanation` is the start of a sentence that says why. */
+export function evaluateBand(policy: Policy, facts: PolicyFacts, band: string) {
+  const flags = (Object.hasOwn(policy.bands, band) ? policy.bands[band] : undefined) ?? strictestFlags;
+  return { flags, ...getVerdict(policy, flags, facts) };
+}
+
 function applyBand(policy: Policy, facts: PolicyFacts, by: SettingRef, condition?: PolicyCondition): PolicyDecision {
   const band = condition?.band ?? policy.defaultBand;
-  const flags = (Object.hasOwn(policy.bands, band) ? policy.bands[band] : undefined) ?? strictestFlags;
-  const { verdict, explanation } = getVerdict(policy, flags, facts);
+  const { flags, verdict, explanation } = evaluateBand(policy, facts, band);
   const matched = condition?.id ?? 'defaultBand';
   const matchDescription = condition === undefined ? 'no condition matched' : `condition "${matched}" matched`;
   return {

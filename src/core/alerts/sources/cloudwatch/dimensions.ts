@@ -139,11 +139,14 @@ export function extractAlarmContext(
   const described = extractAlertContext(/^[a-z0-9-]+$/.test(pairs.namespace ?? '') ? pairs : {});
   if (isOtherPlatform) return described.namespace ? omitUndefined({ severity, environment, ...described }) : unlocated;
   const describedCluster = resource || context.namespace ? pairs.cluster : described.cluster;
+  const named = context.cluster ?? describedCluster;
+  const several = nameSeveralClusters(metrics) ?? (named === undefined ? nameExcludedCluster(metrics) : undefined);
   const merged = omitUndefined<AlertContext>({
     ...context,
     ...(!(resource && context.namespace) && described),
     namespace: context.namespace ?? described.namespace,
-    cluster: nameSeveralClusters(metrics) ?? context.cluster ?? describedCluster ?? nameExcludedCluster(metrics),
+    cluster: several ?? named,
+    spansClusters: several === undefined ? undefined : true,
   });
   if (merged.resource && merged.namespace && isApplicationResource(merged.resource))
     return { ...merged, resource: { ...merged.resource, namespace: merged.namespace } };
