@@ -1,6 +1,7 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { isUnexplained } from '../../contracts/diagnosis/gaps.ts';
 import type { OfflineDiagnosis } from '../../runtime/local/offline-diagnosis.ts';
-import { formatEvidenceGaps, formatUnexplained, isUnexplained } from './evidence-gaps.ts';
+import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { type FormatOptions, formatFinding, formatTarget } from './finding.ts';
 import { formatInvestigation } from './investigation.ts';
 import { colorize, wrap } from './terminal.ts';

@@ -1,16 +1,12 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { Kind } from '../../contracts/kubernetes/core.ts';
-import type { Target } from '../../contracts/remediation/plan.ts';
+import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
+import { isUnexplained, parseGapReason, parseUnexplainedGap } from '../../contracts/diagnosis/gaps.ts';
 import { type FormatOptions, formatEvidence, formatSection, formatTarget } from './finding.ts';
 import { colorize, wrap } from './terminal.ts';
 import { humanizeTimes } from './time.ts';
 
-const unexplainedPrefix = 'cause of ';
 const MAX_ITEMS = 6;
-
-/** Whether a gap is an unhealthy resource with no known cause, as opposed to data that could not be read. */
-export const isUnexplained = ({ source }: EvidenceGap): boolean => source.startsWith(unexplainedPrefix);
 
 /** Formats the unhealthy resources that match no known cause. Returns no lines if there are none. */
 export function formatUnexplained(gaps: readonly EvidenceGap[], options: FormatOptions): string[] {
@@ -27,13 +23,12 @@ export function formatUnexplained(gaps: readonly EvidenceGap[], options: FormatO
       : wrap(`All unhealthy pods run on node ${node}. Check that node first.`, options.width - 3).map(
           (line) => `   ${line}`,
         )),
-    ...unexplained.flatMap(({ source, reason, observations = [] }) => {
+    ...unexplained.flatMap(({ observations = [], ...gap }) => {
       const details = node === undefined ? observations : observations.filter(({ from }) => from !== `node/${node}`);
-      const object = parseTarget(source.slice(unexplainedPrefix.length));
-      const symptoms = humanizeTimes(reason, options.at).replace(/^unhealthy, cause unknown: /, '');
+      const { object, symptoms } = parseUnexplainedGap(gap);
       return [
         `   ${formatTarget(object)}`,
-        ...formatSection('Symptoms', symptoms.split('\n').map(sanitizeLine), options),
+        ...formatSection('Symptoms', humanizeTimes(symptoms, options.at).split('\n').map(sanitizeLine), options),
         ...formatSection('Details', formatEvidence({ evidence: details, object }, options), options),
       ];
     }),
@@ -42,18 +37,11 @@ export function formatUnexplained(gaps: readonly EvidenceGap[], options: FormatO
 
 /** Returns the node that two or more unhealthy resources all share, so that it is reported only once. */
 function findSharedNode(unexplained: readonly EvidenceGap[]): string | undefined {
-  const nodes = unexplained.map(({ observations = [] }) =>
-    observations.find(({ from }) => from.startsWith('node/'))?.from.slice(5),
+  const nodes = unexplained.map(
+    ({ observations = [] }) =>
+      observations.map(({ from }) => parseEvidenceSource(from)).find(({ type }) => type === 'node')?.name,
   );
   return unexplained.length > 1 && new Set(nodes).size === 1 ? nodes[0] : undefined;
-}
-
-/** Parses a path such as `deployment/shop/cart`. */
-function parseTarget(path: string): Target {
-  const [kindName = '', ...segments] = path.split('/');
-  const kind = Kind.options.find((item) => item.toLowerCase() === kindName) ?? kindName;
-  const [name = '', namespace] = segments.toReversed();
-  return { kind, ...(namespace && { namespace }), name };
 }
 
 interface GapCategory {
@@ -63,9 +51,10 @@ interface GapCategory {
 }
 
 function categorizeGap({ source, reason }: EvidenceGap): GapCategory {
-  if (/^(?:forbidden|unauthorized)/.test(reason))
+  const { is } = parseGapReason(reason);
+  if (is === 'forbidden' || is === 'unauthorized')
     return { label: 'permission denied', hint: 'Grant read access: mendgate clusters manifests | kubectl apply -f -' };
-  if (/^not (?:in the snapshot|simulated|collected)/.test(reason))
+  if (is === 'uncollected')
     return { label: 'not in the snapshot', hint: 'Take a complete snapshot: mendgate snapshot DIR --context NAME' };
   if (/^(?:file|folder) /.test(source)) return { label: 'unreadable files' };
   return { label: sanitizeLine(reason).slice(0, 200) };

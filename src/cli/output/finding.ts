@@ -1,6 +1,7 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
+import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { colorize, riskStyle, wrap } from './terminal.ts';
@@ -78,7 +79,10 @@ export function formatEvidence({ evidence, object }: ResourceEvidence, { at, ver
   const distinct = evidence.filter(
     ({ from, message }, index) =>
       !redundantEventPattern.test(message) &&
-      !(from.startsWith('event/') && evidence.slice(0, index).some((item) => hasOverlap(message, item.message))),
+      !(
+        parseEvidenceSource(from).type === 'event' &&
+        evidence.slice(0, index).some((item) => hasOverlap(message, item.message))
+      ),
   );
   const visible = distinct.slice(0, MAX_EVIDENCE_LINES).map(({ from, message }) => {
     const source = shortenSource(sanitizeLine(from), object);
@@ -109,7 +113,7 @@ function hasOverlap(message: string, earlier: string): boolean {
 
 /** Converts timestamps to ages, except in log lines, which are quoted verbatim. */
 const formatMessage = (from: string, message: string, at: Instant): string =>
-  sanitizeLine(from.includes('logs of ') ? message : humanizeTimes(message, at));
+  sanitizeLine(parseEvidenceSource(from).isLog ? message : humanizeTimes(message, at));
 /** Events that repeat the container status. */
 const redundantEventPattern =
   /: (?:Back-off restarting failed container|Error: (?:ImagePullBackOff|ErrImagePull|CrashLoopBackOff))/;
@@ -121,10 +125,8 @@ const ownerPrefixPattern = /^[a-z]{1,63}\/(?:[^/\s]{1,253}\/)?([^/\s:]{1,253}): 
 
 /** Shortens an evidence source: `pod/shop/cart-7d-x2` becomes `cart-7d-x2`. */
 function shortenSource(from: string, object: Target): string {
-  const log = /^(previous )?logs of pod\/(?:[^/ ]{1,253}\/)?([^/ ]{1,253})/.exec(from);
-  if (log !== null) return `${log[1] ?? ''}log of ${log[2]}`;
-  const [kind = '', ...path] = from.split('/');
-  const name = path.at(-1) ?? '';
+  const { isLog, isPrevious, type: kind, name = '' } = parseEvidenceSource(from);
+  if (isLog) return kind === 'pod' ? `${isPrevious ? 'previous ' : ''}log of ${name}` : from;
   if (kind === 'event') return 'event';
   if (kind === 'check' || kind === 'metrics') return '';
   if (name === '' || kind.includes(' ')) return from;

@@ -3,3 +3,15 @@ import * as z from 'zod';
 /** A numbered piece of evidence. `from` is the object, event or log it was read from. */
 export const EvidenceLine = z.strictObject({ id: z.string(), from: z.string(), message: z.string() });
 export type EvidenceLine = z.infer<typeof EvidenceLine>;
+
+/**
+ * Parses the `from` of evidence: `TYPE/[NAMESPACE/]NAME`, such as `event/shop/cart.17`, or
+ * `[previous ]logs of pod/[NAMESPACE/]NAME CONTAINER`. Free text has no `name`.
+ */
+export function parseEvidenceSource(from: string) {
+  const [, previous, log, reference = ''] = /^(?:(previous )?(logs of ))?(.*)/s.exec(from) ?? [];
+  const [type = '', ...path] = reference.split('/');
+  const [last, namespace] = path.toReversed();
+  const [name, container] = /^pod(metrics)?$/.test(type) ? (last?.split(' ') ?? []) : [last];
+  return { isLog: log !== undefined, isPrevious: previous !== undefined, type, namespace, name, container };
+}

@@ -1,5 +1,6 @@
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap, StartingWorkload } from '../../contracts/diagnosis/diagnosis.ts';
+import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { customResourceCauses } from '../causes/controllers/custom-resources.ts';
 import { analyzedKinds } from '../causes/registry.ts';
@@ -96,7 +97,7 @@ function analyzeCustomResources(
 function listCustomResourceGaps({ reads }: ClusterStateRecord): EvidenceGap[] {
   const result = reads.find(({ query }) => query.verb === 'custom-resources')?.result;
   if (result?.is === 'objects') return result.unreadable ?? [];
-  if (result?.is !== 'unknown' || result.reason.startsWith('not served')) return [];
+  if (result?.is !== 'unknown' || parseGapReason(result.reason).is === 'not_served') return [];
   return [{ source: 'custom resources', reason: result.reason }];
 }
 

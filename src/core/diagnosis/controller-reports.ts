@@ -1,4 +1,5 @@
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
 import { findAdvice } from '../model/controllers/advice.ts';
 import { listRelatedReports } from '../model/controllers/custom-resources.ts';
 import type { ClusterState } from '../model/types.ts';
@@ -15,13 +16,15 @@ export function withControllerReports(
   analysis: AnalysisResult,
   view: WorkloadView | undefined,
 ): AnalysisResult {
-  const cited = new Set(analysis.evidence.map(({ from }) => from).filter((from) => from.startsWith('event/')));
+  const cited = new Set(
+    analysis.evidence.map(({ from }) => from).filter((from) => parseEvidenceSource(from).type === 'event'),
+  );
   const related = (view === undefined ? [] : listRelatedReports(cluster, view))
     .filter(({ from }) => !cited.has(from))
     .slice(0, MAX_RELATED_REPORTS);
   const evidence = [...analysis.evidence, ...related.map(({ from, message }) => ({ from, message }))];
   // Application logs have their own analyzers, and the kubelet pulls images with the role of the node.
-  const reports = evidence.filter(({ from, message }) => !from.includes('logs of ') && !/pull/i.test(message));
+  const reports = evidence.filter(({ from, message }) => !parseEvidenceSource(from).isLog && !/pull/i.test(message));
   const [advice] = reports.flatMap(({ message }) => findAdvice(message) ?? []);
   if (advice === undefined) return { ...analysis, evidence };
   const others = (analysis.recommendations ?? []).filter(({ id }) => id !== 'escalate');

@@ -1,5 +1,6 @@
 import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
 import type { Pod } from '../../contracts/kubernetes/core.ts';
 import { listKnownEvents } from '../model/cluster-state/events.ts';
 import { parseEvents } from '../model/cluster-state/parse.ts';
@@ -61,8 +62,9 @@ const describeResourceUsage = (cluster: ClusterState, pod: Pod, analysis: Analys
 
 /** Names the pod and container of evidence that comes from a pod's status, events, logs or metrics. */
 export function identifyPod(cluster: ClusterState, { from, message }: Evidence) {
-  const [, named, logged] = /(?:^|logs of )pod(?:metrics)?\/[^/]{0,63}\/(\S{1,253})(?: (\S{1,63}))?$/.exec(from) ?? [];
-  const subject = findEventSubject(cluster, from);
+  const { type, namespace, name = '', container: logged } = parseEvidenceSource(from);
+  const named = (type === 'pod' || type === 'podmetrics') && namespace !== undefined ? name : undefined;
+  const subject = type === 'event' ? findEventSubject(cluster, namespace, name) : undefined;
   const pod = subject?.kind === 'Pod' ? subject.name : named;
   if (pod === undefined) return {};
   const container =
@@ -70,8 +72,7 @@ export function identifyPod(cluster: ClusterState, { from, message }: Evidence) 
   return { pod, ...(container !== undefined && { container }), collectedAt: cluster.at };
 }
 
-function findEventSubject(cluster: ClusterState, from: string) {
-  const [kind, namespace, name = ''] = from.split('/');
-  const found = kind === 'event' ? cluster.get({ kind: 'Event', namespace, name }) : undefined;
-  return found?.is === 'found' ? parseEvents([found.object]).valid[0]?.involvedObject : undefined;
+function findEventSubject(cluster: ClusterState, namespace: string | undefined, name: string) {
+  const found = cluster.get({ kind: 'Event', namespace, name });
+  return found.is === 'found' ? parseEvents([found.object]).valid[0]?.involvedObject : undefined;
 }

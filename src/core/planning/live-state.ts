@@ -1,12 +1,12 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery, type QueryResult } from '../../contracts/diagnosis/cluster-state.ts';
+import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { findAction } from '../actions/registry.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import { isUncollected } from '../model/cluster-state/uncollected.ts';
 import type { ClusterState } from '../model/types.ts';
 import type { Cluster } from '../ports.ts';
 
@@ -91,7 +91,8 @@ async function readList(cluster: Cluster, { kind, namespace }: ListQuery): Promi
     return { is: 'objects', objects: await cluster.list(kind, namespace) };
   } catch (error) {
     const reason = toGapReason(error);
-    if (!isUncollected(reason) && !/^(?:forbidden|not served)/.test(reason)) throw error;
+    const { is } = parseGapReason(reason);
+    if (is !== 'uncollected' && is !== 'forbidden' && is !== 'not_served') throw error;
     return { is: 'unknown', reason };
   }
 }

@@ -10,6 +10,7 @@ import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import type { PrometheusConfig } from '../../contracts/deployment/clusters.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
+import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import { createEvidenceRedactor } from '../../core/common/evidence-redactor.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../core/diagnosis/diagnose.ts';
@@ -171,15 +172,13 @@ export async function diagnoseOffline(
 function assertReachable({ source, reads }: ClusterStateRecord): void {
   // Prometheus can be reachable even when the API server is not.
   const clusterReads = reads.filter(({ query }) => query.verb !== 'signals');
-  const failures = clusterReads.flatMap(({ result }) =>
-    result.is === 'unknown' && result.reason.startsWith('unavailable: ')
-      ? [result.reason.slice('unavailable: '.length)]
-      : [],
-  );
+  const failures = clusterReads
+    .flatMap(({ result }) => (result.is === 'unknown' ? parseGapReason(result.reason) : []))
+    .filter(({ is }) => is === 'unavailable');
   if (failures.length > 0 && failures.length === clusterReads.length)
     throw new MendgateError(
       'Unavailable',
-      `cluster ${source} cannot be reached: ${failures[0]}`,
+      `cluster ${source} cannot be reached: ${failures[0]?.detail}`,
       'Check the server URL, network and credentials of this kubeconfig context, for example with kubectl get pods.',
     );
 }

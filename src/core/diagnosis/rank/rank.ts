@@ -1,4 +1,5 @@
 import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
+import { buildUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { parseFacts } from '../../causes/cause.ts';
 import { getCause, isSymptom } from '../../causes/registry.ts';
@@ -205,11 +206,9 @@ function toUnexplainedGap(
   const problems = report.view?.problems ?? [];
   const suffix = problems.length > 1 ? ` (and ${problems.length - 1} more pods)` : '';
   const observations = collectObservations(cluster, report, unhealthy);
-  const source = `cause of ${object.kind.toLowerCase()}/${object.namespace ?? ''}/${object.name}`;
   return {
     object,
-    source,
-    reason: `unhealthy, cause unknown: ${problems[0]?.message ?? report.view?.shortfall ?? ''}${suffix}`,
+    ...buildUnexplainedGap(object, `${problems[0]?.message ?? report.view?.shortfall ?? ''}${suffix}`),
     ...(observations.length > 0 && { observations }),
   };
 }

@@ -4,6 +4,7 @@ import {
   formatQuery,
   type QueryResult,
 } from '../../../contracts/diagnosis/cluster-state.ts';
+import { parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
@@ -23,7 +24,7 @@ const OPTIONAL_API_GROUPS: ReadonlySet<string> = new Set([
   'argoproj.io',
 ]);
 const isAbsentKind = (kind: Kind, reason: string): boolean =>
-  OPTIONAL_API_GROUPS.has(kinds[kind].group) && reason.startsWith('not served');
+  OPTIONAL_API_GROUPS.has(kinds[kind].group) && parseGapReason(reason).is === 'not_served';
 
 /**
  * Creates a queryable view of a stored record. Lists are sorted so that response order cannot affect a diagnosis.

@@ -1,4 +1,5 @@
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import { parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
 import { type Kind, kinds } from '../../../contracts/kubernetes/core.ts';
 
 /**
@@ -7,7 +8,7 @@ import { type Kind, kinds } from '../../../contracts/kubernetes/core.ts';
  * A typical dump omits StatefulSets, PVCs and PodDisruptionBudgets. That matters only if an unhealthy workload depends
  * on them, whereas a failed read is always reported.
  */
-export const isUncollected = (reason: string): boolean => /^not (in the snapshot|simulated|collected)/.test(reason);
+export const isUncollected = (reason: string): boolean => parseGapReason(reason).is === 'uncollected';
 
 /** API groups that many clusters do not install. */
 const OPTIONAL_API_GROUPS: ReadonlySet<string> = new Set([

@@ -1,0 +1,37 @@
+// An evidence gap is two strings in stored records, snapshots and the API. Only this file knows how they are encoded.
+import { Kind } from '../kubernetes/core.ts';
+import type { Target } from '../remediation/plan.ts';
+import type { EvidenceGap } from './diagnosis.ts';
+
+const reasonPrefixes = [
+  ['uncollected', /^not (?:in the snapshot|simulated|collected)/],
+  ['not_served', /^not served/],
+  ['forbidden', /^forbidden/],
+  ['unauthorized', /^unauthorized/],
+  ['unavailable', /^unavailable: /],
+] as const;
+
+/** Returns why evidence is missing, from the fixed prefix of a gap's reason, and the text after that prefix. */
+export function parseGapReason(reason: string): { is: (typeof reasonPrefixes)[number][0] | 'other'; detail: string } {
+  const [is, prefix] = reasonPrefixes.find(([, pattern]) => pattern.test(reason)) ?? ['other', ''];
+  return { is, detail: reason.replace(prefix, '') };
+}
+
+const unexplained = { source: 'cause of ', reason: 'unhealthy, cause unknown: ' };
+
+/** Builds the gap for an unhealthy object that has no known cause. */
+export const buildUnexplainedGap = ({ kind, namespace = '', name }: Target, symptoms: string): EvidenceGap => ({
+  source: `${unexplained.source}${kind.toLowerCase()}/${namespace}/${name}`,
+  reason: unexplained.reason + symptoms,
+});
+
+/** Whether a gap is an unhealthy object with no known cause, as opposed to data that could not be read. */
+export const isUnexplained = ({ source }: EvidenceGap): boolean => source.startsWith(unexplained.source);
+
+/** Reverses `buildUnexplainedGap`. The kind of a custom resource stays in lower case. */
+export function parseUnexplainedGap({ source, reason }: EvidenceGap): { object: Target; symptoms: string } {
+  const [type = '', ...path] = source.slice(unexplained.source.length).split('/');
+  const kind = Kind.options.find((item) => item.toLowerCase() === type) ?? type;
+  const [name = '', namespace] = path.toReversed();
+  return { object: { kind, ...(namespace && { namespace }), name }, symptoms: reason.replace(unexplained.reason, '') };
+}
