@@ -227,3 +227,37 @@ test('asks for a value, asks again if it is rejected, and needs approval of the 
   await decide(server, request);
   expect(await finish(server)).toMatchObject({ status: 'recovered' });
 });
+
+test.each([
+  ['no longer shows the cause', () => ''],
+  ['names another variable', (log: string) => log.replaceAll('TAX_REGION', 'TAX_RATE')],
+])('keeps an entered value if the log %s when the plan is rebuilt', async (_name, rewrite) => {
+  let isRewritten = false;
+  const server = await startTestServer({
+    scenario: 'demo-input',
+    config: allowPreparation,
+    wrapPorts: (ports) => ({
+      ...ports,
+      clusters: {
+        async open(id, identity) {
+          const cluster = await ports.clusters.open(id, identity);
+          if (!isRewritten) return cluster;
+          return { ...cluster, logs: (request) => cluster.logs(request).then((log) => log && rewrite(log)) };
+        },
+      },
+    }),
+  });
+  const asking = await server.openApprovalRequest();
+  isRewritten = true;
+  server.advance(5);
+  await server.send('POST', `/api/v1/approvals/${formatApprovalName(asking)}/alternative`, {
+    as: 'ada',
+    body: { action: 'workload.set-env', planHash: asking.planHash, inputs: { value: 'eu' } },
+  });
+  const request = await nextRequest(server);
+  const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
+  expect(ApprovalDetails.parse(body).plan.action.params).toMatchObject({ name: 'TAX_REGION', value: 'eu' });
+  isRewritten = false;
+  await decide(server, request);
+  expect(await finish(server)).toMatchObject({ status: 'recovered' });
+});

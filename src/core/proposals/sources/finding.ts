@@ -2,12 +2,13 @@ import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import { getOrigin, type Plan, type Precondition, type Target } from '../../../contracts/remediation/plan.ts';
+import { isJsonEqual } from '../../common/json.ts';
 import { diagnose } from '../../diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
 import { attachPullRequests } from '../../gitops/plan-pull-requests.ts';
 import { reviseCandidates, selectBestPlan } from '../../learning/select.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
-import type { SelectOptions } from '../../planning/select-plan.ts';
+import type { Choice, SelectOptions } from '../../planning/select-plan.ts';
 import { suggestRemediations, toPlanningFields } from '../../planning/suggestions.ts';
 import { deriveId } from '../../store/hash.ts';
 import { keys } from '../../store/keys.ts';
@@ -52,11 +53,13 @@ export async function rebuildFromFinding(
   const { object } = previousFinding.analysis;
   const record = await source.collectEvidence(object.namespace === undefined ? {} : { namespace: object.namespace });
   const [precondition] = previous.plan.preconditions;
-  const current =
+  const latest =
     precondition !== undefined && getOrigin(precondition) === 'llm'
       ? reuseLlmFinding(previousFinding, precondition, record)
       : diagnoseAgain(object, precondition, record, guardrails);
-  if ('refused' in current) return { ...current, isCauseMissing: true };
+  if ('refused' in latest) return { ...latest, isCauseMissing: true };
+  // Entered values must not give way to another plan. If the problem really has changed, revalidation stops this one.
+  const current = chosen && losesInputs(chosen, previousFinding, latest) ? previousFinding : latest;
   const evidence = { analysis: current.analysis, cluster: createClusterState(record), guardrails };
   const finding: FindingRecord = {
     ...current,
@@ -75,6 +78,14 @@ export async function rebuildFromFinding(
   if ('refused' in draft) return { ...draft, isCauseMissing };
   const writes = [createItem(schemas.finding, getKey(finding.id), finding)];
   return { ...draft, source: { type: 'finding', finding: finding.id }, writes, isCauseMissing };
+}
+
+/** Whether a new diagnosis no longer asks for the values that an approver entered, or asks for them for another change. */
+function losesInputs(chosen: Choice, before: FindingRecord, after: Pick<FindingRecord, 'actions'>): boolean {
+  if (chosen.inputs === undefined && chosen.inputError === undefined) return false;
+  const findCall = ({ actions }: typeof after) => actions.find(({ id, inputs }) => id === chosen.action && inputs);
+  const [asked, askedNow] = [findCall(before), findCall(after)];
+  return asked !== undefined && !isJsonEqual([asked.target, asked.params], [askedNow?.target, askedNow?.params]);
 }
 
 /** Keeps an LLM's finding while its precondition holds. Rules do not take over: their plan could be auto-approved. */
