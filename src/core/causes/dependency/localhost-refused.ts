@@ -1,10 +1,8 @@
 import * as z from 'zod';
+import { isLoopback } from '../../../contracts/common/hosts.ts';
 import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { defineClientCause } from './define.ts';
-
-const isLoopback = (host: string | undefined): boolean =>
-  host !== undefined && /^(?:localhost|127\.\d{1,3}\.\d{1,3}\.\d{1,3}|::1)$/.test(host);
 
 /** Default ports of OpenTelemetry, Jaeger, Zipkin, StatsD and Datadog. Failed exports are not fatal. */
 const telemetryPorts: ReadonlySet<number> = new Set([4317, 4318, 6831, 8125, 8126, 9411, 14250, 14268]);
@@ -17,7 +15,7 @@ export const localhostRefused = defineClientCause({
   recommendations: ['workload.set-env', 'workload.set-command'],
   kinds: ['connection-refused'],
   diagnose({ clusterState: cluster, client, view, isHealthy, signal, dependency }) {
-    if (!isLoopback(signal.host) || telemetryPorts.has(signal.port ?? 0)) return undefined;
+    if (!isLoopback(signal.host ?? '') || telemetryPorts.has(signal.port ?? 0)) return undefined;
     // With hostNetwork, localhost is the node, where the API server or a proxy may listen.
     if (view.template.spec.hostNetwork === true) return undefined;
     if (isHealthy && !hasClientImpact(cluster, client, view)) return undefined;
