@@ -2,11 +2,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { createCloudWatchSignals } from '../../src/adapters/cloudwatch/signals.ts';
-import { createPrometheusSignals } from '../../src/adapters/prometheus/signals.ts';
+import { createCloudWatchSignals } from '../../src/adapters/evidence/cloudwatch/signals.ts';
+import { createPrometheusSignals } from '../../src/adapters/evidence/prometheus/signals.ts';
 import { loadSnapshot } from '../../src/adapters/snapshot/reader.ts';
-import { credentials, defaultHandler, startFakeCloudWatch } from '../adapters/cloudwatch/fake-cloudwatch.ts';
-import { startFakePrometheus } from '../adapters/prometheus/fake-prometheus.ts';
+import { credentials, defaultHandler, startFakeCloudWatch } from '../adapters/evidence/cloudwatch/fake-cloudwatch.ts';
+import { startFakePrometheus } from '../adapters/evidence/prometheus/fake-prometheus.ts';
 import { signalsContract, signalsQuery } from './signals-contract.ts';
 
 const metrics = ['shop', 'other'].map((namespace) => ({

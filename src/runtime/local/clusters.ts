@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { DemoCluster } from '../../adapters/demo/index.ts';
+import { createPrometheusSignals } from '../../adapters/evidence/prometheus/signals.ts';
 import { createKubernetesClusters } from '../../adapters/kubernetes/clusters.ts';
-import { createPrometheusSignals } from '../../adapters/prometheus/signals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ClusterConfig, PrometheusConfig } from '../../contracts/deployment/clusters.ts';
 import { type ClusterInfo, clusterIdentities } from '../../contracts/deployment/clusters.ts';

@@ -2,14 +2,14 @@ import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { STSClient } from '@aws-sdk/client-sts';
 import * as z from 'zod';
 import { assumeRole } from '../../../adapters/aws/assume-role.ts';
-import { createCloudWatchSignals } from '../../../adapters/cloudwatch/signals.ts';
 import { createEksConnector as createConnector } from '../../../adapters/eks/connections.ts';
+import { createCloudWatchSignals } from '../../../adapters/evidence/cloudwatch/signals.ts';
+import { createPrometheusSignals } from '../../../adapters/evidence/prometheus/signals.ts';
 import { type ClusterConnectors, createKubernetesClusters } from '../../../adapters/kubernetes/clusters.ts';
 import {
   connectWithKubeconfigFile,
   connectWithKubeconfigSecret,
 } from '../../../adapters/kubernetes/kubeconfig-sources.ts';
-import { createPrometheusSignals } from '../../../adapters/prometheus/signals.ts';
 import { createSecretsManagerReader } from '../../../adapters/secrets-manager/secrets.ts';
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
 import {

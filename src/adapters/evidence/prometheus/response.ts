@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { MendgateError } from '../../contracts/common/errors.ts';
-import { tryParseJson } from '../../contracts/common/json.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { tryParseJson } from '../../../contracts/common/json.ts';
 
 /** Maps Mendgate label names to Prometheus label names. */
 export type SeriesLabels = Readonly<Record<string, string>>;

@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CloudTrailClient, LookupEventsCommand } from '@aws-sdk/client-cloudtrail';
 import { CloudWatchClient, GetMetricDataCommand } from '@aws-sdk/client-cloudwatch';
-import { MendgateError } from '../../contracts/common/errors.ts';
-import { toMillis } from '../../contracts/common/time.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { toMillis } from '../../../contracts/common/time.ts';
 import {
   isInNamespace,
   type MetricSeries,
   type ObservedChange,
   type SignalItem,
-} from '../../contracts/diagnosis/signals.ts';
-import type { SignalSource } from '../../core/ports.ts';
-import type { Credentials } from '../aws/assume-role.ts';
-import { mapClusterAccessError } from '../aws/errors.ts';
-import { BEFORE_PARSING, limitResponseSize } from '../aws/response-limit.ts';
+} from '../../../contracts/diagnosis/signals.ts';
+import type { SignalSource } from '../../../core/ports.ts';
+import type { Credentials } from '../../aws/assume-role.ts';
+import { mapClusterAccessError } from '../../aws/errors.ts';
+import { BEFORE_PARSING, limitResponseSize } from '../../aws/response-limit.ts';
 import { listCloudTrailChanges } from './cloudtrail.ts';
 import { listCloudWatchMetrics } from './metrics.ts';
 

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';
-import type { Credentials } from '../../../src/adapters/aws/assume-role.ts';
+import type { Credentials } from '../../../../src/adapters/aws/assume-role.ts';
 
 export const credentials: Credentials = { accessKeyId: 'ASIA1', secretAccessKey: 's', sessionToken: 't' };
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { callQueries, metricQueries } from '../../../src/adapters/prometheus/queries.ts';
-import { createPrometheusSignals } from '../../../src/adapters/prometheus/signals.ts';
-import { signalsQuery } from '../../port-contracts/signals-contract.ts';
+import { callQueries, metricQueries } from '../../../../src/adapters/evidence/prometheus/queries.ts';
+import { createPrometheusSignals } from '../../../../src/adapters/evidence/prometheus/signals.ts';
+import { signalsQuery } from '../../../port-contracts/signals-contract.ts';
 import { startFakePrometheus } from './fake-prometheus.ts';
 
 const cart = {

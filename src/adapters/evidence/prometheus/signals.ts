@@ -1,9 +1,9 @@
 import pMap from 'p-map';
-import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { toMillis } from '../../contracts/common/time.ts';
-import type { MetricSeries, SignalItem, TraceEdge } from '../../contracts/diagnosis/signals.ts';
-import type { SignalQuery, SignalSource } from '../../core/ports.ts';
-import { fetchText } from '../shared/http.ts';
+import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
+import { toMillis } from '../../../contracts/common/time.ts';
+import type { MetricSeries, SignalItem, TraceEdge } from '../../../contracts/diagnosis/signals.ts';
+import type { SignalQuery, SignalSource } from '../../../core/ports.ts';
+import { fetchText } from '../../shared/http.ts';
 import { callQueries, type MetricQuery, metricQueries } from './queries.ts';
 import { type PrometheusSeries, parsePrometheusResponse } from './response.ts';
 

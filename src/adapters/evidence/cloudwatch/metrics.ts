@@ -1,5 +1,5 @@
 import type { GetMetricDataInput, GetMetricDataOutput, MetricDataResult } from '@aws-sdk/client-cloudwatch';
-import type { MetricSeries } from '../../contracts/diagnosis/signals.ts';
+import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
 
 /** A CloudWatch metric search and the series that its results map to. */
 export interface MetricSearch {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { createCloudWatchSignals } from '../../../src/adapters/cloudwatch/signals.ts';
-import { signalsQuery } from '../../port-contracts/signals-contract.ts';
+import { createCloudWatchSignals } from '../../../../src/adapters/evidence/cloudwatch/signals.ts';
+import { signalsQuery } from '../../../port-contracts/signals-contract.ts';
 import { buildTrailEvent, credentials, defaultHandler, startFakeCloudWatch } from './fake-cloudwatch.ts';
 
 const options = { cluster: 'prod', region: 'eu-central-1', credentials: async () => credentials };

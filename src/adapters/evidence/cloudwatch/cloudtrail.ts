@@ -1,9 +1,9 @@
 import type { Event, LookupAttribute, LookupEventsRequest, LookupEventsResponse } from '@aws-sdk/client-cloudtrail';
 import * as z from 'zod';
-import { MendgateError } from '../../contracts/common/errors.ts';
-import { tryParseJson } from '../../contracts/common/json.ts';
-import { toInstant } from '../../contracts/common/time.ts';
-import type { ObservedChange } from '../../contracts/diagnosis/signals.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { tryParseJson } from '../../../contracts/common/json.ts';
+import { toInstant } from '../../../contracts/common/time.ts';
+import type { ObservedChange } from '../../../contracts/diagnosis/signals.ts';
 
 const LOOKBACK_HOURS = 24;
 /** CloudTrail allows an account two lookups per second. */
