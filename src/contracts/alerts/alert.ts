@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
+import { alertSources } from './sources.ts';
 
 /** The largest webhook body, as in API Gateway. It holds about 10,000 alerts of one Alertmanager group. */
 export const maxDeliveryBytes = 10 * 1024 * 1024;
@@ -13,24 +14,8 @@ export type Severity = z.infer<typeof Severity>;
 export const isMoreSevere = (a: Severity | undefined, b: Severity | undefined): boolean =>
   a !== undefined && (b === undefined || Severity.options.indexOf(a) > Severity.options.indexOf(b));
 
-/** The supported monitoring systems. */
-export const AlertSource = z.enum([
-  'alertmanager',
-  'cloudwatch',
-  'datadog',
-  'pagerduty',
-  'newrelic',
-  'grafana',
-  'opsgenie',
-  'sentry',
-  'azure',
-  'gcp',
-  'dynatrace',
-  'splunk',
-  'servicenow',
-  'robusta',
-  'generic',
-]);
+/** The name of a monitoring system. */
+export const AlertSource = z.enum(Object.keys(alertSources) as (keyof typeof alertSources)[]);
 export type AlertSource = z.infer<typeof AlertSource>;
 
 /** Who can queue alerts: a monitoring system, or Mendgate's own scheduled probes. */

@@ -1,8 +1,12 @@
-import type { AlertSource } from './alert.ts';
-import type { Webhook } from './webhook.ts';
+interface SourceInfo {
+  /** The product name. */
+  title: string;
+  /** How its webhooks authenticate by default. */
+  auth: { kind: 'bearer' } | { kind: 'query' } | { kind: 'signature' } | { kind: 'header'; header: string };
+  canSign?: true;
+}
 
-/** The product name of each source, and the authentication method that its webhooks use by default. */
-export const alertSources: Readonly<Record<AlertSource, { title: string; auth: Webhook['auth']; canSign?: true }>> = {
+const sources = {
   alertmanager: { title: 'Prometheus Alertmanager', auth: { kind: 'bearer' } },
   // EventBridge API destinations send the API key in a configurable header.
   cloudwatch: { title: 'Amazon CloudWatch', auth: { kind: 'header', header: 'x-mendgate-key' } },
@@ -19,4 +23,7 @@ export const alertSources: Readonly<Record<AlertSource, { title: string; auth: W
   servicenow: { title: 'ServiceNow', auth: { kind: 'bearer' } },
   robusta: { title: 'Robusta', auth: { kind: 'bearer' } },
   generic: { title: 'Any JSON, with an optional CEL mapping', auth: { kind: 'bearer' }, canSign: true },
-};
+} satisfies Record<string, SourceInfo>;
+
+/** The supported monitoring systems, by the name that they have in URLs and stored alerts. */
+export const alertSources: Readonly<Record<keyof typeof sources, SourceInfo>> = sources;

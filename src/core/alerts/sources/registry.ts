@@ -16,7 +16,7 @@ import { servicenow } from './servicenow.ts';
 import { splunk } from './splunk.ts';
 import type { SourceParser } from './types.ts';
 
-/** The parser for each alert source. To add a source, register it here, in `AlertSource` and in `alertSources`. */
+/** The parser for each alert source. */
 export const sourceParsers: Readonly<Record<AlertSource, SourceParser>> = {
   alertmanager,
   cloudwatch,
