@@ -25,7 +25,7 @@ export default {
       reader: 'read',
       dryRun: 'dry-run',
       executor: 'execute',
-      prometheus: { url: 'https://prometheus.internal.example.com', secret: 'cluster.metal' },
+      evidence: [{ type: 'prometheus', url: 'https://prometheus.internal.example.com', secret: 'cluster.metal' }],
     },
   ],
   awsRegions: ['eu-west-1'],

@@ -3,14 +3,9 @@ import { resolve } from 'node:path';
 import * as z from 'zod';
 import { AwsActionResources, defaultLogGroups } from '../src/contracts/aws/permissions.ts';
 import { AwsRegion } from '../src/contracts/aws/resources.ts';
-import {
-  AccountId,
-  DeployedCluster,
-  type EksCluster,
-  formatClusterIds,
-  maxClusterConfigLength,
-} from '../src/contracts/deployment/clusters.ts';
+import { AccountId, formatClusterIds, maxClusterConfigLength } from '../src/contracts/deployment/clusters.ts';
 import { TenantId } from '../src/contracts/tenancy/tenant.ts';
+import { DeployedCluster, type DeployedEksCluster } from '../src/runtime/aws/deployed-clusters.ts';
 import { functionIds } from './lambda/function-specs.ts';
 import { defaultConfigMountPath } from './paths.ts';
 
@@ -290,7 +285,7 @@ export interface AccessStack {
   name: string;
   account: string;
   region: string;
-  clusters: EksCluster[];
+  clusters: DeployedEksCluster[];
 }
 
 /** Returns the access stacks that a deployment needs. */

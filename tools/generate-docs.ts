@@ -6,7 +6,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
+import type * as z from 'zod';
 import { renderIamReference } from '../lib/iam/reference-document.ts';
+import { evidenceSources } from '../src/adapters/evidence/registry.ts';
 import { buildProgram } from '../src/cli/program.ts';
 import { buildAlertJsonSchema } from '../src/contracts/alerts/generic.ts';
 import { routes } from '../src/contracts/api/routes/registry.ts';
@@ -81,6 +83,15 @@ function renderHttpReference(): string {
   return `# HTTP API reference\n\n${generatedNotice}\n\n${renderTable(['Route', 'Description', 'Authorization', 'Maximum body size (bytes)'], rows)}\n\n## Errors\n\nErrors are returned as RFC 9457 problem details and include a suggested fix.\n\n${renderTable(['Code', 'HTTP status', 'Retryable', 'CLI exit code'], errors)}\n`;
 }
 
+function renderEvidenceSources(): string {
+  const rows = evidenceSources.map(({ config, description, awsActions }) => {
+    const { type, ...options } = config.shape;
+    const listed = Object.entries<z.ZodType>(options).map(([name, option]) => `\`${name}\`: ${option.description}`);
+    return [`\`${type.value}\``, description, listed.join('; '), awsActions ? 'EKS clusters on AWS' : 'All clusters'];
+  });
+  return renderTable(['Type', 'Description', 'Options', 'Available for'], rows);
+}
+
 function renderCatalog(): string {
   const actionRows = actions.map(({ id, title, risk }) => [
     `\`${id}\``,
@@ -92,7 +103,7 @@ function renderCatalog(): string {
   ]);
   const ports = (portsById: Record<string, readonly string[]>) =>
     Object.entries(portsById).map(([id, used]) => [`\`${id}\``, used.join(', ')]);
-  return `# Catalog\n\n${generatedNotice}\n\nSee also the [list of causes](causes.md).\n\n## Actions\n\n${renderTable(['Action', 'Title', 'Risk', 'Causes addressed'], actionRows)}\n\n## Ports used by workflow steps\n\n${renderTable(['Step', 'Ports'], ports(stepWiring))}\n\n## Ports used by routes\n\n${renderTable(['Route group', 'Ports'], ports(routeWiring))}\n`;
+  return `# Catalog\n\n${generatedNotice}\n\nSee also the [list of causes](causes.md).\n\n## Actions\n\n${renderTable(['Action', 'Title', 'Risk', 'Causes addressed'], actionRows)}\n\n## Evidence sources\n\n${renderEvidenceSources()}\n\n## Ports used by workflow steps\n\n${renderTable(['Step', 'Ports'], ports(stepWiring))}\n\n## Ports used by routes\n\n${renderTable(['Route group', 'Ports'], ports(routeWiring))}\n`;
 }
 
 /** Renders one table per cause ID prefix. */

@@ -66,7 +66,7 @@ function ConnectionTest({ cluster }: { cluster: string }): ReactNode {
         Test
       </Button>
       {test.data?.value.checks.map(({ identity, ok, message }) => (
-        <div key={identity}>
+        <div key={`${identity} ${message}`}>
           <StatusIndicator type={ok ? 'success' : 'error'}>{getIdentityName(identity)}:</StatusIndicator>{' '}
           <InlineText text={message} />
         </div>

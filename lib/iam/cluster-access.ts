@@ -19,16 +19,20 @@ import {
   Role,
 } from 'aws-cdk-lib/aws-iam';
 import { Construct } from 'constructs';
-import { signalsActions } from '../../src/adapters/aws/permissions.ts';
+import { getEvidenceSource } from '../../src/adapters/evidence/registry.ts';
 import {
   type ClusterIdentity,
   clusterIdentities,
-  type DeployedCluster,
-  type EksCluster,
   getClusterRoleArn,
   getIdentityName,
   getRbacGroup,
 } from '../../src/contracts/deployment/clusters.ts';
+import {
+  type DeployedCluster,
+  type DeployedEksCluster,
+  listEvidence,
+  listEvidenceSecrets,
+} from '../../src/runtime/aws/deployed-clusters.ts';
 import { type AccessStack, type DeployContext, listAccessStacks } from '../context.ts';
 import { type FunctionId, functionIds, functionSpecs } from '../lambda/function-specs.ts';
 import type { ClusterCredential } from './permissions.ts';
@@ -45,18 +49,18 @@ export const getIdentityPath = (stack: Stack, identity: ClusterIdentity): string
   `/${stack.stackName}/${stack.region}/${getIdentityName(identity)}/`;
 
 /** Returns the configured clusters that run on EKS. */
-const filterEksClusters = (clusters: readonly DeployedCluster[]): EksCluster[] =>
+const filterEksClusters = (clusters: readonly DeployedCluster[]): DeployedEksCluster[] =>
   clusters.filter((cluster) => cluster.kind === 'eks');
 
 interface ClusterRolesProps {
-  clusters: readonly EksCluster[];
+  clusters: readonly DeployedEksCluster[];
   getRoleName(identity: ClusterIdentity): string;
   getPrincipals(identity: ClusterIdentity): IPrincipal[];
 }
 
 /**
  * IAM roles and EKS access entries for the reader, dry-run and executor identities. IAM only allows describing the
- * clusters and, for the reader, querying monitoring data. Access inside a cluster is controlled by RBAC.
+ * clusters and, for the reader, reading the configured evidence sources. Access inside a cluster is controlled by RBAC.
  */
 class ClusterRoles extends Construct {
   constructor(scope: Construct, id: string, props: ClusterRolesProps) {
@@ -78,14 +82,16 @@ class ClusterRoles extends Construct {
     const principals = props.getPrincipals(identity);
     const resources = props.clusters.map((cluster) => clusterArn(Stack.of(this), cluster));
     const statements = [new PolicyStatement({ actions: ['eks:DescribeCluster'], resources })];
-    if (identity === 'reader') statements.push(new PolicyStatement({ actions: [...signalsActions], resources: ['*'] }));
+    const evidence = identity === 'reader' ? props.clusters.flatMap(listEvidence) : [];
+    const actions = [...new Set(evidence.flatMap((config) => getEvidenceSource(config).awsActions ?? []))];
+    if (actions.length > 0) statements.push(new PolicyStatement({ actions, resources: ['*'] }));
     const role = new Role(this, getIdentityName(identity), {
       roleName: props.getRoleName(identity),
       description: `Mendgate ${getIdentityName(identity)}: Kubernetes group ${getRbacGroup(identity)}`,
       assumedBy: new CompositePrincipal(...principals),
       inlinePolicies: { clusters: new PolicyDocument({ statements }) },
     });
-    if (identity === 'reader')
+    if (actions.length > 0)
       Validations.of(role).acknowledge({
         id: 'AwsSolutions-IAM5[Resource::*]',
         reason: 'The actions that read metrics and events do not support resource-level permissions.',
@@ -135,7 +141,7 @@ function createAccessStack(app: App, home: Stack, { name, account, region, clust
   });
 }
 
-const clusterArn = (stack: Stack, cluster: EksCluster): string =>
+const clusterArn = (stack: Stack, cluster: DeployedEksCluster): string =>
   stack.formatArn({
     service: 'eks',
     resource: 'cluster',
@@ -159,9 +165,7 @@ export function getClusterCredentialArns(
   const role = (identity: ClusterIdentity): string[] => [
     ...new Set(filterEksClusters(clusters).map((cluster) => getClusterRoleArn(rolePrefix, cluster, identity))),
   ];
-  const prometheusTokens = clusters.flatMap(({ prometheus }) =>
-    prometheus?.secret === undefined ? [] : [secretArn(stack, `${prefix}/${prometheus.secret}.prometheus`)],
-  );
+  const evidenceSecrets = clusters.flatMap(listEvidenceSecrets).map((name) => secretArn(stack, `${prefix}/${name}`));
   const kubeconfigs = (identity: ClusterIdentity): string[] =>
     clusters.flatMap((cluster) =>
       cluster.kind === 'kubeconfig' && cluster.secret !== undefined && cluster[identity] !== undefined
@@ -172,7 +176,7 @@ export function getClusterCredentialArns(
     ReaderRole: role('reader'),
     DryRunRole: role('dryRun'),
     ExecutorRole: role('executor'),
-    ReaderKubeconfigs: [...kubeconfigs('reader'), ...prometheusTokens],
+    ReaderKubeconfigs: [...kubeconfigs('reader'), ...evidenceSecrets],
     DryRunKubeconfigs: kubeconfigs('dryRun'),
     ExecutorKubeconfigs: kubeconfigs('executor'),
   };

@@ -1,4 +1,4 @@
-import { signalsActions } from '../../src/adapters/aws/permissions.ts';
+import { evidenceSources } from '../../src/adapters/evidence/registry.ts';
 import { findFunction, functionIds } from '../lambda/function-specs.ts';
 import { listTaskStates, type StateMachineName, stateMachineNames } from '../workflows/definitions.ts';
 import { type FunctionPermission, getClusterPermissions, getFunctionPermissions } from './permissions.ts';
@@ -55,7 +55,7 @@ export function renderIamReference(): string {
 
 Each function has its own role with exactly these permissions. No action contains a wildcard. Resources are named after
 their constructs. \`Logs\` is the function's own log group, \`Secrets\` the secrets under the deployment's prefix,
-\`ReaderKubeconfigs\` (and similar) the kubeconfig secrets of that identity. Roles and kubeconfigs are granted
+\`ReaderKubeconfigs\` (and similar) the kubeconfig secrets of that identity, and for the reader those of evidence sources. Roles and kubeconfigs are granted
 only if a cluster of that kind is configured. Likewise, a deployment has either \`Collection\` (OpenSearch Serverless) or the
 \`Domain\` paths, and either Bedrock models or an API key. \`mendgate aws policy\` prints the policies of the optional
 \`AwsReaderRole\` and \`AwsExecutorRole\`.
@@ -66,6 +66,11 @@ ${functionRows().join('\n')}
 ${stateMachineNames.flatMap(stateMachineRows).join('\n')}
 ${formatRow('schedule of `sweeper`', '`lambda:InvokeFunction`', '`sweeper`')}
 ${formatRow('cluster roles `reader` `dryRun` `executor`', '`eks:DescribeCluster`', 'the configured clusters')}
-${formatRow('cluster role `reader`', formatActions(signalsActions), 'all (no resource-level permissions)')}
+${evidenceRows.join('\n')}
 `;
 }
+
+const evidenceRows = evidenceSources.flatMap(({ config, awsActions }) => {
+  const role = `cluster role \`reader\`, with the evidence source \`${config.shape.type.value}\``;
+  return awsActions ? formatRow(role, formatActions(awsActions), 'all (no resource-level permissions)') : [];
+});

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { MendgateError } from '../contracts/common/errors.ts';
-import { PrometheusConfig } from '../contracts/deployment/clusters.ts';
 
 /**
  * Reads a file argument, or stdin for `-`.
@@ -40,40 +39,9 @@ export function createSubcommandAdder(parent: Command) {
 /** Commander option parser that collects the values of a repeatable option. */
 export const collectValues = (value: string, previous: string[] | undefined): string[] => [...(previous ?? []), value];
 
-/** Values of `--prometheus` and `--prometheus-token`. */
-export interface PrometheusOptions {
-  prometheus?: string;
-  prometheusToken?: string;
-}
-
-/** Adds the Prometheus options. Without them, diagnosis uses only objects, events and logs. */
-export const addPrometheusOptions = (command: Command): Command =>
+/** Adds the options for evidence sources. Without them, diagnosis uses only objects, events and logs. */
+export const addEvidenceOptions = (command: Command): Command =>
   command
+    .option('--evidence <file>', "YAML list of the cluster's evidence sources")
     .option('--prometheus <url>', 'Prometheus base URL, without /api/v1')
     .option('--prometheus-token <file>', 'File containing a bearer token for Prometheus');
-
-/**
- * Converts the Prometheus options to a configuration, which is absent if neither is set.
- *
- * @throws MendgateError `InvalidInput` for an invalid URL, or a token without a URL.
- */
-export function parsePrometheusOptions({ prometheus, prometheusToken }: PrometheusOptions): {
-  prometheus?: PrometheusConfig;
-} {
-  if (prometheus === undefined) {
-    if (prometheusToken === undefined) return {};
-    throw new MendgateError(
-      'InvalidInput',
-      '--prometheus-token requires --prometheus',
-      'Specify the server with --prometheus URL.',
-    );
-  }
-  const parsed = PrometheusConfig.safeParse({ url: prometheus, token: prometheusToken });
-  if (!parsed.success)
-    throw new MendgateError(
-      'InvalidInput',
-      `--prometheus ${prometheus} is not a valid URL`,
-      'Example: --prometheus http://127.0.0.1:9090',
-    );
-  return { prometheus: parsed.data };
-}

@@ -255,6 +255,8 @@ export interface Cluster {
   readonly demo: boolean;
   /** Telemetry for the cluster, if a source is configured. */
   readonly signals?: SignalSource;
+  /** The configured sources that `signals` merges, for testing each connection. */
+  readonly evidenceSources?: readonly (SignalSource & { type: string })[];
   /** Set if reading logs needs no API requests. Logs are then collected for healthy pods too. */
   readonly hasLocalLogs?: true;
   /** Lists that a snapshot has for other namespaces but not for these. An empty result for them means unknown. */

@@ -63,7 +63,9 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'lib/': [
     ...ports,
     'src/adapters/aws/permissions.ts',
+    'src/adapters/evidence/registry.ts',
     'src/adapters/opensearch/mapping.ts',
+    'src/runtime/aws/deployed-clusters.ts',
     'src/core/store/keys.ts',
     'src/core/approvals/link.ts',
     'statemachines/',

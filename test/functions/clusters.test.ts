@@ -4,6 +4,7 @@ import { clusters } from '../../src/runtime/aws/ports/clusters.ts';
 import { createEnvironmentReader } from '../../src/runtime/aws/ports/factory.ts';
 import { startFakeAws } from '../adapters/eks/fake-aws.ts';
 import { startFakeServer, writeKubeconfig } from '../adapters/kubernetes/fake-api-server.ts';
+import { signalsQuery } from '../port-contracts/signals-contract.ts';
 
 const roles = 'arn:aws:iam::111122223333:role/mendgate-us-east-1-';
 const createClusters = (text: unknown) =>
@@ -72,6 +73,16 @@ test("reads a kubeconfig from a file or from the identity's secret", async () =>
     'Unavailable',
     expect.stringContaining('secret mendgate/cluster.metal.executor'),
   ]);
+});
+
+test("reads an evidence source's credential from the secret for its type", async () => {
+  await startFakeAccount();
+  const path = await writeKubeconfig({ server: 'http://127.0.0.1:9', user: { token: 't' } });
+  const evidence = [{ type: 'prometheus', url: 'http://127.0.0.1:9', secret: 'cluster.metal' }];
+  const provider = createClusters([{ kind: 'kubeconfig', id: 'a', path, reader: 'main', executor: 'main', evidence }]);
+  const { signals } = await provider.open('a', 'reader');
+  await expect(signals?.read('metrics', signalsQuery)).rejects.toThrow('cluster.metal.prometheus');
+  expect((await provider.open('a', 'executor')).signals).toBeUndefined();
 });
 
 describe('rejects an invalid CLUSTERS variable', () => {

@@ -120,3 +120,25 @@ test('rejects a default cluster that is not configured', () => {
     /defaultCluster: must be the ID of one of/,
   );
 });
+
+test('only functions with the reader identity can read the credential of an evidence source', () => {
+  const paths = list('IAM::Role')
+    .filter((role) => JSON.stringify(role).includes('mendgate/cluster.metal.prometheus-'))
+    .map(({ Path }) => Path);
+  expect(new Set(paths)).toEqual(new Set(['/mendgate/eu-west-1/reader/']));
+});
+
+test("an EKS cluster's reader role may read CloudWatch unless its evidence omits it", () => {
+  const findReader = (template: Template) =>
+    JSON.stringify(list('IAM::Role', template).find(({ Description }) => Description?.startsWith('Mendgate reader:')));
+  expect(findReader(synthesize().template)).toContain('cloudwatch:GetMetricData');
+  const clusters = JSON.stringify([{ kind: 'eks', id: 'a', evidence: [{ type: 'prometheus', url: 'https://a' }] }]);
+  expect(findReader(synthesizeStack({ clusters }).template)).not.toContain('cloudwatch:');
+});
+
+test('says what replaces the option prometheus', () => {
+  const clusters = JSON.stringify([{ kind: 'eks', id: 'a', prometheus: { url: 'https://a' } }]);
+  expect(() => readContext({ 'mendgate:clusters': clusters })).toThrow(
+    "replace it with evidence: [{ type: 'prometheus'",
+  );
+});

@@ -21,6 +21,7 @@ import { getModelIds } from '../../lib/models.ts';
 import { modelSecretNames } from '../../src/adapters/aws/permissions.ts';
 import { explainBedrockRefusal } from '../../src/adapters/llm/errors.ts';
 import { clusterIdentities, type EksCluster, getIdentityName } from '../../src/contracts/deployment/clusters.ts';
+import { listEvidenceSecrets } from '../../src/runtime/aws/deployed-clusters.ts';
 import { checkLlm } from '../../src/runtime/local/llm-check.ts';
 import { findDeployableStack, findStack, ignoreError, isDeployed, listResources, type Target } from './target.ts';
 
@@ -225,7 +226,7 @@ function* listSecrets({ clusters, llm, embeddings }: DeployContext): Generator<s
   if (llm === 'openai' || llm === 'anthropic') yield modelSecretNames.llm;
   if (embeddings === 'openai') yield modelSecretNames.embedding;
   for (const cluster of clusters) {
-    if (cluster.prometheus?.secret) yield `${cluster.prometheus.secret}.prometheus`;
+    yield* listEvidenceSecrets(cluster);
     if (cluster.kind !== 'kubeconfig' || cluster.secret === undefined) continue;
     for (const identity of clusterIdentities)
       if (cluster[identity]) yield `${cluster.secret}.${getIdentityName(identity)}`;

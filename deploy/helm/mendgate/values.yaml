@@ -14,8 +14,8 @@ cluster:
   # The action groups that approved plans may use, each with its namespaces, such as {workloads: [shop]}.
   # ["*"] means the whole cluster. Without any, Mendgate is read-only.
   allow: {}
-  # The base URL of Prometheus.
-  prometheus: ""
+  # Evidence sources, such as [{type: prometheus, url: "http://prometheus.monitoring:9090"}]. See docs/reference/catalog.md.
+  evidence: []
   domain: cluster.local
 # More clusters, as in docs/guides/connect-clusters.md. Mount their kubeconfigs with extraVolumes.
 extraClusters: []

@@ -205,9 +205,3 @@ export const portPermissions: Readonly<Record<PortName, readonly IamPermission[]
     { actions: ['secretsmanager:GetSecretValue'], resource: 'LlmApiKey' },
   ],
 };
-
-/**
- * Additional actions of the EKS reader role. Neither supports resource-level permissions, so both apply to the whole
- * account (Service Authorization Reference, CloudWatch and CloudTrail).
- */
-export const signalsActions = ['cloudwatch:GetMetricData', 'cloudtrail:LookupEvents'] as const;

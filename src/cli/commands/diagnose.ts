@@ -4,13 +4,14 @@ import type { Command } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
+import { type EvidenceOptions, readEvidenceOptions } from '../../runtime/local/cluster-file.ts';
 import {
   type DiagnosisTarget,
   diagnoseOffline,
   type OfflineDiagnosis,
   takeSnapshot,
 } from '../../runtime/local/offline-diagnosis.ts';
-import { addPrometheusOptions, formatExamples, type PrometheusOptions, parsePrometheusOptions } from '../options.ts';
+import { addEvidenceOptions, formatExamples } from '../options.ts';
 import { formatDiagnosis, formatNextSteps } from '../output/diagnosis.ts';
 import { formatPlan } from '../output/plan.ts';
 import {
@@ -23,7 +24,7 @@ import {
 } from '../output/terminal.ts';
 import { createSession, type Session } from '../session.ts';
 
-interface DiagnoseOptions extends PrometheusOptions {
+interface DiagnoseOptions extends EvidenceOptions {
   snapshot?: string;
   kubeconfig?: string;
   context?: string;
@@ -104,7 +105,7 @@ export function registerDiagnoseCommands(program: Command): void {
     if (!diagnosis.healthy) process.exitCode = 1;
   });
 
-  addPrometheusOptions(
+  addEvidenceOptions(
     program
       .command('snapshot <dir>')
       .description('Save a redacted cluster snapshot for offline diagnosis')
@@ -115,7 +116,7 @@ export function registerDiagnoseCommands(program: Command): void {
   ).action(
     async (
       dir: string,
-      options: PrometheusOptions & { kubeconfig?: string; context?: string; namespace?: string[] },
+      options: EvidenceOptions & { kubeconfig?: string; context?: string; namespace?: string[] },
       command: Command,
     ) => {
       const session = createSession(command);
@@ -148,7 +149,7 @@ const buildLlmOptions = (session: Session) => ({
 });
 
 const addDiagnosisOptions = (command: Command): Command =>
-  addPrometheusOptions(command)
+  addEvidenceOptions(command)
     .option(
       '--snapshot <path>',
       'Snapshot, cluster dump or support bundle: a directory, file or archive, or - for standard input',
@@ -166,25 +167,25 @@ export const defaultKubeconfig = (): string =>
   process.env.KUBECONFIG?.split(':')[0] ?? join(homedir(), '.kube', 'config');
 
 function resolveSource(
-  options: PrometheusOptions & Pick<DiagnoseOptions, 'snapshot' | 'kubeconfig' | 'context'>,
+  options: EvidenceOptions & Pick<DiagnoseOptions, 'snapshot' | 'kubeconfig' | 'context'>,
 ): DiagnosisTarget {
   if (options.snapshot === undefined) return resolveCluster(options, 'Specify --snapshot DIR or --context NAME.');
-  if (parsePrometheusOptions(options).prometheus === undefined) return { snapshot: options.snapshot };
+  if (readEvidenceOptions(options).length === 0) return { snapshot: options.snapshot };
   throw new MendgateError(
     'InvalidInput',
-    '--prometheus cannot be used with --snapshot',
-    'Remove --prometheus. Snapshot metrics are read from metrics.json.',
+    '--prometheus and --evidence cannot be used with --snapshot',
+    'Remove them. Snapshot metrics are read from metrics.json.',
   );
 }
 
 /** Resolves the connection to a live cluster. `hint` is shown if `--context` is missing. */
 function resolveCluster(
-  options: PrometheusOptions & Pick<DiagnoseOptions, 'kubeconfig' | 'context'>,
+  options: EvidenceOptions & Pick<DiagnoseOptions, 'kubeconfig' | 'context'>,
   hint: string,
 ): DiagnosisTarget {
-  const metrics = parsePrometheusOptions(options);
+  const evidence = readEvidenceOptions(options);
   if (options.context === undefined) throw new MendgateError('InvalidInput', 'no cluster specified', hint);
-  return { kubeconfig: options.kubeconfig ?? defaultKubeconfig(), context: options.context, ...metrics };
+  return { kubeconfig: options.kubeconfig ?? defaultKubeconfig(), context: options.context, evidence };
 }
 
 function parseScope(options: DiagnoseOptions) {

@@ -2,9 +2,14 @@ import { Command, Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { isLocalhost } from '../../contracts/common/hosts.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
-import type { ClusterConfig } from '../../contracts/deployment/clusters.ts';
 import type { AwsOptions } from '../../runtime/local/aws.ts';
-import { getInClusterConfig, loadClusters } from '../../runtime/local/cluster-file.ts';
+import {
+  type EvidenceOptions,
+  getInClusterConfig,
+  type LocalCluster,
+  loadClusters,
+  readEvidenceOptions,
+} from '../../runtime/local/cluster-file.ts';
 import { checkKubeconfigs } from '../../runtime/local/clusters.ts';
 import { type NetworkOptions, parseNetwork } from '../../runtime/local/http/listener.ts';
 import type { SearchModelOptions } from '../../runtime/local/knowledge.ts';
@@ -16,25 +21,13 @@ import {
   startServer,
 } from '../../runtime/local/start.ts';
 import { type LogOptions, logLevels, openServerLog } from '../../runtime/local/telemetry/logs.ts';
-import {
-  addPrometheusOptions,
-  collectValues,
-  formatExamples,
-  type PrometheusOptions,
-  parsePrometheusOptions,
-} from '../options.ts';
+import { addEvidenceOptions, collectValues, formatExamples } from '../options.ts';
 import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
 import { applyServerConfig, type ConfigEntry, explainSource, findMisspelledVariables } from '../server-config.ts';
 import { createSession, type Session } from '../session.ts';
 import { defaultKubeconfig } from './diagnose.ts';
 
-interface StartOptions
-  extends LogOptions,
-    AwsOptions,
-    HostAccess,
-    SearchModelOptions,
-    NetworkOptions,
-    PrometheusOptions {
+interface StartOptions extends LogOptions, AwsOptions, HostAccess, SearchModelOptions, NetworkOptions, EvidenceOptions {
   config?: string;
   check?: boolean;
   host: string;
@@ -66,7 +59,7 @@ interface StartOptions
 
 /** Registers `start`, which runs the server in local mode until SIGINT or SIGTERM. */
 export function registerStartCommand(program: Command): Command {
-  return addPrometheusOptions(program.command('start'))
+  return addEvidenceOptions(program.command('start'))
     .description('Start the server (API, workers and web console)')
     .addHelpText(
       'after',
@@ -246,7 +239,7 @@ function toServerOptions(options: StartOptions, session: Session): ServerOptions
 /** Whether the server is set up for a team, as opposed to a trial in a terminal. */
 const isDeployed = ({ config, host }: StartOptions): boolean => config !== undefined || !isLocalhost(host);
 
-function shouldRunDemo(options: StartOptions, clusters: readonly ClusterConfig[]): boolean {
+function shouldRunDemo(options: StartOptions, clusters: readonly LocalCluster[]): boolean {
   const hasTargets = clusters.length > 0 || options.awsRegion || options.docker || options.dockerExecutor;
   const demo = options.demoReset ?? options.demo ?? !(hasTargets || isDeployed(options));
   if (demo && (options.awsAction || options.dockerExecutor))
@@ -309,18 +302,19 @@ const clusterOptions = [
   ['dryRunContext', '--dry-run-context'],
   ['executorContext', '--executor-context'],
   ['cluster', '--cluster'],
+  ['evidence', '--evidence'],
   ['prometheus', '--prometheus'],
 ] as const;
 
-function resolveCluster(options: StartOptions): ClusterConfig | undefined {
-  const metrics = parsePrometheusOptions(options);
+function resolveCluster(options: StartOptions): LocalCluster | undefined {
+  const evidence = readEvidenceOptions(options);
   if (options.inCluster && (options.kubeconfig ?? options.context ?? options.dryRunContext ?? options.executorContext))
     throw new MendgateError(
       'InvalidInput',
       '--in-cluster cannot be combined with a kubeconfig or context',
       'List other clusters in --clusters FILE.',
     );
-  if (options.inCluster) return getInClusterConfig({ id: options.cluster ?? 'in-cluster', ...metrics });
+  if (options.inCluster) return { ...getInClusterConfig(options.cluster ?? 'in-cluster'), evidence };
   if (options.context === undefined) {
     const specified = clusterOptions.find(([option]) => options[option] !== undefined);
     if (specified === undefined) return undefined;
@@ -337,6 +331,6 @@ function resolveCluster(options: StartOptions): ClusterConfig | undefined {
     reader: options.context,
     ...(options.dryRunContext !== undefined && { dryRun: options.dryRunContext }),
     ...(options.executorContext !== undefined && { executor: options.executorContext }),
-    ...metrics,
+    evidence,
   };
 }

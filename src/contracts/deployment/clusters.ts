@@ -9,16 +9,8 @@ const EksName = z.string().regex(/^[0-9A-Za-z][A-Za-z0-9_-]{0,99}$/, 'must be a 
 const Region = z.string().regex(/^[a-z]{2,4}(-[a-z]+)+-\d{1,2}$/, 'must be an AWS Region, such as eu-central-1');
 const RoleArn = z.string().regex(/^arn:aws[a-z-]*:iam::\d{12}:role\/[\w+=,.@/-]{1,600}$/, 'must be an IAM role ARN');
 
-/** The Prometheus server for a cluster's metrics and traces. `token` is the path of a bearer token file. */
-export const PrometheusConfig = z.strictObject({
-  url: z.url({ protocol: /^https?$/ }),
-  token: nonEmptyString.optional(),
-});
-export type PrometheusConfig = z.infer<typeof PrometheusConfig>;
-
 const podCredentials = '/var/run/secrets/kubernetes.io/serviceaccount';
 const localOptions = {
-  prometheus: PrometheusConfig.optional(),
   /** Where RBAC grants access, if not everywhere. The connection test reads the first one. */
   namespaces: z.array(NamespaceName).min(1).max(500).optional(),
 };
@@ -94,20 +86,13 @@ export function parseEksArn(text: string): EksIdentity | undefined {
 }
 
 /** The prefix prevents collisions with webhook secrets and signing keys. */
-const ClusterSecret = z
+export const ClusterSecret = z
   .string()
   .regex(/^cluster(\.[A-Za-z0-9_-]+)+$/, 'must have the form cluster.<name>, such as cluster.metal')
   .max(64);
 
-/** A Prometheus server. Its bearer token, if any, is in the secret `<stack>/<secret>.prometheus`. */
-const DeployedPrometheus = z.strictObject({
-  url: PrometheusConfig.shape.url.regex(/^[^@]+$/, 'must not contain credentials; use secret'),
-  secret: ClusterSecret.optional(),
-});
-export type DeployedPrometheus = z.infer<typeof DeployedPrometheus>;
-
 /** An EKS cluster, accessed through three roles that the stack creates. */
-const EksCluster = z
+export const EksCluster = z
   .strictObject({
     kind: z.literal('eks'),
     /** The name of the cluster in Mendgate. Alerts can use it, the EKS name or the ARN. */
@@ -117,7 +102,6 @@ const EksCluster = z
     region: Region.optional(),
     /** Defaults to the stack's account. Functions receive it only for clusters that have an access stack. */
     account: AccountId.optional(),
-    prometheus: DeployedPrometheus.optional(),
   })
   .refine(({ id, name }) => EksName.safeParse(name ?? id).success, {
     path: ['name'],
@@ -129,13 +113,12 @@ export type EksCluster = z.infer<typeof EksCluster>;
  * A cluster accessed through a kubeconfig, with one context name per identity. `secret` selects one secret per
  * identity, named `<stack>/<secret>.<identity>`. `path` selects a local file and is meant for emulators.
  */
-const KubeconfigCluster = z
+export const KubeconfigCluster = z
   .strictObject({
     kind: z.literal('kubeconfig'),
     id: ClusterId,
     path: z.string().startsWith('/', 'must be an absolute path').optional(),
     secret: ClusterSecret.optional(),
-    prometheus: DeployedPrometheus.optional(),
     reader: z.string().min(1),
     dryRun: z.string().min(1).optional(),
     executor: z.string().min(1).optional(),
@@ -146,15 +129,8 @@ const KubeconfigCluster = z
   });
 export type KubeconfigCluster = z.infer<typeof KubeconfigCluster>;
 
-/**
- * A cluster in an AWS deployment. The stack and its functions share this schema, so configuration that passes synthesis
- * is also valid at run time.
- */
-export const DeployedCluster = z.discriminatedUnion('kind', [EksCluster, KubeconfigCluster]);
-export type DeployedCluster = z.infer<typeof DeployedCluster>;
-
 /** Writes the clusters as `ID`, or `ID:NAME:ACCOUNT:REGION` for EKS. Defaults are left empty to save space. */
-export const formatClusterIds = (clusters: readonly DeployedCluster[]): string =>
+export const formatClusterIds = (clusters: readonly (EksCluster | KubeconfigCluster)[]): string =>
   clusters
     .map((item) => (item.kind === 'eks' ? [item.id, item.name, item.account, item.region].join(':') : item.id))
     .join();

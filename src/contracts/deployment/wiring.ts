@@ -161,7 +161,7 @@ export const routeWiring = {
   feedback: ['clock', 'store'],
   projects: ['clock', 'store', 'inventory'],
   tenants: ['clock', 'ids', 'store', 'inventory', 'site'],
-  clusters: ['ids', 'store', 'inventory', 'clusters'],
+  clusters: ['clock', 'ids', 'store', 'inventory', 'clusters'],
   diagnoses: ['inventory', 'clock', 'ids', 'store', 'clusters', 'settings'],
   proposals: ['store'],
   submissions: ['clock', 'inventory', 'ids', 'store', 'settings', 'clusters', 'aws', 'secrets', 'git'],

@@ -1,11 +1,12 @@
 import { type ClusterTest, TestClusterRequest } from '../../contracts/api/tenancy.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
+import { SignalType } from '../../contracts/diagnosis/signals.ts';
 import { canAccessProject, getProjectLimit } from '../../contracts/tenancy/project.ts';
 import { clusterNotFound, listConnectedClusters } from '../access/tenancy/clusters.ts';
 import { authorizeTarget, listProjects } from '../access/tenancy/projects.ts';
 import { redactText } from '../common/redaction.ts';
-import type { ClusterIdentity } from '../ports.ts';
+import type { Cluster, ClusterIdentity } from '../ports.ts';
 import { defineHandlers, getCaller, getPathParam, ok, parseBody, type RoutePorts } from './handler.ts';
 
 /** Handlers for listing clusters and testing their credentials. */
@@ -20,7 +21,7 @@ export const clusterHandlers = defineHandlers('clusters', {
     const target = { cluster, namespace: input.namespace ?? info.namespaces?.[0] ?? 'default' };
     await authorizeTarget(ports.store, caller, target);
     const identities: ClusterIdentity[] = info.identities ?? ['reader'];
-    const checks = await Promise.all(identities.map((identity) => testIdentity(ports, target, identity)));
+    const checks = (await Promise.all(identities.map((identity) => testIdentity(ports, target, identity)))).flat();
     return ok({ ok: checks.every((check) => check.ok), checks });
   },
 });
@@ -39,19 +40,43 @@ async function listOwnClusters(ports: RoutePorts<'clusters'>, caller: User) {
 }
 
 async function testIdentity(
-  { clusters, ids }: RoutePorts<'clusters'>,
+  { clusters, ids, clock }: RoutePorts<'clusters'>,
   { cluster: id, namespace }: { cluster: string; namespace: string },
   identity: ClusterIdentity,
-): Promise<ClusterTest['checks'][number]> {
+): Promise<ClusterTest['checks']> {
   try {
     const cluster = await clusters.open(id, identity, { session: ids.next() });
     await cluster.list('Deployment', namespace);
     // Authorization comes before the lookup, so this tests access without listing every pod.
     const name = 'mendgate-connection-test';
     await cluster.get({ kind: 'Pod', namespace, name });
-    return { identity, ok: true, message: `can read workloads and pods in namespace ${namespace}` };
+    const sources = await testEvidenceSources(cluster, { namespace, at: clock.now() });
+    return [{ identity, ok: true, message: `can read workloads and pods in namespace ${namespace}` }, ...sources];
   } catch (error) {
-    const { message, hint } = toMendgateError(error);
-    return { identity, ok: false, message: redactText(`${message}. ${hint}`) };
+    return [{ identity, ok: false, message: explainError(error) }];
   }
+}
+
+/** Reads what a diagnosis would, within the time that API Gateway allows for a request. */
+function testEvidenceSources({ evidenceSources = [] }: Cluster, scope: { namespace: string; at: string }) {
+  const query = { ...scope, budget: { calls: 60, bytes: 8_000_000, seconds: 8 } };
+  return Promise.all(
+    evidenceSources.map(async ({ type, read }): Promise<ClusterTest['checks'][number]> => {
+      const count = async (signal: SignalType) => {
+        const items = await read(signal, query);
+        return items === undefined ? [] : `${signal}: ${items.length}`;
+      };
+      try {
+        const counts = (await Promise.all(SignalType.options.map(count))).flat();
+        return { identity: 'reader', ok: true, message: `can read ${type} (${counts.join(', ')})` };
+      } catch (error) {
+        return { identity: 'reader', ok: false, message: `cannot read ${type}: ${explainError(error)}` };
+      }
+    }),
+  );
+}
+
+function explainError(error: unknown): string {
+  const { message, hint } = toMendgateError(error);
+  return redactText(`${message}. ${hint}`);
 }

@@ -7,10 +7,10 @@ import { installAccess } from '../../adapters/kubernetes/install.ts';
 import { connectWithKubeconfigFile } from '../../adapters/kubernetes/kubeconfig-sources.ts';
 import { buildManifests, renderManifestsYaml } from '../../adapters/kubernetes/manifests.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import { type ClusterConfig, ClusterId } from '../../contracts/deployment/clusters.ts';
+import { ClusterId } from '../../contracts/deployment/clusters.ts';
 import { NamespaceName } from '../../contracts/tenancy/project.ts';
 import { resolveGrants } from '../../core/planning/permissions.ts';
-import { readClusterFile, reservedClusterIds, writeClusterFile } from './cluster-file.ts';
+import { type LocalCluster, readClusterFile, reservedClusterIds, writeClusterFile } from './cluster-file.ts';
 
 const AccessRequest = z.object({
   name: ClusterId.refine((id) => !reservedClusterIds.includes(id), 'is reserved').optional(),
@@ -75,15 +75,14 @@ export async function connectCluster(request: ConnectRequest) {
   const path = `${id}.kubeconfig`;
   const kubeconfig = join(dirname(layout.clusters), path);
   writePrivateFile(kubeconfig, installed.kubeconfig);
-  const previous = saved.get(id);
-  const config: ClusterConfig = {
+  const config: LocalCluster = {
     id,
     kind: 'kubeconfig',
     path,
     reader: 'reader',
     ...(grants.length > 0 && { dryRun: 'dry-run', executor: 'executor' }),
     namespaces,
-    prometheus: previous?.kind === 'kubeconfig' ? previous.prometheus : undefined,
+    evidence: saved.get(id)?.evidence,
   };
   writeClusterFile(layout.clusters, [...saved.set(id, config).values()]);
   return {

@@ -1,47 +1,47 @@
 import { readFileSync } from 'node:fs';
 import type { DemoCluster } from '../../adapters/demo/index.ts';
-import { createPrometheusSignals } from '../../adapters/evidence/prometheus/signals.ts';
+import { attachEvidence } from '../../adapters/evidence/registry.ts';
 import { createKubernetesClusters } from '../../adapters/kubernetes/clusters.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { ClusterConfig, PrometheusConfig } from '../../contracts/deployment/clusters.ts';
+import type { ClusterConfig } from '../../contracts/deployment/clusters.ts';
 import { type ClusterInfo, clusterIdentities } from '../../contracts/deployment/clusters.ts';
-import type { Cluster, Clusters, SignalSource } from '../../core/ports.ts';
+import type { Cluster, Clusters } from '../../core/ports.ts';
+import type { LocalCluster } from './cluster-file.ts';
 
-/** Creates the `Clusters` port for kubeconfig clusters. Only the reader identity has access to Prometheus. */
-export function createKubeconfigClusters(configs: readonly ClusterConfig[]): Clusters {
+/** Creates the `Clusters` port for kubeconfig clusters. Only the reader identity has evidence sources. */
+export function createKubeconfigClusters(configs: readonly LocalCluster[]): Clusters {
   const clusters = createKubernetesClusters(configs);
   // Callers share concurrent reads per cluster object.
   const withSignals = new WeakMap<Cluster, Cluster>();
   return {
     async open(id, identity, context) {
       const cluster = await clusters.open(id, identity, context);
-      const config = configs.find((candidate) => candidate.id === id);
-      const prometheus = config && 'prometheus' in config ? config.prometheus : undefined;
-      if (identity !== 'reader' || prometheus === undefined) return cluster;
-      const extended = withSignals.get(cluster) ?? { ...cluster, signals: createMetricsSource(prometheus) };
+      if (identity !== 'reader') return cluster;
+      const extended =
+        withSignals.get(cluster) ??
+        attachEvidence(cluster, configs.find((config) => config.id === id)?.evidence ?? [], ({ credentialFile }) => ({
+          readCredential: credentialFile === undefined ? undefined : async () => readCredentialFile(credentialFile),
+        }));
       withSignals.set(cluster, extended);
       return extended;
     },
   };
 }
 
-const createMetricsSource = ({ url, token }: PrometheusConfig): SignalSource =>
-  createPrometheusSignals({ url, ...(token !== undefined && { token: async () => readTokenFile(token) }) });
-
-function readTokenFile(file: string): string {
+function readCredentialFile(file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return readFileSync(file, 'utf8').trim();
   } catch {
     throw new MendgateError(
       'Unauthorized',
-      `cannot read the Prometheus token file: ${file}`,
+      `cannot read the credential file: ${file}`,
       'Check the path and permissions of the file.',
     );
   }
 }
 
 /** Creates the `Clusters` port for local mode: the configured clusters, plus the demo cluster if enabled. */
-export function createLocalClusters(demo: DemoCluster | undefined, configs: readonly ClusterConfig[]): Clusters {
+export function createLocalClusters(demo: DemoCluster | undefined, configs: readonly LocalCluster[]): Clusters {
   const kubeconfigClusters = createKubeconfigClusters(configs);
   return {
     async open(id, identity, context) {

@@ -7,7 +7,6 @@ import { type SnapshotProgress, writeSnapshot } from '../../adapters/snapshot/wr
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
-import type { PrometheusConfig } from '../../contracts/deployment/clusters.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
@@ -18,6 +17,7 @@ import type { InvestigationRequest } from '../../core/llm/investigation/agent.ts
 import { listUncollectedKinds } from '../../core/model/cluster-state/uncollected.ts';
 import { suggestRemediations, toPlanningFields } from '../../core/planning/suggestions.ts';
 import type { Cluster } from '../../core/ports.ts';
+import type { Evidence } from './cluster-file.ts';
 import { createKubeconfigClusters } from './clusters.ts';
 import type { OfflineInvestigation } from './offline-investigation.ts';
 import { buildOfflinePlans, type OfflinePlans } from './offline-plans.ts';
@@ -27,9 +27,7 @@ import { findPackageRoot } from './package-root.ts';
 const COLLECTION_TIMEOUT_SECONDS = 90;
 
 /** A snapshot directory or a kubeconfig context. */
-export type DiagnosisTarget =
-  | { snapshot: string }
-  | { kubeconfig: string; context: string; prometheus?: PrometheusConfig };
+export type DiagnosisTarget = { snapshot: string } | { kubeconfig: string; context: string; evidence?: Evidence };
 /**
  * A diagnosis with extra details for the CLI. `omittedKinds` lists the kinds that a snapshot does not include: they are
  * not evidence gaps, but their problems cannot be detected.
@@ -61,9 +59,9 @@ export async function openTarget(
     const { cluster, at, source, unreadable } = await loadSnapshot(target.snapshot);
     return { cluster, at, source, unreadable };
   }
-  const { context, kubeconfig, prometheus } = target;
+  const { context, kubeconfig, evidence } = target;
   const clusters = createKubeconfigClusters([
-    { kind: 'kubeconfig', id: context, path: kubeconfig, reader: context, ...(prometheus && { prometheus }) },
+    { kind: 'kubeconfig', id: context, path: kubeconfig, reader: context, evidence },
   ]);
   const cluster = withReadDeadline(await clusters.open(target.context, 'reader'), timeoutSeconds);
   return { cluster, at: new Date().toISOString(), source: target.context, unreadable: [] };
@@ -170,7 +168,7 @@ export async function diagnoseOffline(
 
 /** Throws if every API request failed to connect. A Forbidden response counts as reachable. */
 function assertReachable({ source, reads }: ClusterStateRecord): void {
-  // Prometheus can be reachable even when the API server is not.
+  // An evidence source can be reachable even when the API server is not.
   const clusterReads = reads.filter(({ query }) => query.verb !== 'signals');
   const failures = clusterReads
     .flatMap(({ result }) => (result.is === 'unknown' ? parseGapReason(result.reason) : []))

@@ -11,7 +11,7 @@ import { type Database, openDatabase } from '../../adapters/sqlite/database.ts';
 import { createSqliteKnowledgeIndex } from '../../adapters/sqlite/knowledge-index.ts';
 import { createSocketRegistry } from '../../adapters/websocket/connections.ts';
 import type { SiteConfig } from '../../contracts/api/system.ts';
-import { type ClusterConfig, getIdentityName, redactionSecretName } from '../../contracts/deployment/clusters.ts';
+import { getIdentityName, redactionSecretName } from '../../contracts/deployment/clusters.ts';
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { createSignInCode, ownSignInCodeTtlSeconds } from '../../core/access/auth/tokens.ts';
@@ -36,6 +36,7 @@ import {
   ownerUserId,
   upsertWebhook,
 } from './bootstrap.ts';
+import type { LocalCluster } from './cluster-file.ts';
 import { createLocalClusters, describeClusters } from './clusters.ts';
 import { composeServer } from './compose.ts';
 import { openDemoMonitor, runDemo } from './demo.ts';
@@ -66,7 +67,7 @@ export interface StartOptions extends EmailOptions {
   demoReset: boolean;
   search?: SearchModelOptions;
   /** The first is the default of the built-in webhooks. */
-  clusters?: readonly ClusterConfig[];
+  clusters?: readonly LocalCluster[];
   aws?: AwsOptions;
   oidc?: OidcOptions;
   hostAccess?: HostAccess;

@@ -2,12 +2,9 @@ import { ulid } from 'ulid';
 import * as z from 'zod';
 import type { FunctionId } from '../../../lib/lambda/function-specs.ts';
 import { formatIssues, MendgateError } from '../../../src/contracts/common/errors.ts';
-import {
-  type ClusterIdentity,
-  clusterIdentities,
-  type DeployedCluster,
-} from '../../../src/contracts/deployment/clusters.ts';
+import { type ClusterIdentity, clusterIdentities } from '../../../src/contracts/deployment/clusters.ts';
 import { NamespaceName } from '../../../src/contracts/tenancy/project.ts';
+import type { DeployedCluster } from '../../../src/runtime/aws/deployed-clusters.ts';
 import { findStack, type Target } from '../target.ts';
 import { createAlarmHops, Outputs } from './alarm.ts';
 import { checkFunction } from './functions.ts';

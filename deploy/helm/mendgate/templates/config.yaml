@@ -1,7 +1,10 @@
-{{- range list "host" "port" "clusters" "cluster" "inCluster" "prometheus" }}
+{{- range list "host" "port" "clusters" "cluster" "inCluster" "evidence" "prometheus" }}
   {{- if hasKey $.Values.config . }}
     {{- fail (printf "config.%s is set by the chart. Remove it, and see cluster and ingress in values.yaml." .) }}
   {{- end }}
+{{- end }}
+{{- with .Values.cluster.prometheus }}
+  {{- fail (printf "Replace cluster.prometheus with cluster.evidence: [{type: prometheus, url: %q}]" .) }}
 {{- end }}
 {{- $config := merge (deepCopy .Values.config) (dict "host" "0.0.0.0" "clusters" "clusters.yaml" "defaultConfig" "../settings") }}
 {{- $service := print "mendgate." .Release.Namespace }}
@@ -31,9 +34,8 @@ data:
         {{- with .Values.cluster.namespaces }}
         namespaces: {{ toJson . }}
         {{- end }}
-        {{- with .Values.cluster.prometheus }}
-        prometheus:
-          url: {{ quote . }}
+        {{- with .Values.cluster.evidence }}
+        evidence: {{ toJson . }}
         {{- end }}
       {{- range .Values.extraClusters }}
       - {{ toJson . }}

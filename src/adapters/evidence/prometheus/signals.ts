@@ -12,7 +12,7 @@ export interface PrometheusEndpoint {
   /** Base URL, including any path before `/api/v1`. */
   url: string;
   /** Called for every read, because service account tokens rotate hourly. */
-  token?: () => Promise<string>;
+  token?: (() => Promise<string>) | undefined;
 }
 
 /** Long enough to include a baseline, with few enough samples for thousands of workloads. */

@@ -3,8 +3,8 @@ import { STSClient } from '@aws-sdk/client-sts';
 import * as z from 'zod';
 import { assumeRole } from '../../../adapters/aws/assume-role.ts';
 import { createEksConnector as createConnector } from '../../../adapters/eks/connections.ts';
-import { createCloudWatchSignals } from '../../../adapters/evidence/cloudwatch/signals.ts';
-import { createPrometheusSignals } from '../../../adapters/evidence/prometheus/signals.ts';
+import { attachEvidence } from '../../../adapters/evidence/registry.ts';
+import type { SourceContext } from '../../../adapters/evidence/source.ts';
 import { type ClusterConnectors, createKubernetesClusters } from '../../../adapters/kubernetes/clusters.ts';
 import {
   connectWithKubeconfigFile,
@@ -15,31 +15,17 @@ import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts
 import {
   type ClusterConfig,
   type ClusterConfigOf,
-  DeployedCluster,
-  type DeployedPrometheus,
   type EksCluster,
   getClusterRoleArn,
 } from '../../../contracts/deployment/clusters.ts';
 import { withRedactionKey } from '../../../core/common/evidence-redactor.ts';
-import type { Attribution, ClusterIdentity, Clusters, Secrets, SignalSource } from '../../../core/ports.ts';
+import type { Attribution, ClusterIdentity, Clusters, Secrets } from '../../../core/ports.ts';
+import { DeployedCluster, getEvidenceSecret, listEvidence } from '../deployed-clusters.ts';
 import { clientOptions, type EnvironmentReader, memoizePort } from './factory.ts';
 import { secrets as deploymentSecrets } from './secrets.ts';
 
 /** Creates the connector for EKS clusters. */
 const createEksConnector = () => createConnector({ sts: new STSClient(clientOptions) });
-
-/** Creates a source of CloudWatch data for an EKS cluster, using the reader role. */
-const createEksSignals = (
-  { name, region, reader }: ClusterConfigOf<'eks'>,
-  caller: Attribution | undefined,
-): SignalSource => {
-  const sts = new STSClient(clientOptions);
-  return createCloudWatchSignals({
-    cluster: name,
-    region,
-    credentials: () => assumeRole(sts, { role: reader, attribution: caller }),
-  });
-};
 
 /** The configured clusters, accessed through EKS, a kubeconfig secret or (on emulators) a kubeconfig file. */
 export const clusters = memoizePort((environment): Clusters => {
@@ -52,25 +38,37 @@ export const clusters = memoizePort((environment): Clusters => {
   return {
     async open(id, identity, caller) {
       const cluster = await provider.open(id, identity, caller);
-      if (identity !== 'reader') return cluster;
-      const prometheus = deployed.find((candidate) => candidate.id === id)?.prometheus;
-      if (prometheus) return { ...cluster, signals: createMetricsSource(prometheus, deploymentSecrets(environment)) };
+      const evidence = deployed.filter((candidate) => candidate.id === id).flatMap(listEvidence);
       const config = configs.find((candidate) => candidate.id === id);
-      if (config?.kind !== 'eks') return cluster;
-      return { ...cluster, signals: createEksSignals(config, caller) };
+      if (identity !== 'reader') return cluster;
+      return attachEvidence(cluster, evidence, (source) => {
+        const secret = getEvidenceSecret(source);
+        return {
+          readCredential: secret === undefined ? undefined : () => readSecret(deploymentSecrets(environment), secret),
+          eks: config?.kind === 'eks' ? createEksContext(config, caller) : undefined,
+        };
+      });
     },
   };
 });
 
-function createMetricsSource({ url, secret }: DeployedPrometheus, secrets: Secrets): SignalSource {
-  if (secret === undefined) return createPrometheusSignals({ url });
-  const name = `${secret}.prometheus`;
-  const token = async (): Promise<string> => {
-    const [value] = await secrets.read(name);
-    if (value !== undefined) return value.trim();
-    throw new MendgateError('NotFound', `secret ${name} does not exist`, 'Store the Prometheus token in it.');
-  };
-  return createPrometheusSignals({ url, token });
+function createEksContext(
+  { name, region, reader }: ClusterConfigOf<'eks'>,
+  caller?: Attribution,
+): SourceContext['eks'] {
+  const sts = new STSClient(clientOptions);
+  return { cluster: name, region, credentials: () => assumeRole(sts, { role: reader, attribution: caller }) };
+}
+
+async function readSecret(secrets: Secrets, name: string): Promise<string> {
+  const [value] = await secrets.read(name);
+  if (value !== undefined) return value.trim();
+  // A `NotFound` error would be recorded as a signal that does not exist, and not as an evidence gap.
+  throw new MendgateError(
+    'Unauthorized',
+    `secret ${name} does not exist`,
+    "Store the evidence source's credential in it.",
+  );
 }
 
 function createConnectors(environment: EnvironmentReader): ClusterConnectors {
