@@ -5,9 +5,9 @@ import { type ContainerState, isStopped } from '../../contracts/probes/observati
 import { type Fix, formatMebibytes, type ProbeStatus } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
 import type { Origin, Risk } from '../../contracts/remediation/plan.ts';
+import type { ProbeCauseId } from '../causes/services/causes.ts';
 import { isDependencySignal } from '../model/logs/resolved.ts';
 import type { LogSignal } from '../model/logs/signal.ts';
-import type { ProbeCauseId } from './causes.ts';
 
 /** The settings that limit and label fixes. */
 export interface FixContext {

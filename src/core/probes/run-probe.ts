@@ -4,10 +4,10 @@ import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Probe, ProbeOf } from '../../contracts/probes/manifest.ts';
 import { type ProbeResult, ProbeStatus } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
+import { classifyError } from '../causes/services/causes.ts';
 import { loadCommandGuard } from '../command-guard/guard.ts';
 import { redactText } from '../common/redaction.ts';
 import type { Ports, Prober } from '../ports.ts';
-import { classifyError } from './causes.ts';
 import {
   type Evaluation,
   evaluateCertificate,

@@ -7,10 +7,10 @@ import type { Policy } from '../../../contracts/remediation/policy.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { actions } from '../../actions/registry.ts';
 import { repeatChange } from '../../actions/workloads/repeat-change.ts';
+import { probeCauses } from '../../causes/services/causes.ts';
 import { listKnownCauses } from '../../planning/cause-catalog.ts';
 import { compileCondition, conditionVariables } from '../../policy/conditions.ts';
 import type { Store } from '../../ports.ts';
-import { probeCauses } from '../../probes/causes.ts';
 import { fixRisks } from '../../probes/fixes.ts';
 import { listApprovers } from '../approvers.ts';
 

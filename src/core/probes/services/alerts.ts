@@ -7,11 +7,11 @@ import { FailureLevel, manifestLocationPrefix, type ServiceFailure } from '../..
 import { computeFingerprint } from '../../alerts/fingerprint.ts';
 import type { QueuedDelivery } from '../../alerts/incoming.ts';
 import { alertLimits } from '../../alerts/normalize.ts';
+import { type ProbeCause, probeCauses } from '../../causes/services/causes.ts';
 import type { Queue, Store } from '../../ports.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';
 import { schemas } from '../../store/schemas.ts';
-import { type ProbeCause, probeCauses } from '../causes.ts';
 import type { ManifestRef, RunRef } from './reports.ts';
 
 /** Recorded in place of a webhook ID. */
