@@ -1,10 +1,10 @@
 import type { Guardrails } from '../../contracts/config/settings.ts';
-import { parseQuantity, quantityToNumber } from '../../contracts/kubernetes/quantity.ts';
 import type { Service } from '../../contracts/probes/manifest.ts';
-import { type ContainerState, isStopped } from '../../contracts/probes/observations.ts';
-import { type Fix, formatMebibytes, type ProbeStatus } from '../../contracts/probes/report.ts';
+import type { ContainerState } from '../../contracts/probes/observations.ts';
+import type { Fix, ProbeStatus } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
-import type { Origin, Risk } from '../../contracts/remediation/plan.ts';
+import type { Origin } from '../../contracts/remediation/plan.ts';
+import { containerActions } from '../actions/containers.ts';
 import type { ProbeCauseId } from '../causes/services/causes.ts';
 import { isDependencySignal } from '../model/logs/resolved.ts';
 import type { LogSignal } from '../model/logs/signal.ts';
@@ -25,14 +25,6 @@ interface Symptoms extends FixTarget {
   signal: LogSignal | undefined;
 }
 type Suggestion = Pick<Fix, 'action' | 'confidence' | 'reasoning'> & { origin?: Origin };
-
-/** The risk of each action. A runbook's plan has its own risk, which is not known before it is compiled. */
-export const fixRisks: Record<Fix['action'], Risk> = {
-  'container.start': 'low',
-  'container.restart': 'medium',
-  'container.set-memory': 'medium',
-  'runbook.run': 'high',
-};
 
 const restartableCauses: readonly ProbeCauseId[] = [
   'container.unhealthy',
@@ -102,7 +94,6 @@ export function buildFix(
     service: target.service.name,
     action,
     ...call,
-    risk: fixRisks[action],
     origin,
     confidence,
     confidenceLabel,
@@ -110,33 +101,19 @@ export function buildFix(
   };
 }
 
-/** Returns the title and parameters of an action for the target's state, or undefined if it does not apply. */
-export function describeCall(
+/** Returns an action's call for the target's state, or undefined if it does not apply. */
+function describeCall(
   action: Fix['action'],
   { service: { runbook }, container }: FixTarget,
   guardrails: Guardrails,
-): Pick<Fix, 'title' | 'params'> | undefined {
-  if (action === 'runbook.run')
-    return (
-      runbook && { title: `Run runbook ${runbook.name}`, params: { name: runbook.name, params: runbook.params ?? {} } }
-    );
-  if (container === undefined) return undefined;
-  const { id, name, status, memoryLimitBytes: before } = container;
-  const params = { container: name, id };
-  if (action === 'container.start')
-    return isStopped(container) ? { title: `Start container ${name}`, params } : undefined;
-  if (action === 'container.restart')
-    return status === 'running' ? { title: `Restart container ${name}`, params } : undefined;
-  const after = getRaisedLimit(before, guardrails);
-  if (after <= before) return undefined;
-  const change = `from ${formatMebibytes(before)} to ${formatMebibytes(after)}`;
-  return {
-    title: `Raise the memory limit of ${name} ${change}${isStopped(container) ? ' and start it' : ''}`,
-    params: { ...params, memoryLimitBytes: after },
-  };
-}
-
-/** A container without a limit ran out of the host's memory, so 0 stays 0. */
-function getRaisedLimit(bytes: number, { memoryFactor, maxMemoryLimit }: Guardrails): number {
-  return Math.floor(Math.min(bytes * memoryFactor, quantityToNumber(parseQuantity(maxMemoryLimit) ?? 0n)));
+): Pick<Fix, 'title' | 'params' | 'risk'> | undefined {
+  if (action !== 'runbook.run') {
+    const { risk, build } = containerActions[action];
+    const draft = container && build(container, guardrails);
+    return draft && { title: draft.title, params: draft.params, risk };
+  }
+  if (runbook === undefined) return undefined;
+  const { name, params = {} } = runbook;
+  // A runbook's plan has its own risk, which is not known before it is compiled.
+  return { title: `Run runbook ${name}`, params: { name, params }, risk: 'high' };
 }

@@ -1,13 +1,13 @@
 import type { Resource } from '../../contracts/common/resource.ts';
 import { listProbes, type Probe, type ServiceManifest } from '../../contracts/probes/manifest.ts';
-import { type ContainerState, isStopped } from '../../contracts/probes/observations.ts';
-import { type Fix, formatMebibytes, type Issue, type ProbeReport } from '../../contracts/probes/report.ts';
+import type { ContainerState } from '../../contracts/probes/observations.ts';
+import type { Fix, Issue, ProbeReport } from '../../contracts/probes/report.ts';
 import type { ApprovedAction, Review } from '../../contracts/probes/review.ts';
-import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { Plan, Risk } from '../../contracts/remediation/plan.ts';
 import type { DockerStep } from '../../contracts/remediation/step.ts';
+import type { ContainerDraft } from '../actions/containers.ts';
 import { isJsonEqual } from '../common/json.ts';
 import { redactJson } from '../common/redaction.ts';
-import { fixRisks } from './fixes.ts';
 
 /** The `analyzer` of preconditions that come from service probes. */
 export const probeAnalyzerId = 'probes';
@@ -42,11 +42,14 @@ export const buildProbePrecondition = ({ issue, fix }: FixRequest): Plan['precon
   facts: {},
 });
 
-/** Builds the plan for a `container.*` fix from the container's current state. */
-export function buildContainerPlan(request: FixRequest, container: ContainerState): Plan {
+/** Builds the plan for a `container.*` fix from its action's draft. */
+export function buildContainerPlan(
+  request: FixRequest,
+  container: ContainerState,
+  { changes, risk }: ContainerDraft & { risk: Risk },
+): Plan {
   const { issue, fix, probes } = request;
   const target: Resource = { kind: 'Container', name: container.name };
-  const changes = listChanges(fix, container).map((change) => ({ change, ...describeChange(change, container) }));
   const steps = changes.map(
     ({ change, title, undo }): DockerStep => ({
       type: 'docker.change',
@@ -68,7 +71,7 @@ export function buildContainerPlan(request: FixRequest, container: ContainerStat
     basis: 'service probes',
     confidence: fix.confidence,
     pattern: issue.cause.id,
-    action: { id: fix.action, params: fix.params, risk: fixRisks[fix.action] },
+    action: { id: fix.action, params: fix.params, risk },
     target,
     preconditions: [buildProbePrecondition(request)],
     steps,
@@ -77,37 +80,6 @@ export function buildContainerPlan(request: FixRequest, container: ContainerStat
     preview: changes.map(({ command }) => command).join('\n'),
     ...(rollback.length > 0 && { rollback: rollback.join(' ') }),
     blastRadius: { workloads: 1, replicas: 1, services: [fix.service, ...issue.affected.map(({ name }) => name)] },
-  };
-}
-
-function listChanges({ action, params }: Fix, container: ContainerState): DockerStep['change'][] {
-  const { startedAt, memoryLimitBytes: before } = container;
-  const start = { action: 'start', startedAt } as const;
-  if (action === 'container.start') return [start];
-  if (action === 'container.restart') return [{ action: 'restart', startedAt }];
-  return [
-    { action: 'set-memory', before, after: Number(params.memoryLimitBytes) },
-    ...(isStopped(container) ? [start] : []),
-  ];
-}
-
-function describeChange(change: DockerStep['change'], { name, status }: ContainerState) {
-  if (change.action === 'set-memory') {
-    const [before, after] = [change.before, change.after].map(formatMebibytes);
-    return {
-      title: `Set the memory limit of ${name} to ${after}`,
-      diff: `-memory: ${before}\n+memory: ${after}\n`,
-      command: `docker update --memory ${change.after} ${name}`,
-      undo: `Restore the limit of ${before}.`,
-    };
-  }
-  const command = `docker ${change.action} ${name}`;
-  if (change.action === 'restart') return { title: `Restart container ${name}`, diff: '', command, undo: undefined };
-  return {
-    title: `Start container ${name}`,
-    diff: `-status: ${status}\n+status: running\n`,
-    command,
-    undo: 'Stop the container.',
   };
 }
 

@@ -1,8 +1,8 @@
 import { Service } from '../../contracts/probes/manifest.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
+import { containerActions } from '../actions/containers.ts';
 import { isJsonEqual } from '../common/json.ts';
 import type { Ports } from '../ports.ts';
-import { describeCall } from '../probes/fixes.ts';
 import { buildContainerPlan, buildProbePrecondition, type FixRequest, hasLiteralCredential } from '../probes/plan.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
 import { draftRunbookProposal } from './runbook-proposal.ts';
@@ -20,21 +20,28 @@ export async function draftFixProposal(ports: FixPorts, options: FixDraftOptions
     return {
       refused: `a probe of ${fix.service} contains a credential, which a plan must not store: move it to an environment variable`,
     };
-  const result = await (fix.action === 'runbook.run' ? planRunbook(ports, options) : planContainer(ports, options));
+  const result = await (fix.action === 'runbook.run'
+    ? planRunbook(ports, options)
+    : planContainer(ports, options, fix.action));
   return 'refused' in result ? result : { proposal: createProposal(options, { plan: result.plan, demo: false }) };
 }
 
-async function planContainer({ docker, settings }: FixPorts, options: FixDraftOptions): Promise<PlanResult> {
+async function planContainer(
+  { docker, settings }: FixPorts,
+  options: FixDraftOptions,
+  action: keyof typeof containerActions,
+): Promise<PlanResult> {
   const { fix, incident } = options;
   const guardrails = (await settings.read(incident.tenant, 'guardrails')).value;
   if (guardrails.disabledActions?.includes(fix.action)) return { refused: `the guardrails disable ${fix.action}` };
   const id = String(fix.params.id);
   const container = /^[\da-f]{64}$/.test(id) ? await docker.inspect(id) : undefined;
   if (container === undefined) return { refused: 'the container was removed or replaced' };
-  const call = describeCall(fix.action, { service: { name: fix.service }, container }, guardrails);
-  if (call === undefined || call.title !== fix.title || !isJsonEqual(call.params, fix.params))
+  const { risk, build } = containerActions[action];
+  const draft = build(container, guardrails);
+  if (draft === undefined || draft.title !== fix.title || !isJsonEqual(draft.params, fix.params))
     return { refused: `the fix no longer applies to ${container.name}, which is ${container.status}` };
-  return { plan: buildContainerPlan(options, container) };
+  return { plan: buildContainerPlan(options, container, { ...draft, risk }) };
 }
 
 async function planRunbook(ports: FixPorts, options: FixDraftOptions): Promise<PlanResult> {

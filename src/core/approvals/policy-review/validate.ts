@@ -2,6 +2,7 @@ import editDistance from 'damerau-levenshtein';
 import { Severity } from '../../../contracts/alerts/alert.ts';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import type { WorkflowSettings } from '../../../contracts/config/settings.ts';
+import { Fix } from '../../../contracts/probes/report.ts';
 import { Origin, Risk } from '../../../contracts/remediation/plan.ts';
 import type { Policy } from '../../../contracts/remediation/policy.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
@@ -11,7 +12,6 @@ import { probeCauses } from '../../causes/services/causes.ts';
 import { listKnownCauses } from '../../planning/cause-catalog.ts';
 import { compileCondition, conditionVariables } from '../../policy/conditions.ts';
 import type { Store } from '../../ports.ts';
-import { fixRisks } from '../../probes/fixes.ts';
 import { listApprovers } from '../approvers.ts';
 
 /** The values of fields that have a fixed set. `open` matches those that are only known at run time. */
@@ -20,7 +20,7 @@ const vocabularies: Readonly<Record<string, { values: readonly string[]; open?: 
   'plan.risk': { values: Risk.options },
   'plan.origin': { values: Origin.options },
   'plan.action': {
-    values: [...actions.map(({ id }) => id), repeatChange.id, ...Object.keys(fixRisks)],
+    values: [...actions.map(({ id }) => id), repeatChange.id, ...Fix.shape.action.options],
     open: /^runbook\./,
   },
   'plan.cause': {
