@@ -25,6 +25,7 @@ const coreFeatures = [
   'execution',
   'learning',
   'incidents',
+  'targets',
   'notifications',
   'proposals',
   'drafting',

@@ -8,8 +8,8 @@ import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
 import { keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
+import { openPlanningSource } from '../targets/readers.ts';
 import { createProposal } from './create-proposal.ts';
-import { openPlanningSource } from './planning-source.ts';
 import { draftRunbookProposal, type RunbookPorts } from './runbook-proposal.ts';
 
 type EditPorts = RunbookPorts & Parameters<typeof attachPullRequests>[0];

@@ -7,8 +7,8 @@ import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { BuiltPlans } from '../planning/select-plan.ts';
 import type { ProbePorts } from '../probes/run-probe.ts';
 import { collectProbeEvidence } from '../probes/services/evidence.ts';
+import { openPlanningSource, type PlanningSource } from '../targets/readers.ts';
 import type { DraftResult } from './create-proposal.ts';
-import { openPlanningSource, type PlanningSource } from './planning-source.ts';
 import { draftFixProposal } from './service-fix.ts';
 
 type SourcePorts = Parameters<typeof draftFixProposal>[0] & ProbePorts;

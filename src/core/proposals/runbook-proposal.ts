@@ -14,8 +14,8 @@ import { createRunbookError } from '../runbooks/template.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
+import { openPlanningSource } from '../targets/readers.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
-import { openPlanningSource } from './planning-source.ts';
 
 /** The ports that drafting a runbook's plan uses. */
 export type RunbookPorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'connectors'>;

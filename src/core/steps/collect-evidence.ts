@@ -1,13 +1,13 @@
 import * as z from 'zod';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import type { EvidenceRecord } from '../../contracts/incidents/incident.ts';
-import { readSharedState } from '../incidents/shared-read.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { createItem, schemas, updateItem } from '../store/schemas.ts';
+import { readSharedState } from '../targets/shared-read.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Adds the cluster state to the incident. `clusterState` is null while it waits for another investigation's read. */

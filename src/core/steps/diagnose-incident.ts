@@ -4,7 +4,6 @@ import type { HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { describeImpact } from '../diagnosis/impact.ts';
-import { analyzeState, getAlertResource, type IncidentFindings, selectFindings } from '../incidents/findings.ts';
 import { findRootCauseOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
@@ -17,6 +16,7 @@ import { deriveId } from '../store/hash.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { createItem, schemas, updateItem } from '../store/schemas.ts';
+import { analyzeState, getAlertResource, type IncidentFindings, selectFindings } from '../targets/findings.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const Input = z.strictObject({ ...StepInput.shape, clusterState: z.string() });

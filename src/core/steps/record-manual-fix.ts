@@ -6,11 +6,11 @@ import { requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { findManualChanges, toManualEpisode } from '../learning/manual-fix.ts';
 import { buildLearning, loadEpisodes } from '../learning/memory.ts';
-import { openPlanningSource } from '../proposals/planning-source.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
+import { openPlanningSource } from '../targets/readers.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 const id = 'record-manual-fix';

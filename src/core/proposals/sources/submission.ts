@@ -8,8 +8,8 @@ import { diagnose } from '../../diagnosis/diagnose.ts';
 import { attachPullRequests } from '../../gitops/plan-pull-requests.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
 import type { Ports } from '../../ports.ts';
+import { openPlanningSource, type PlanningSource } from '../../targets/readers.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
-import { openPlanningSource, type PlanningSource } from '../planning-source.ts';
 import type { RebuildOptions } from './rebuild.ts';
 
 /** The ports that drafting a submitted plan uses. */

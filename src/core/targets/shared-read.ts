@@ -10,13 +10,13 @@ import { requireCluster } from '../access/tenancy/clusters.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
 import { collectClusterState } from '../diagnosis/collect/collect.ts';
 import type { Scope } from '../diagnosis/scope.ts';
+import { alarmDescriptionHint, explainMissingCluster } from '../incidents/unlocated.ts';
 import type { Cluster, ObjectStore, Ports, Store } from '../ports.ts';
 import { collectProbeEvidence } from '../probes/services/evidence.ts';
 import { deriveId } from '../store/hash.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { schemas, updateItem, upsertItem } from '../store/schemas.ts';
-import { alarmDescriptionHint, explainMissingCluster } from './unlocated.ts';
 
 type ReadPorts = Pick<Ports, 'clock' | 'store' | 'objects' | 'clusters' | 'aws' | 'settings' | 'prober'>;
 

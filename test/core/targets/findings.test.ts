@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Resource } from '../../../src/contracts/common/resource.ts';
-import { analyzeRecord, selectFindings } from '../../../src/core/incidents/findings.ts';
+import { analyzeRecord, selectFindings } from '../../../src/core/targets/findings.ts';
 import { collectIncident, incidentsFolder } from '../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../tools/incidents/replay.ts';
 import { clusterRecord, crashLoopStatus, pod } from '../diagnosis/builders/objects.ts';

@@ -6,11 +6,11 @@ import { requireCluster } from '../access/tenancy/clusters.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
 import { collectClusterState } from '../diagnosis/collect/collect.ts';
 import type { Scope } from '../diagnosis/scope.ts';
-import { readAwsEvidence } from '../incidents/shared-read.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../model/types.ts';
 import { fetchPlanningState } from '../planning/live-state.ts';
 import type { Ports } from '../ports.ts';
+import { readAwsEvidence } from './shared-read.ts';
 
 /** The cluster or AWS resource that an incident's plans are built from. */
 export interface PlanningSource {

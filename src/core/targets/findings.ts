@@ -14,10 +14,10 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { findCandidates } from '../diagnosis/candidates.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
+import { type Inventory, locateSubject, type Subject } from '../diagnosis/subjects.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { toTargetKey } from '../model/format.ts';
 import type { ObjectStore } from '../ports.ts';
-import { type Inventory, locateSubject, type Subject } from './subjects.ts';
 
 // These limits keep an incident within the size limit of an item.
 const maxFindings = 25;
