@@ -7,11 +7,10 @@ import {
 } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import { analyzeCluster, type ClusterAnalysis } from './analyze-cluster.ts';
-import { analyzeAws } from './aws/analyze.ts';
 import { identifyPod } from './pod-context.ts';
 import { getMeasuredPrecision } from './precision.ts';
 import type { Scope } from './scope.ts';
+import { interpretEvidence } from './target-kinds.ts';
 
 /** The highest confidence of a finding whose possible upstream cause could not be checked. */
 const MAX_INCOMPLETE_CONFIDENCE = 0.8;
@@ -27,7 +26,14 @@ export function diagnose(
   scope: Scope,
   suggestActions: (analysis: AnalysisResult) => SuggestedAction[],
 ): { diagnosis: Diagnosis; analyses: AnalysisResult[]; dependents: (readonly Target[])[] } {
-  const { analyses: ranked, affected, dependents, incomplete, evidenceGaps, starting = [] } = analyze(record, scope);
+  const {
+    analyses: ranked,
+    affected,
+    dependents,
+    incomplete,
+    evidenceGaps,
+    starting = [],
+  } = interpretEvidence(record).analyze(scope);
   const calibrate = (analysis: AnalysisResult) =>
     Math.min(analysis.confidence, incomplete?.has(analysis) ? MAX_INCOMPLETE_CONFIDENCE : 1);
   const cluster = createClusterState(record);
@@ -56,11 +62,4 @@ export function diagnose(
     analyses: ranked.map((analysis) => ({ ...analysis, confidence: calibrate(analysis) })),
     dependents: ranked.map((analysis) => dependents?.get(analysis) ?? []),
   };
-}
-
-function analyze(record: ClusterStateRecord, scope: Scope): ClusterAnalysis {
-  if (record.aws) return analyzeAws(record.aws, record.at);
-  if (!record.probes) return analyzeCluster(record, scope);
-  const affected = new Map(record.probes.issues.map((issue) => [issue.analysis, issue.affected]));
-  return { analyses: [...affected.keys()], affected, evidenceGaps: record.probes.gaps };
 }

@@ -8,7 +8,7 @@ import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
 import { keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { openPlanningSource } from '../targets/readers.ts';
+import { openResource } from '../targets/readers.ts';
 import { createProposal } from './create-proposal.ts';
 import { draftRunbookProposal, type RunbookPorts } from './runbook-proposal.ts';
 
@@ -95,8 +95,8 @@ async function rebuildAction(
   const action = { ...plan.action, params: edit.after, reason: `The values were edited by ${edit.by}.` };
   const analysis = createEmptyAnalysis(plan.target, { id: plan.pattern, title: plan.rootCause });
   const location = { ...incident, cluster: proposal.cluster, resource: plan.target };
-  const source = await openPlanningSource(ports, location, { session: id, at: now });
-  const cluster = await source.fetchState([{ id, rank: 1, analysis, actions: [action] }]);
+  const reader = await openResource(ports, location, { session: id, at: now });
+  const cluster = await reader.readLive([{ id, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
   return buildPlan({ analysis, action, cluster, guardrails, demo, chosenBy: 'editor' });
 }

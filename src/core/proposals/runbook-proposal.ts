@@ -14,7 +14,7 @@ import { createRunbookError } from '../runbooks/template.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { openPlanningSource } from '../targets/readers.ts';
+import { openResource } from '../targets/readers.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
 
 /** The ports that drafting a runbook's plan uses. */
@@ -78,10 +78,10 @@ async function planAction(
   target: Resource,
 ): Promise<Plan> {
   const analysis = createEmptyAnalysis(target, { id: runbook.name, title: runbook.reason });
-  const source = await openPlanningSource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
-  const cluster = await source.fetchState([{ id: runbook.name, rank: 1, analysis, actions: [action] }]);
+  const reader = await openResource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
+  const cluster = await reader.readLive([{ id: runbook.name, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
-  const result = buildPlan({ analysis, action, cluster, guardrails, demo: source.demo, chosenBy: 'runbook' });
+  const result = buildPlan({ analysis, action, cluster, guardrails, demo: reader.demo, chosenBy: 'runbook' });
   if ('refused' in result) throw createRunbookError(result.refused);
   return result.plan;
 }

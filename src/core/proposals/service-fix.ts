@@ -1,13 +1,18 @@
+import { toMendgateError } from '../../contracts/common/errors.ts';
+import type { FindingRecord } from '../../contracts/incidents/incident.ts';
+import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import { Service } from '../../contracts/probes/manifest.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import { containerActions } from '../actions/containers.ts';
 import { isJsonEqual } from '../common/json.ts';
+import type { BuiltPlans } from '../planning/select-plan.ts';
 import type { Ports } from '../ports.ts';
 import { buildContainerPlan, buildProbePrecondition, type FixRequest, hasLiteralCredential } from '../probes/plan.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
 import { draftRunbookProposal } from './runbook-proposal.ts';
 
-type FixPorts = Parameters<typeof draftRunbookProposal>[0] & Pick<Ports, 'docker'>;
+/** The ports that planning a fix for a probed service uses. */
+export type FixPorts = Parameters<typeof draftRunbookProposal>[0] & Pick<Ports, 'docker'>;
 type PlanResult = { plan: Plan } | { refused: string };
 
 /** A fix from a probe report and the remediation that it is for. */
@@ -24,6 +29,32 @@ export async function draftFixProposal(ports: FixPorts, options: FixDraftOptions
     ? planRunbook(ports, options)
     : planContainer(ports, options, fix.action));
   return 'refused' in result ? result : { proposal: createProposal(options, { plan: result.plan, demo: false }) };
+}
+
+/** Builds the plans for a finding about a probed service. Returns undefined for any other finding. */
+export async function buildServicePlans(
+  ports: FixPorts,
+  { incident, remediation, now }: ProposalOptions,
+  { analysis, affected = [] }: Pick<FindingRecord, 'analysis' | 'affected'>,
+): Promise<BuiltPlans | undefined> {
+  if (incident.source !== 'probe') return undefined;
+  const { fixes, probes } = ProbeFacts.parse(analysis.facts);
+  const evidence = analysis.evidence.map((line, index) => ({ id: `e${index + 1}`, ...line }));
+  const request = { incident, remediation, now, probes, issue: { cause: analysis.cause, evidence, affected } };
+  const drafts = await Promise.all(
+    fixes.map((fix) => draftFixProposal(ports, { ...request, fix }).catch(refuseIfDisabled)),
+  );
+  return {
+    plans: drafts.flatMap((draft) => ('proposal' in draft ? draft.proposal.plan : [])),
+    refusals: drafts.flatMap((draft) => ('refused' in draft ? draft.refused : [])),
+  };
+}
+
+/** A server may read containers without being allowed to change them. */
+function refuseIfDisabled(thrown: unknown): DraftResult {
+  const { code, message, hint } = toMendgateError(thrown);
+  if (code !== 'Forbidden') throw thrown;
+  return { refused: `${message}. ${hint}` };
 }
 
 async function planContainer(

@@ -14,13 +14,13 @@ import { StepInput } from '../incidents/workflow-state.ts';
 import { isRecordOf, selectFindingsToPlan } from '../planning/select-findings.ts';
 import { addCitations } from '../proposals/citations.ts';
 import { openRemediation, refuseRemediation } from '../proposals/open-remediation.ts';
-import { openFindingSource } from '../proposals/probe-source.ts';
 import { draftFindingProposal } from '../proposals/sources/finding.ts';
 import { commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas, updateItem } from '../store/schemas.ts';
+import { openTarget } from '../targets/readers.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** More findings than this indicate a cluster-wide problem, which is escalated. */
@@ -36,15 +36,14 @@ export const planRemediation = defineStep({
     const { store } = ports;
     const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
     const initial = await requireInvestigatedIncident(store, input);
-    const source = await openFindingSource(ports, initial.value, { session: incident, at: now });
+    const reader = await openTarget(ports, initial.value, { session: incident, at: now });
     const findings = await listRelevantFindings(store, initial.value);
-    const state = await source.fetchState(findings);
+    const state = await reader.readLive(findings);
     const drafts = await pMap(findings, async (finding) => {
       // An unchanged finding can have the record of an earlier investigation.
       const remediation = deriveId(incident, input.execution, 'remediation', finding.id);
-      const built = await source.buildPlans?.(finding, remediation);
-      const options = { incident: initial.value, remediation, finding, cluster: state, built, guardrails, now };
-      return { finding, remediation, draft: await draftFindingProposal(ports, { ...options, demo: source.demo }) };
+      const options = { incident: initial.value, remediation, finding, cluster: state, guardrails, now };
+      return { finding, remediation, draft: await draftFindingProposal(ports, { ...options, demo: reader.demo }) };
     });
     return commit<{ verdict: 'planned' | 'none' | 'stale' }>(
       store,

@@ -10,7 +10,7 @@ import { buildSystemEntry, commit } from '../store/commit.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { openPlanningSource } from '../targets/readers.ts';
+import { openResource } from '../targets/readers.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 const id = 'record-manual-fix';
@@ -49,13 +49,13 @@ async function findManualFixes(ports: StepPorts<typeof id>, incident: Incident, 
   const evidence = (await loadItems(ports.store, schemas.evidence, pk, prefixes.evidence)).map(({ value }) => value);
   // Probed services have no cluster objects to compare.
   if (findings.length === 0 || incident.source === 'probe') return [];
-  const source = await openPlanningSource(ports, incident, { session: incident.id, at: now });
-  const fixed = await source.collectEvidence(incident.namespace === undefined ? {} : { namespace: incident.namespace });
+  const reader = await openResource(ports, incident, { session: incident.id, at: now });
+  const fixed = await reader.collect(incident.namespace === undefined ? {} : { namespace: incident.namespace });
   for (const { sha256 } of evidence.sort((a, b) => compareByTime(b, a)).slice(0, maxEvidence)) {
     const broken = await loadClusterState(ports.objects, sha256);
     const episodes = findings.flatMap(({ value: { analysis } }) => {
       const changes = findManualChanges(analysis, broken, fixed);
-      return changes.length === 0 ? [] : [toManualEpisode({ ...incident, demo: source.demo }, analysis, changes, now)];
+      return changes.length === 0 ? [] : [toManualEpisode({ ...incident, demo: reader.demo }, analysis, changes, now)];
     });
     if (episodes.length > 0) return episodes;
   }

@@ -1,6 +1,5 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
-import { formatAwsRef } from '../../contracts/aws/resources.ts';
-import { formatResource, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
+import { formatResource, type Resource } from '../../contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type {
   AnalysisResult,
@@ -14,7 +13,8 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { findCandidates } from '../diagnosis/candidates.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
-import { type Inventory, locateSubject, type Subject } from '../diagnosis/subjects.ts';
+import type { Inventory, Subject } from '../diagnosis/subjects.ts';
+import { interpretEvidence } from '../diagnosis/target-kinds.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { toTargetKey } from '../model/format.ts';
 import type { ObjectStore } from '../ports.ts';
@@ -85,6 +85,7 @@ export function selectFindings(
     return { diagnosis, analyses: [], omitted: 0, unrelated: undefined };
   }
   const distinct = [...new Map(resources.map((resource) => [toTargetKey(resource), resource])).values()];
+  const { locate } = interpretEvidence(state.record);
   const subjects = distinct.map((resource) => ({ resource, ...locate(state, resource) }));
   const { own = [], others = [] } = Object.groupBy(addAlertingDependents(state, subjects), (finding) =>
     subjects.some((subject) => subject.isExplainedBy(finding)) ? 'own' : 'others',
@@ -133,31 +134,6 @@ function addAlertingDependents(
     const distinct = new Map(alerting.map((target) => [toTargetKey(target), target]));
     return { ...finding, affected: [...finding.affected, ...distinct.values()] };
   });
-}
-
-function locate(state: StateAnalysis, resource: Resource): Subject {
-  const { probes } = state.record;
-  if (probes)
-    return {
-      isExplainedBy: ({ object, affected }) => [object, ...affected].some(({ name }) => name === resource.name),
-      ...(!probes.services.some(({ name }) => name === resource.name) && { notExamined: 'it is not in the manifest' }),
-    };
-  if (isAwsResource(resource)) return locateInAws(state.record, resource);
-  if (resource.kind !== 'Namespace') return locateSubject(state, resource);
-  return {
-    isExplainedBy: ({ object, affected }) => [object, ...affected].some(({ namespace }) => namespace === resource.name),
-  };
-}
-
-/** AWS evidence covers one resource and its dependencies. A merged incident can have alerts about others. */
-function locateInAws({ aws }: ClusterStateRecord, resource: Resource): Subject {
-  const read = aws ? [aws.subject, ...aws.resources.map(({ ref }) => ref)] : [];
-  if (read.map(formatAwsRef).includes(formatAwsRef(resource)))
-    return { isExplainedBy: ({ object }) => isAwsResource(object) };
-  return {
-    isExplainedBy: () => false,
-    notExamined: `only ${aws ? formatAwsRef(aws.subject) : 'the Kubernetes cluster'} was read`,
-  };
 }
 
 function renumber(findings: readonly Finding[], actions: readonly SuggestedAction[][]): Finding[] {

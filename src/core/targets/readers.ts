@@ -1,3 +1,4 @@
+import { alarmKind } from '../../contracts/aws/resources.ts';
 import { isAwsResource } from '../../contracts/common/resource.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
@@ -6,42 +7,91 @@ import { requireCluster } from '../access/tenancy/clusters.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
 import { collectClusterState } from '../diagnosis/collect/collect.ts';
 import type { Scope } from '../diagnosis/scope.ts';
+import { alarmDescriptionHint } from '../incidents/unlocated.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../model/types.ts';
 import { fetchPlanningState } from '../planning/live-state.ts';
 import type { Ports } from '../ports.ts';
-import { readAwsEvidence } from './shared-read.ts';
+import type { ProbePorts } from '../probes/run-probe.ts';
+import { collectProbeEvidence } from '../probes/services/evidence.ts';
+import { incidentPartition, prefixes } from '../store/keys.ts';
+import { loadItems } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 
-/** The cluster or AWS resource that an incident's plans are built from. */
-export interface PlanningSource {
+/** Reads one kind of target. `diagnosis/target-kinds.ts` interprets what it collects. */
+export interface TargetReader {
   demo: boolean;
-  /** Collects the evidence for a new diagnosis. */
-  collectEvidence(scope: Scope): Promise<ClusterStateRecord>;
+  /**
+   * Collects the evidence for a new diagnosis.
+   *
+   * @param budgets - How many investigations' budgets of follow-up queries it may spend. The default is 1.
+   */
+  collect(scope: Scope, budgets?: number): Promise<ClusterStateRecord>;
   /** Reads the live state that the findings' actions need. */
-  fetchState(findings: readonly FindingRecord[]): Promise<ClusterState>;
+  readLive(findings: readonly FindingRecord[]): Promise<ClusterState>;
 }
 
-/** Opens an incident's source for reading. An incident about an AWS resource needs no cluster. */
-export async function openPlanningSource(
-  ports: Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws'>,
+type ResourcePorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws'>;
+/** The ports that reading any kind of target needs. */
+export type TargetPorts = ResourcePorts & ProbePorts;
+/** `session` names the reader in audit logs. */
+type ReadOptions = { session: string; at: Instant };
+
+/** Opens what an incident is about: a probed service, an AWS resource or a cluster. */
+export const openTarget = async (ports: TargetPorts, incident: Incident, options: ReadOptions) =>
+  openOutsideCluster(ports, incident, options) ?? openCluster(ports, incident, options);
+
+/** Opens an incident's target if it is not in a cluster. */
+export const openOutsideCluster = (ports: TargetPorts, incident: Incident, options: ReadOptions) =>
+  openService(ports, incident, options) ?? openAwsResource(ports, incident, options);
+
+/** Opens the AWS resource or cluster that an action is called on. Its callers need no permission to run probes. */
+export const openResource = async (ports: ResourcePorts, incident: Incident, options: ReadOptions) =>
+  openAwsResource(ports, incident, options) ?? openCluster(ports, incident, options);
+
+function openService(ports: TargetPorts, incident: Incident, { at }: ReadOptions): TargetReader | undefined {
+  if (incident.source !== 'probe') return undefined;
+  return {
+    demo: false,
+    collect: () => collectProbeEvidence(ports, incident),
+    readLive: async () =>
+      createClusterState({ schema: 'mendgate.cluster-state/1', source: requireCluster(incident), at, reads: [] }),
+  };
+}
+
+function openAwsResource(
+  { aws, store }: ResourcePorts,
+  { tenant, id, resource }: Incident,
+  { session, at }: ReadOptions,
+): TargetReader | undefined {
+  if (resource === undefined || !isAwsResource(resource)) return undefined;
+  return {
+    demo: false,
+    async collect() {
+      const stored = await loadItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert);
+      const alerts = stored.map(({ value }) => value.alert);
+      const record = await collectAwsState(aws, { resource, at, session: id, alerts });
+      if (!record.notExamined || resource.kind !== alarmKind) return record;
+      return { ...record, notExamined: `${record.notExamined} ${alarmDescriptionHint}` };
+    },
+    readLive: async () => createClusterState(await collectAwsState(aws, { resource, at, session })),
+  };
+}
+
+async function openCluster(
+  ports: ResourcePorts,
   incident: Incident,
-  { session, at }: { session: string; at: Instant },
-): Promise<PlanningSource> {
-  const { resource } = incident;
-  if (resource !== undefined && isAwsResource(resource))
-    return {
-      demo: false,
-      collectEvidence: () => readAwsEvidence(ports, incident, resource, at),
-      fetchState: async () => createClusterState(await collectAwsState(ports.aws, { resource, at, session })),
-    };
+  { session, at }: ReadOptions,
+): Promise<TargetReader> {
   const source = requireCluster(incident);
   const cluster = await ports.clusters.open(source, 'reader', { session });
   return {
     demo: cluster.demo,
-    async collectEvidence(scope) {
-      const settings = (await ports.settings.read(incident.tenant, 'diagnosis')).value;
+    async collect(scope, budgets = 1) {
+      const { value } = await ports.settings.read(incident.tenant, 'diagnosis');
+      const settings = { ...value, maxFollowUpQueries: value.maxFollowUpQueries * budgets };
       return collectClusterState({ cluster, source, at, scope, settings });
     },
-    fetchState: (findings) => fetchPlanningState(cluster, findings, at),
+    readLive: (findings) => fetchPlanningState(cluster, findings, at),
   };
 }

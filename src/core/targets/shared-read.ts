@@ -1,24 +1,21 @@
 import { utf8ToBytes } from '@noble/hashes/utils.js';
-import { alarmKind } from '../../contracts/aws/resources.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { SharedRead, StoredState } from '../../contracts/store/items.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
-import { collectAwsState } from '../diagnosis/aws/collect.ts';
-import { collectClusterState } from '../diagnosis/collect/collect.ts';
 import type { Scope } from '../diagnosis/scope.ts';
-import { alarmDescriptionHint, explainMissingCluster } from '../incidents/unlocated.ts';
-import type { Cluster, ObjectStore, Ports, Store } from '../ports.ts';
-import { collectProbeEvidence } from '../probes/services/evidence.ts';
+import { interpretEvidence } from '../diagnosis/target-kinds.ts';
+import { explainMissingCluster } from '../incidents/unlocated.ts';
+import type { ObjectStore, Ports, Store } from '../ports.ts';
 import { deriveId } from '../store/hash.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { openOutsideCluster, openTarget, type TargetPorts, type TargetReader } from './readers.ts';
 
-type ReadPorts = Pick<Ports, 'clock' | 'store' | 'objects' | 'clusters' | 'aws' | 'settings' | 'prober'>;
+type ReadPorts = TargetPorts & Pick<Ports, 'objects'>;
 
 const maxAgeSeconds = 30;
 /** After this time, another investigation takes over from a reader that may have crashed. */
@@ -28,19 +25,14 @@ const maxPooledBudgets = 5;
 
 /**
  * Returns the cluster state for an incident. Concurrent investigations with the same scope share one read: the first
- * takes a lease in the store, and the others use its result. An AWS resource is read for its own incident only.
+ * takes a lease in the store, and the others use its result. Other targets are read for their own incident only.
  *
  * @returns Undefined while another investigation is reading. Call it again later.
  */
 export async function readSharedState(ports: ReadPorts, incident: Incident): Promise<StoredState | undefined> {
   const { store, clock } = ports;
-  const { resource } = incident;
-  if (incident.source === 'probe') return storeState(ports.objects, await collectProbeEvidence(ports, incident));
-  if (resource !== undefined && isAwsResource(resource)) {
-    const record = await readAwsEvidence(ports, incident, resource, clock.now());
-    if (!record.notExamined || resource.kind !== alarmKind) return storeState(ports.objects, record);
-    return storeState(ports.objects, { ...record, notExamined: `${record.notExamined} ${alarmDescriptionHint}` });
-  }
+  const target = openOutsideCluster(ports, incident, { session: incident.id, at: clock.now() });
+  if (target !== undefined) return storeState(ports.objects, await target.collect({}));
   if (incident.cluster === undefined) {
     const alerts = await loadItems(
       store,
@@ -80,9 +72,7 @@ async function storeState(objects: ObjectStore, record: ClusterStateRecord): Pro
     sha256: await objects.put(bytes),
     at: record.at,
     bytes: bytes.length,
-    reads: (record.aws?.resources ?? record.probes?.services ?? record.reads).length,
-    evidenceGaps:
-      (record.aws ?? record.probes)?.gaps.length ?? record.reads.filter((read) => read.result.is === 'unknown').length,
+    ...interpretEvidence(record).count(),
   };
 }
 
@@ -101,22 +91,6 @@ async function isUsable(store: Store, incident: Incident, state: StoredState): P
   return evidence.every(({ value }) => value.at < state.at);
 }
 
-/** Collects the evidence about an incident's AWS resource and its alarms. */
-export async function readAwsEvidence(
-  { aws, store }: Pick<Ports, 'aws' | 'store'>,
-  { tenant, id }: Incident,
-  resource: Resource,
-  at: Instant,
-): Promise<ClusterStateRecord> {
-  const stored = await loadItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert);
-  return collectAwsState(aws, {
-    resource,
-    at,
-    session: id,
-    alerts: stored.map(({ value }) => value.alert),
-  });
-}
-
 const createUnexaminedState = (source: string, at: Instant, notExamined: string): ClusterStateRecord => ({
   schema: 'mendgate.cluster-state/1',
   source,
@@ -126,23 +100,14 @@ const createUnexaminedState = (source: string, at: Instant, notExamined: string)
 });
 
 async function readCluster(ports: ReadPorts, incident: Incident, scope: Scope, at: Instant) {
-  const { tenant, id } = incident;
-  const source = requireCluster(incident);
-  let cluster: Cluster;
+  let target: TargetReader;
   try {
-    cluster = await ports.clusters.open(source, 'reader', { session: id });
+    target = await openTarget(ports, incident, { session: incident.id, at });
   } catch (error) {
     const { code, message, hint } = toMendgateError(error);
     if (code !== 'NotFound') throw error;
-    return createUnexaminedState(source, at, `${message}. ${hint}`);
+    return createUnexaminedState(requireCluster(incident), at, `${message}. ${hint}`);
   }
-  const settings = (await ports.settings.read(tenant, 'diagnosis')).value;
-  const active = await ports.store.queryIndex({ list: indexes.active(tenant), limit: maxPooledBudgets });
-  return collectClusterState({
-    cluster,
-    source,
-    at,
-    scope,
-    settings: { ...settings, maxFollowUpQueries: settings.maxFollowUpQueries * Math.max(1, active.items.length) },
-  });
+  const active = await ports.store.queryIndex({ list: indexes.active(incident.tenant), limit: maxPooledBudgets });
+  return target.collect(scope, Math.max(1, active.items.length));
 }

@@ -14,12 +14,13 @@ import { deriveId } from '../../store/hash.ts';
 import { keys } from '../../store/keys.ts';
 import { requireItem } from '../../store/read.ts';
 import { createItem, schemas } from '../../store/schemas.ts';
+import { openTarget, type TargetPorts } from '../../targets/readers.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
-import { openFindingSource } from '../probe-source.ts';
+import { buildServicePlans, type FixPorts } from '../service-fix.ts';
 import type { RebuildOptions, RebuildResult } from './rebuild.ts';
 
 /** The ports that planning for a finding uses. */
-export type FindingPorts = Parameters<typeof openFindingSource>[0] & Parameters<typeof attachPullRequests>[0];
+export type FindingPorts = TargetPorts & FixPorts & Parameters<typeof attachPullRequests>[0];
 type Refusal = Extract<RebuildResult, { refused: string }>;
 
 /** Drafts the proposal with the best plan for a finding. */
@@ -27,7 +28,8 @@ export async function draftFindingProposal(
   ports: FindingPorts,
   options: ProposalOptions & SelectOptions,
 ): Promise<DraftResult> {
-  const selected = await selectBestPlan(ports, options);
+  const built = await buildServicePlans(ports, options, options.finding);
+  const selected = await selectBestPlan(ports, { ...options, built });
   if ('refused' in selected) return selected;
   const plan = addReportedCause(selected.plan, options.incident.correction?.likelyCause);
   return {
@@ -48,10 +50,10 @@ export async function rebuildFromFinding(
   const { incident, remediation, attempt, alternative, previous, chosen, failure, now } = options;
   const getKey = (id: string) => keys.finding(incident.tenant, incident.id, id);
   const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
-  const source = await openFindingSource(ports, incident, { session: previous.id, at: now });
+  const reader = await openTarget(ports, incident, { session: previous.id, at: now });
   const previousFinding = (await requireItem(ports.store, schemas.finding, getKey(previousId), 'finding')).value;
   const { object } = previousFinding.analysis;
-  const record = await source.collectEvidence(object.namespace === undefined ? {} : { namespace: object.namespace });
+  const record = await reader.collect(object.namespace === undefined ? {} : { namespace: object.namespace });
   const [precondition] = previous.plan.preconditions;
   const latest =
     precondition !== undefined && getOrigin(precondition) === 'llm'
@@ -69,10 +71,9 @@ export async function rebuildFromFinding(
   const draft = await draftFindingProposal(ports, {
     ...options,
     finding,
-    cluster: await source.fetchState([finding]),
-    built: await source.buildPlans?.(finding, remediation),
+    cluster: await reader.readLive([finding]),
     guardrails,
-    demo: source.demo,
+    demo: reader.demo,
   });
   const isCauseMissing = finding.analysis.cause.id !== failure?.cause;
   if ('refused' in draft) return { ...draft, isCauseMissing };

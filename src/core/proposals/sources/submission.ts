@@ -8,7 +8,7 @@ import { diagnose } from '../../diagnosis/diagnose.ts';
 import { attachPullRequests } from '../../gitops/plan-pull-requests.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
 import type { Ports } from '../../ports.ts';
-import { openPlanningSource, type PlanningSource } from '../../targets/readers.ts';
+import { openResource, type TargetReader } from '../../targets/readers.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
 import type { RebuildOptions } from './rebuild.ts';
 
@@ -29,18 +29,18 @@ export async function draftSubmittedProposal(
   if (listSecretParams(params).length > 0)
     return { refused: 'a parameter looks like a secret, which a plan must not store: reference a Secret instead' };
 
-  const source = await openPlanningSource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
-  const analysis = await confirmCause(source, submission.request);
+  const reader = await openResource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
+  const analysis = await confirmCause(reader, submission.request);
   if ('refused' in analysis) return analysis;
   const action = { id, params, risk, target: { ...analysis.object, ...target } };
-  const cluster = await source.fetchState([{ id, rank: 1, analysis, actions: [action] }]);
+  const cluster = await reader.readLive([{ id, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
-  const result = buildPlan({ analysis, action, cluster, guardrails, demo: source.demo, chosenBy: 'submitter' });
+  const result = buildPlan({ analysis, action, cluster, guardrails, demo: reader.demo, chosenBy: 'submitter' });
   if ('refused' in result) return { refused: result.refused };
 
   const plan = attributePlan(result.plan, submission);
   return {
-    proposal: await attachPullRequests(ports, createProposal(options, { plan, demo: source.demo, submission })),
+    proposal: await attachPullRequests(ports, createProposal(options, { plan, demo: reader.demo, submission })),
   };
 }
 
@@ -54,12 +54,12 @@ export async function rebuildFromSubmission(ports: DraftPorts, options: RebuildO
 
 /** Policy can match on the cause, so it must come from Mendgate's own diagnosis. */
 async function confirmCause(
-  source: PlanningSource,
+  reader: TargetReader,
   { target, cause }: ProposedAction,
 ): Promise<AnalysisResult | { refused: string }> {
   if (cause === undefined) return createEmptyAnalysis(target, { id: 'external', title: 'Not diagnosed' });
   const scope = target.namespace === undefined ? {} : { namespace: target.namespace };
-  const { analyses, diagnosis } = diagnose(await source.collectEvidence(scope), scope, () => []);
+  const { analyses, diagnosis } = diagnose(await reader.collect(scope), scope, () => []);
   const name = formatResource(target);
   const found = analyses.filter(({ object }) => formatResource(object) === name);
   const match = found.find((analysis) => analysis.cause.id === cause);
