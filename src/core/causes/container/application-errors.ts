@@ -30,48 +30,47 @@ function defineRuleCause(rule: ApplicationErrorRule): Cause {
     ...rule.ranking,
     fixes: rule.fixes,
     recommendations: rule.recommendations,
-    detect: (cluster, candidate) =>
-      forWorkload((cluster, view) => {
-        const isHealthy = view.problems.length === 0;
-        // The same template works on other nodes, so it is not the cause.
-        if (isHealthyOnOtherNodes(view)) return { is: 'healthy' };
-        const { failure: recognized, unknown } = isHealthy
-          ? findReadyPodFailure(cluster, candidate, view)
-          : findLoggedFailure(cluster, view);
-        const failure =
-          recognized ?? (rule.signal === 'crashed' && !isHealthy ? findLastLoggedError(cluster, view) : undefined);
-        if (failure === undefined) return unknown ?? { is: 'healthy' };
-        const lastGood = findLastGoodRevision(view.earlier);
-        // If an earlier revision worked, `badRevision` is more useful than a generic crash finding.
-        const applies =
-          rule.signal === failure.signal.kind || (lastGood === undefined && isUnnamedVariableError(rule, failure));
-        if (!applies || (rule.ranking?.category === 'symptom' && lastGood !== undefined)) return { is: 'healthy' };
-        const { podContainer, signal, exited } = failure;
-        const context = buildErrorContext(
-          failure,
-          view,
-          findContainer(view.template, podContainer.spec.name) ?? podContainer.spec,
-        );
-        const isCorroborated = rule.isCorroborated?.(context) === true;
-        const termination = getRecentTermination(podContainer.status, cluster.at);
-        const state: Evidence = {
-          from: formatPodRef(podContainer.pod),
-          message: `container ${podContainer.spec.name}: ${isHealthy ? 'ready' : termination === undefined ? 'running, not ready' : `exit ${termination.exitCode}`}, ${podContainer.status.restartCount} restarts`,
-        };
-        const rollback = rule.recommendations.includes('workload.roll-back') ? recommendRollback(view.earlier) : [];
-        return createFinding({
-          view,
-          container: podContainer.spec.name,
-          confidence:
-            (rule.ranking?.category === 'symptom' ? 0.55 : exited ? 0.84 : isHealthy ? 0.62 : 0.7) +
-            (isCorroborated ? 0.07 : 0),
-          evidence: [state, { from: signal.from, message: signal.line }],
-          facts: { container: podContainer.spec.name, ...pickStableFacts(signal) },
-          recommendations: [...rule.recommend(context), ...rollback],
-          pods: isHealthy ? [podContainer.pod] : view.problems.map(({ pod }) => pod),
-          ...(rule.findRootCauses !== undefined && { causedBy: rule.findRootCauses(context, cluster) }),
-        });
-      })(cluster, candidate),
+    detect: forWorkload((cluster, view, candidate) => {
+      const isHealthy = view.problems.length === 0;
+      // The same template works on other nodes, so it is not the cause.
+      if (isHealthyOnOtherNodes(view)) return { is: 'healthy' };
+      const { failure: recognized, unknown } = isHealthy
+        ? findReadyPodFailure(cluster, candidate, view)
+        : findLoggedFailure(cluster, view);
+      const failure =
+        recognized ?? (rule.signal === 'crashed' && !isHealthy ? findLastLoggedError(cluster, view) : undefined);
+      if (failure === undefined) return unknown ?? { is: 'healthy' };
+      const lastGood = findLastGoodRevision(view.earlier);
+      // If an earlier revision worked, `badRevision` is more useful than a generic crash finding.
+      const applies =
+        rule.signal === failure.signal.kind || (lastGood === undefined && isUnnamedVariableError(rule, failure));
+      if (!applies || (rule.ranking?.category === 'symptom' && lastGood !== undefined)) return { is: 'healthy' };
+      const { podContainer, signal, exited } = failure;
+      const context = buildErrorContext(
+        failure,
+        view,
+        findContainer(view.template, podContainer.spec.name) ?? podContainer.spec,
+      );
+      const isCorroborated = rule.isCorroborated?.(context) === true;
+      const termination = getRecentTermination(podContainer.status, cluster.at);
+      const state: Evidence = {
+        from: formatPodRef(podContainer.pod),
+        message: `container ${podContainer.spec.name}: ${isHealthy ? 'ready' : termination === undefined ? 'running, not ready' : `exit ${termination.exitCode}`}, ${podContainer.status.restartCount} restarts`,
+      };
+      const rollback = rule.recommendations.includes('workload.roll-back') ? recommendRollback(view.earlier) : [];
+      return createFinding({
+        view,
+        container: podContainer.spec.name,
+        confidence:
+          (rule.ranking?.category === 'symptom' ? 0.55 : exited ? 0.84 : isHealthy ? 0.62 : 0.7) +
+          (isCorroborated ? 0.07 : 0),
+        evidence: [state, { from: signal.from, message: signal.line }],
+        facts: { container: podContainer.spec.name, ...pickStableFacts(signal) },
+        recommendations: [...rule.recommend(context), ...rollback],
+        pods: isHealthy ? [podContainer.pod] : view.problems.map(({ pod }) => pod),
+        ...(rule.findRootCauses !== undefined && { causedBy: rule.findRootCauses(context, cluster) }),
+      });
+    }),
   });
 }
 

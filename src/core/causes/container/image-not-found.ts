@@ -49,7 +49,7 @@ export const imageNotFound = defineCause({
       facts: {
         container: first.spec.name,
         image: first.image,
-        ...(lastGood === undefined ? {} : { lastGoodImage: lastGood.image }),
+        lastGoodImage: lastGood?.image,
       },
       recommendations:
         lastGood === undefined

@@ -43,60 +43,59 @@ export const listenAddressMismatch = defineCause({
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), expectedPort: z.number(), actualPort: z.number() },
   recommendations: ['workload.set-env', 'workload.set-probe'],
-  detect: (cluster, candidate) =>
-    forWorkload((cluster, view) => {
-      if (view.problems.length === 0 && listClientErrors(cluster, candidate).length === 0) return { is: 'healthy' };
-      let gap: UnknownResult | undefined;
-      const pods = view.problems.length > 0 ? view.problems.map(({ pod }) => pod) : view.pods;
-      for (const podContainer of pods.flatMap(listContainers)) {
-        const found =
-          view.problems.length > 0
-            ? findFromProbes(cluster, podContainer)
-            : findFromClientErrors(cluster, candidate, podContainer);
-        if (found === undefined) continue;
-        if ('is' in found) {
-          gap ??= found;
-          continue;
-        }
-        const { expectedPort, actualPort, probe } = found;
-        const { name } = podContainer.spec;
-        const spec = findContainer(view.template, name) ?? podContainer.spec;
-        const portVariable = (spec.env ?? []).find((item) => item.value === String(actualPort))?.name;
-        const isLoopback = actualPort === expectedPort;
-        const message = isLoopback
-          ? `Configure ${name} to listen on 0.0.0.0:${expectedPort}: 127.0.0.1 is reachable only from inside the pod`
-          : portVariable === undefined
-            ? `Configure ${name} to listen on ${expectedPort}`
-            : `Set ${portVariable} of ${name} to ${expectedPort}, the port used by ${probe} and other clients`;
-        return createFinding({
-          view,
-          container: name,
-          confidence: portVariable === undefined ? 0.84 : 0.92,
-          evidence: [
-            found.connectionError,
-            { from: found.log, message: `listening on ${isLoopback ? '127.0.0.1:' : ''}${actualPort}` },
-            {
-              from: formatPodRef(podContainer.pod),
-              message: `${probe} connects to port ${expectedPort}${portVariable === undefined ? '' : `; ${portVariable} is ${actualPort}`}`,
-            },
-          ],
-          facts: { container: name, expectedPort, actualPort },
-          recommendations: [
-            { id: 'workload.set-env', message },
-            ...(isLoopback
-              ? []
-              : [
-                  {
-                    id: 'workload.set-probe' as const,
-                    message: `Or change the ports, probes and Services of ${name} to ${actualPort}`,
-                  },
-                ]),
-          ],
-          pods,
-        });
+  detect: forWorkload((cluster, view, candidate) => {
+    if (view.problems.length === 0 && listClientErrors(cluster, candidate).length === 0) return { is: 'healthy' };
+    let gap: UnknownResult | undefined;
+    const pods = view.problems.length > 0 ? view.problems.map(({ pod }) => pod) : view.pods;
+    for (const podContainer of pods.flatMap(listContainers)) {
+      const found =
+        view.problems.length > 0
+          ? findFromProbes(cluster, podContainer)
+          : findFromClientErrors(cluster, candidate, podContainer);
+      if (found === undefined) continue;
+      if ('is' in found) {
+        gap ??= found;
+        continue;
       }
-      return gap ?? { is: 'healthy' };
-    })(cluster, candidate),
+      const { expectedPort, actualPort, probe } = found;
+      const { name } = podContainer.spec;
+      const spec = findContainer(view.template, name) ?? podContainer.spec;
+      const portVariable = (spec.env ?? []).find((item) => item.value === String(actualPort))?.name;
+      const isLoopback = actualPort === expectedPort;
+      const message = isLoopback
+        ? `Configure ${name} to listen on 0.0.0.0:${expectedPort}: 127.0.0.1 is reachable only from inside the pod`
+        : portVariable === undefined
+          ? `Configure ${name} to listen on ${expectedPort}`
+          : `Set ${portVariable} of ${name} to ${expectedPort}, the port used by ${probe} and other clients`;
+      return createFinding({
+        view,
+        container: name,
+        confidence: portVariable === undefined ? 0.84 : 0.92,
+        evidence: [
+          found.connectionError,
+          { from: found.log, message: `listening on ${isLoopback ? '127.0.0.1:' : ''}${actualPort}` },
+          {
+            from: formatPodRef(podContainer.pod),
+            message: `${probe} connects to port ${expectedPort}${portVariable === undefined ? '' : `; ${portVariable} is ${actualPort}`}`,
+          },
+        ],
+        facts: { container: name, expectedPort, actualPort },
+        recommendations: [
+          { id: 'workload.set-env', message },
+          ...(isLoopback
+            ? []
+            : [
+                {
+                  id: 'workload.set-probe' as const,
+                  message: `Or change the ports, probes and Services of ${name} to ${actualPort}`,
+                },
+              ]),
+        ],
+        pods,
+      });
+    }
+    return gap ?? { is: 'healthy' };
+  }),
   fixes: [
     rollBack([...probeNames, 'ports', ...templateFields.application]),
     { action: 'workload.set-probe', derive: onWorkload(followServedPort) },

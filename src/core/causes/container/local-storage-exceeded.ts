@@ -50,13 +50,13 @@ export const localStorageExceeded = defineCause({
         : [];
     return createFinding({
       view,
-      ...(container === undefined ? {} : { container }),
+      container,
       confidence: (evicted.length > 1 ? 0.95 : 0.9) - (request === undefined ? 0 : 0.12),
       evidence: [
         { from: formatPodRef(first.pod), message: `Evicted: ${first.pod.status?.message?.slice(0, 300)}` },
         ...summary,
       ],
-      facts: { bound, ...(container === undefined ? {} : { container }), ...(volume === undefined ? {} : { volume }) },
+      facts: { bound, container, volume },
       recommendations: [
         volume === undefined
           ? {

@@ -58,7 +58,7 @@ export const memoryLimitExceeded = defineCause({
       facts: {
         container: worst.spec.name,
         memoryLimit: worst.limit,
-        ...(previous !== undefined && { lastGoodLimit: previous.limit }),
+        lastGoodLimit: previous?.limit,
       },
       recommendations: [{ id: 'workload.set-resources', message: recommendLimit(worst, previous?.limit) }],
       pods: affected.map((kill) => kill.pod),

@@ -63,7 +63,7 @@ export const portInUse = defineCause({
       container: name,
       confidence: failure === undefined ? 0.72 : conflict !== undefined || usesHostNetwork ? 0.92 : 0.84,
       evidence,
-      facts: { container: name, ...(port === undefined ? {} : { port }) },
+      facts: { container: name, port },
       recommendations: [
         {
           id: 'workload.set-command',

@@ -214,7 +214,7 @@ export const probeMismatch = defineCause({
         container: podContainer.spec.name,
         probe: failure.probe,
         field: rule.field,
-        ...(configured === undefined ? {} : { configured }),
+        configured,
       },
       recommendations: [
         {

@@ -50,59 +50,58 @@ export const readinessFlapping = defineCause({
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), probe: z.literal('readinessProbe') },
   recommendations: ['workload.set-probe', 'escalate'],
-  detect: (cluster, candidate) =>
-    forWorkload((cluster, view) => {
-      const probeEvents = listEventsByReason(cluster, view.namespace, 'Unhealthy');
-      if (view.problems.length > 0 || probeEvents?.length === 0) return { is: 'healthy' };
-      const transitions: Transition[] = [];
-      for (const pod of view.pods) {
-        const transition = findTransition(cluster, pod);
-        if (transition !== undefined && 'is' in transition) return transition;
-        if (transition !== undefined) transitions.push(transition);
-      }
-      const [first] = transitions;
-      if (first === undefined || hasDependencyErrors(cluster, candidate)) return { is: 'healthy' };
-      // Occasional probe failures on ready pods are normal. Report them only if clients are affected.
-      if (
-        !isRecurring(transitions, cluster) &&
-        !(isFailing(transitions, cluster) && hasClientImpact(cluster, candidate, view))
-      )
-        return { is: 'healthy' };
-      const { container, failure } = first;
-      const lastGood = findLastGoodRevision(view.earlier);
-      const [previous, current] = [lastGood?.template, view.template].map(
-        (template) => template && findContainer(template, container)?.readinessProbe,
-      );
-      const hasProbeChanged = previous !== undefined && JSON.stringify(previous) !== JSON.stringify(current);
-      const changed: Evidence[] =
-        lastGood === undefined || !hasProbeChanged
-          ? []
-          : [{ from: lastGood.from, message: `revision ${lastGood.number} ran with a different readinessProbe` }];
-      const isTimeout = /deadline exceeded|timeout|timed? ?out|awaiting headers/i.test(failure.message);
-      return createFinding({
-        view,
-        container,
-        confidence: hasProbeChanged ? 0.7 : 0.55,
-        evidence: [
-          toEventEvidence(failure),
-          ...transitions.slice(0, 3).map(({ pod, age }) => ({
-            from: formatPodRef(pod),
-            message: `${age > RECENT_TRANSITION_SECONDS ? 'is ready' : `Ready changed ${Math.round(age)} s ago, long after it started`}, and no container was restarted`,
-          })),
-          ...changed,
-        ],
-        facts: { container, probe: 'readinessProbe' as const },
-        recommendations: [
-          {
-            id: 'workload.set-probe',
-            message: isTimeout
-              ? `Raise timeoutSeconds and failureThreshold of the readinessProbe of ${container}, and investigate the slow responses`
-              : `Review the readinessProbe of ${container}: a brief dependency failure should not make every pod unready`,
-          },
-        ],
-        pods: transitions.map(({ pod }) => pod),
-      });
-    })(cluster, candidate),
+  detect: forWorkload((cluster, view, candidate) => {
+    const probeEvents = listEventsByReason(cluster, view.namespace, 'Unhealthy');
+    if (view.problems.length > 0 || probeEvents?.length === 0) return { is: 'healthy' };
+    const transitions: Transition[] = [];
+    for (const pod of view.pods) {
+      const transition = findTransition(cluster, pod);
+      if (transition !== undefined && 'is' in transition) return transition;
+      if (transition !== undefined) transitions.push(transition);
+    }
+    const [first] = transitions;
+    if (first === undefined || hasDependencyErrors(cluster, candidate)) return { is: 'healthy' };
+    // Occasional probe failures on ready pods are normal. Report them only if clients are affected.
+    if (
+      !isRecurring(transitions, cluster) &&
+      !(isFailing(transitions, cluster) && hasClientImpact(cluster, candidate, view))
+    )
+      return { is: 'healthy' };
+    const { container, failure } = first;
+    const lastGood = findLastGoodRevision(view.earlier);
+    const [previous, current] = [lastGood?.template, view.template].map(
+      (template) => template && findContainer(template, container)?.readinessProbe,
+    );
+    const hasProbeChanged = previous !== undefined && JSON.stringify(previous) !== JSON.stringify(current);
+    const changed: Evidence[] =
+      lastGood === undefined || !hasProbeChanged
+        ? []
+        : [{ from: lastGood.from, message: `revision ${lastGood.number} ran with a different readinessProbe` }];
+    const isTimeout = /deadline exceeded|timeout|timed? ?out|awaiting headers/i.test(failure.message);
+    return createFinding({
+      view,
+      container,
+      confidence: hasProbeChanged ? 0.7 : 0.55,
+      evidence: [
+        toEventEvidence(failure),
+        ...transitions.slice(0, 3).map(({ pod, age }) => ({
+          from: formatPodRef(pod),
+          message: `${age > RECENT_TRANSITION_SECONDS ? 'is ready' : `Ready changed ${Math.round(age)} s ago, long after it started`}, and no container was restarted`,
+        })),
+        ...changed,
+      ],
+      facts: { container, probe: 'readinessProbe' as const },
+      recommendations: [
+        {
+          id: 'workload.set-probe',
+          message: isTimeout
+            ? `Raise timeoutSeconds and failureThreshold of the readinessProbe of ${container}, and investigate the slow responses`
+            : `Review the readinessProbe of ${container}: a brief dependency failure should not make every pod unready`,
+        },
+      ],
+      pods: transitions.map(({ pod }) => pod),
+    });
+  }),
   fixes: [
     rollBack(probeNames),
     {

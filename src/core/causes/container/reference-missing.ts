@@ -75,7 +75,7 @@ export const referenceMissing = defineCause({
     const affected = reported.filter((item) => item.kind === kind && item.name === name && item.key === key);
     return createFinding({
       view,
-      ...(container === undefined ? {} : { container }),
+      container,
       confidence: reported.length > 0 ? 0.95 : 0.85,
       evidence: [
         ...first.evidence,
@@ -84,7 +84,7 @@ export const referenceMissing = defineCause({
           ? [{ from: formatPodRef(first.pod), message: `${affected.length} pods are waiting for ${description}` }]
           : []),
       ],
-      facts: { kind, name, ...(key === undefined ? {} : { key }) },
+      facts: { kind, name, key },
       recommendations: buildRecommendations(view, cluster, first, description),
       pods: affected.length > 0 ? affected.map((item) => item.pod) : pods,
       ...(key === undefined && {

@@ -240,7 +240,7 @@ function defineRuleCause(rule: StartErrorRule): Cause {
         container: podContainer.spec.name,
         confidence: rule.confidence,
         evidence: [line, ...summary],
-        facts: { container: podContainer.spec.name, ...(name === undefined ? {} : { name }) },
+        facts: { container: podContainer.spec.name, name },
         recommendations: [...rule.recommend(name, podContainer), ...recommendRollback(rule, view, podContainer)],
         pods: affected.map((item) => item.podContainer.pod),
         ...(rule.mayBeNodeProblem && {

@@ -51,26 +51,25 @@ export const variableMissing = defineCause({
       [true, false].map((previous) => ({ verb: 'logs' as const, ...toLogQuery(podContainer), previous })),
     );
   },
-  detect: (cluster, candidate) =>
-    forWorkload((cluster, view) => {
-      let gap: UnknownResult | undefined;
-      for (const podContainer of listCrashedContainers(view, cluster)) {
-        const log = readLog(cluster, podContainer);
-        const verdict = 'is' in log ? log : analyzeLog(cluster, view, podContainer, log);
-        if (verdict?.is === 'finding') return verdict;
-        if (verdict?.is === 'unknown') gap ??= verdict;
-      }
-      // The application may start without the variable and then fail on each request.
-      const { failure } = view.problems.length === 0 ? findReadyPodFailure(cluster, candidate, view) : {};
-      if (failure?.signal.kind === 'variable-missing')
-        return (
-          analyzeLog(cluster, view, failure.podContainer, { from: failure.signal.from, text: failure.signal.line }) ??
-          healthy
-        );
-      // The log did not identify a variable, but the unreadable revision history might have.
-      if (listCrashedContainers(view, cluster).length > 0) gap ??= view.unknownRevisions;
-      return gap ?? healthy;
-    })(cluster, candidate),
+  detect: forWorkload((cluster, view, candidate) => {
+    let gap: UnknownResult | undefined;
+    for (const podContainer of listCrashedContainers(view, cluster)) {
+      const log = readLog(cluster, podContainer);
+      const verdict = 'is' in log ? log : analyzeLog(cluster, view, podContainer, log);
+      if (verdict?.is === 'finding') return verdict;
+      if (verdict?.is === 'unknown') gap ??= verdict;
+    }
+    // The application may start without the variable and then fail on each request.
+    const { failure } = view.problems.length === 0 ? findReadyPodFailure(cluster, candidate, view) : {};
+    if (failure?.signal.kind === 'variable-missing')
+      return (
+        analyzeLog(cluster, view, failure.podContainer, { from: failure.signal.from, text: failure.signal.line }) ??
+        healthy
+      );
+    // The log did not identify a variable, but the unreadable revision history might have.
+    if (listCrashedContainers(view, cluster).length > 0) gap ??= view.unknownRevisions;
+    return gap ?? healthy;
+  }),
   fixes: [
     rollBack(templateFields.application),
     {

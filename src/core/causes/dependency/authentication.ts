@@ -189,7 +189,7 @@ export const dependencyAccessDenied = defineClientCause({
     return {
       confidence: 0.75 + (dependency.scope === 'unknown' ? 0 : 0.07),
       facts: {
-        ...(signal.user === undefined ? {} : { user: signal.user }),
+        user: signal.user,
         ...(signal.name ? { permission: signal.name } : {}),
       },
       recommendations: [

@@ -157,8 +157,8 @@ export function defineClientCause<S extends FactSchemas = Record<never, never>>(
         >,
         recommendations: diagnosis.recommendations,
         pods: view.pods.filter((pod) => pod.metadata.name === signal.pod),
-        ...(diagnosis.causedBy === undefined ? {} : { causedBy: diagnosis.causedBy }),
-        ...(diagnosis.groupKey === undefined ? {} : { groupKey: diagnosis.groupKey }),
+        causedBy: diagnosis.causedBy,
+        groupKey: diagnosis.groupKey,
       });
     },
   });

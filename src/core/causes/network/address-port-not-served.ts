@@ -97,7 +97,7 @@ export const addressPortNotServed = defineCause({
         location: edge.location,
         host: edge.address.host,
         port: edge.address.port ?? 0,
-        ...(suggested === undefined ? {} : { suggested }),
+        suggested,
       },
       // A backend that is down causes the same errors.
       causedBy: listBackends(cluster, service)

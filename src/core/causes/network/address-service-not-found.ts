@@ -87,7 +87,7 @@ export const addressServiceNotFound = defineCause({
         },
         ...evidence,
       ],
-      facts: { location: edge.location, host: edge.address.host, ...(suggested === undefined ? {} : { suggested }) },
+      facts: { location: edge.location, host: edge.address.host, suggested },
       affects: toCallerTargets(strongest.calls.filter((caller) => caller.workload !== candidate)),
       recommendations: [
         recommendAddressChange(

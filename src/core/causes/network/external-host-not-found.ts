@@ -44,7 +44,7 @@ export const externalHostNotFound = defineCause({
       container: error.container,
       confidence: similar === undefined ? 0.7 : 0.85,
       evidence: [{ from, message: line }, ...settingEvidence],
-      facts: { host, ...(similar === undefined ? {} : { suggested: similar }) },
+      facts: { host, suggested: similar },
       groupKey: host,
       recommendations: [
         {

@@ -75,7 +75,7 @@ export const ingressBackendMissing = defineCause({
         { from: formatObjectRef(candidate), message: `${path} routes to Service ${service}` },
         { from: `service/${namespace}/${service}`, message: 'does not exist' },
       ],
-      facts: { service, namespace, ...(similar === undefined ? {} : { suggested: similar }) },
+      facts: { service, namespace, suggested: similar },
       // If the missing Service has its own finding, that is the root cause.
       causedBy: [{ kind: 'Service', namespace, name: service }],
       recommendations: [
@@ -181,7 +181,7 @@ export const ingressPortMissing = defineCause({
         { from: formatObjectRef(candidate), message: `${path} routes to port ${port} of Service ${service}` },
         { from: formatObjectRef(resolved), message: `exposes port ${declared}` },
       ],
-      facts: { service, port, ...(suggested === undefined ? {} : { suggested }) },
+      facts: { service, port, suggested },
       recommendations: [
         {
           id: 'ingress.set-backend',

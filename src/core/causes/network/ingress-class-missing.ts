@@ -54,7 +54,7 @@ export const ingressClassMissing = defineCause({
         { from: formatObjectRef(candidate), message: `uses class ${requested} and has no address` },
         { from: 'list IngressClass', message: `available classes: ${names.join(', ') || 'none'}` },
       ],
-      facts: { class: requested, ...(suggested === undefined ? {} : { suggested }) },
+      facts: { class: requested, suggested },
       recommendations: [
         {
           id: 'ingress.set-backend',

@@ -114,7 +114,7 @@ export const targetPortNotServed = defineCause({
       facts: {
         port: port.port,
         targetPort: target,
-        ...(suggestedPort === undefined ? {} : { suggestedPort }),
+        suggestedPort,
         ...(protocol && suggested !== undefined ? { suggestedProtocol: suggested.protocol } : {}),
       },
       affects: toCallerTargets(callers),

@@ -96,7 +96,7 @@ export const rejectedByKubelet = defineCause({
           ? []
           : [{ from: formatObjectRef(view.object), message: `spec.nodeName assigns all pods to ${nodeName}` }]),
       ],
-      facts: { reason, ...(nodeName === undefined ? {} : { nodeName }) },
+      facts: { reason, nodeName },
       recommendations: [
         nodeName === undefined
           ? { id: 'escalate', message: `Check that ${node} has the devices and resources that it advertises` }

@@ -151,11 +151,11 @@ function describeShortfall(object: Deployment, { pods, older = [] }: WorkloadPod
  * `healthy`.
  */
 export const forWorkload =
-  <R extends Detection>(analyze: (cluster: ClusterState, view: WorkloadView) => R) =>
+  <R extends Detection>(analyze: (cluster: ClusterState, view: WorkloadView, candidate: KubeObject) => R) =>
   (cluster: ClusterState, candidate: KubeObject): R | NoFinding => {
     const result = getWorkloadView(cluster, candidate);
     if (result.is === 'unknown') return result;
-    return result.is === 'idle' ? { is: 'healthy' } : analyze(cluster, result.view);
+    return result.is === 'idle' ? { is: 'healthy' } : analyze(cluster, result.view, candidate);
   };
 
 /** Whether a pod belonged to the workload, based only on its name. Used for pods that no longer exist. */

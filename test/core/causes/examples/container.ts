@@ -29,7 +29,7 @@ const moveFromNode = {
 const waitForDatabase = {
   name: 'wait',
   image: 'busybox:1.36',
-  command: ['sh', '-c', 'until [ -f /tmp/go ]; do sleep 2; done'],
+  command: ['sh', '-c', 'until [ -f /run/go ]; do sleep 2; done'],
 };
 /** A new image was rolled out, and one of its four replicas has failed since. */
 const oneReplicaFails = (status: UnknownRecord, logs = '') =>
@@ -275,7 +275,7 @@ export const containerExamples: Example[] = [
   {
     cause: 'pod.probe-changed',
     evidence: cart(unready(''), {
-      change: { container: { readinessProbe: { exec: { command: ['test', '-f', '/tmp/ready'] } } } },
+      change: { container: { readinessProbe: { exec: { command: ['test', '-f', '/run/ready'] } } } },
     }),
     ...rollBack,
   },
