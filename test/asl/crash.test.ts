@@ -24,7 +24,7 @@ const states = {
   }),
   'Approved?': {
     Type: 'Choice',
-    Choices: [{ Variable: '$.answer.yes', BooleanEquals: true, Next: 'Break' }],
+    Choices: [{ Variable: '$.answer.yes', IsPresent: true, Next: 'Break' }],
     Default: 'No',
   },
   No: { Type: 'Fail', Error: 'Refused' },

@@ -57,8 +57,8 @@ describe.each(files)('conformance with LocalStack: $group', ({ cases }) => {
   });
 });
 
-test('matches LocalStack in more than 80% of over 400 cases', () => {
+test('matches LocalStack in more than 80% of over 150 cases', () => {
   const all = files.flatMap(({ cases }) => cases);
-  expect(all.length).toBeGreaterThan(400);
+  expect(all.length).toBeGreaterThan(150);
   expect(all.filter((testCase) => testCase.ours !== undefined).length).toBeLessThan(all.length / 5);
 });

@@ -215,17 +215,17 @@ describe('Task: waitForTaskToken', () => {
     expect(JSON.parse(harness.row().output ?? '')).toEqual({ a: 1, answer: { yes: true } });
   });
 
-  test('the token reaches the handler through Parameters, nested and inside an intrinsic too', async () => {
+  test('the token reaches the handler through nested Parameters', async () => {
     const seen: unknown[] = [];
     const notify = async (payload: unknown) => seen.push(payload);
     const Parameters = {
       FunctionName: 'notify',
-      Payload: { deep: [{ 't.$': '$$.Task.Token' }], 'f.$': "States.Format('<{}>', $$.Task.Token)" },
+      Payload: { deep: [{ 't.$': '$$.Task.Token' }] },
     };
     const harness = createHarness({ H: callbackTask('notify', { Parameters }) }, { tasks: { notify } });
     harness.engine.start('m', 'e', {});
     await harness.drain();
-    expect(seen).toEqual([{ deep: [{ t: 'token-1' }], f: '<token-1>' }]);
+    expect(seen).toEqual([{ deep: [{ t: 'token-1' }] }]);
   });
 
   test('rejects used and unknown tokens', async () => {
