@@ -1,12 +1,12 @@
 // The trusted side of drafting: it queues requests and saves what the LLM worker suggests. See decision 0048.
 import { parseDocument } from 'yaml';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { secondsBetween } from '../../contracts/common/time.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { LlmJob } from '../../contracts/llm/reasoning.ts';
 import type { DraftingSettings, DraftJob, DraftResult, DraftSuggestion } from '../../contracts/runbooks/drafting.ts';
 import type { Runbook } from '../../contracts/runbooks/runbook.ts';
+import { isJobOverdue } from '../common/job-timeout.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import type { Ports, Store } from '../ports.ts';
 import { parseRunbook, requireValidRunbook } from '../runbooks/parse.ts';
@@ -23,8 +23,6 @@ interface Scope {
 }
 type Outcome = Omit<ChangeSet<null>, 'output'> & { result: Omit<DraftResult, 'at'> };
 
-/** A draft that is pending for longer has probably lost its job. */
-const maxPendingSeconds = 900;
 /** Further similar alerts only link to the runbook until a user has reviewed it. */
 const maxUnreviewedVersions = 5;
 
@@ -61,7 +59,7 @@ export async function loadDraftResult(
 ): Promise<DraftResult | null> {
   await requireIncident(store, scope);
   const result = (await loadItem(store, schemas.draftJob, keys.draftJob(scope.tenant, scope.incident)))?.value.result;
-  if (result?.status === 'pending' && secondsBetween(result.at, clock.now()) > maxPendingSeconds)
+  if (result?.status === 'pending' && isJobOverdue(result.at, clock.now()))
     return { ...result, status: 'skipped', message: 'Drafting did not finish in time. Try again.' };
   return result ?? null;
 }

@@ -1,6 +1,5 @@
 import type { User } from '../../contracts/auth/user.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
 import { listApprovers } from '../approvals/approvers.ts';
@@ -13,8 +12,9 @@ import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import type { Announcement } from '../store/outbox.ts';
 import { loadItem, loadItems, requireItem } from '../store/read.ts';
 import { deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
-import { type DispatchResult, getBackoffSeconds, maxConsecutiveFailures } from './dispatch.ts';
+import type { DispatchResult } from './dispatch.ts';
 import { renderIncidentEmail } from './email.ts';
+import { leaseRow, maxConsecutiveFailures } from './email-retries.ts';
 import type { Recipient } from './recipients.ts';
 import type { EmailPorts } from './send.ts';
 
@@ -22,7 +22,7 @@ import type { EmailPorts } from './send.ts';
 const maxAttempts = 100;
 
 /**
- * Emails an announcement. The row is rescheduled before sending, which acts as a lease.
+ * Emails an announcement.
  *
  * @throws MendgateError The first send error. The sweep retries for the recipients that remain.
  */
@@ -30,16 +30,15 @@ export async function deliverAnnouncement(ports: EmailPorts, row: Stored<Announc
   const { store } = ports;
   const now = ports.clock.now();
   if (row.value.notBefore !== undefined && row.value.notBefore > now) return 'deferred';
-  const attempts = row.value.attempts + 1;
-  const leased = { ...row.value, attempts, notBefore: addSeconds(now, getBackoffSeconds(attempts)) };
-  if (!(await store.write([updateItem(schemas.outbox, row, leased)])).ok) return 'deferred';
+  const leased = await leaseRow(store, row, now);
+  if (leased === undefined) return 'deferred';
 
-  const { sent, refused, errors } = await sendEmails(ports, leased);
+  const { tenant, incident, event, attempts } = leased.value;
+  const { sent, refused, errors } = await sendEmails(ports, leased.value);
   if (errors.length > 0 && attempts < maxAttempts) {
-    await store.write([updateItem(schemas.outbox, { ...row, rev: row.rev + 1 }, { ...leased, sent, refused })]);
+    await store.write([updateItem(schemas.outbox, leased, { ...leased.value, sent, refused })]);
     throw errors[0];
   }
-  const { tenant, incident, event } = leased;
   const hasFailed = refused.length > 0 || errors.length > 0;
   const log = [
     ...(sent.length > 0 ? [buildSystemEntry('deliver-outbox', now, 'users_notified', event, { users: sent })] : []),

@@ -1,12 +1,12 @@
 import { type MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import { addSeconds } from '../../contracts/common/time.ts';
 import type { AuditEntryDraft, EventName } from '../../contracts/incidents/audit-log.ts';
 import type { NotificationRecord, OutboxRow } from '../../contracts/store/items.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
-import { deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { deleteItem, type Stored, schemas } from '../store/schemas.ts';
+import { leaseRow, maxConsecutiveFailures } from './email-retries.ts';
 import { findPendingEmails, type PendingEmails } from './recipients.ts';
 import { type EmailPorts, sendApprovalEmail } from './send.ts';
 
@@ -14,18 +14,12 @@ type NotificationRow = Extract<OutboxRow, { kind: 'notify' }>;
 /** The result of processing a notification outbox row. */
 export type DispatchResult = 'notified' | 'skipped' | 'deferred';
 
-/** Exponential backoff from 1 minute up to 15 minutes. */
-export const getBackoffSeconds = (attempts: number): number => Math.min(60 * 2 ** (attempts - 1), 900);
 /** Applies to outcome emails only. Request emails are retried for as long as the request is open. */
 const maxOutcomeAttempts = 6;
-/** Consecutive failures indicate that the mail server is down or throttling, not a bad address. */
-export const maxConsecutiveFailures = 2;
 
 /**
  * Processes a notification outbox row: emails all approvers about an open request, or sends the outcome to earlier
  * recipients who did not decide.
- *
- * The row is rescheduled before sending. This acts as a lease and ensures backoff even after a crash.
  *
  * @throws MendgateError The first transient send error, after the other recipients have been tried.
  */
@@ -41,12 +35,11 @@ export async function notifyApprovers(ports: EmailPorts, row: Stored<Notificatio
   if (pending === undefined || pending.recipients.length === 0)
     return completeRow(ports, row, row.rev, pending === undefined ? [] : buildNothingToSendEntries(pending, attempts));
 
-  const leased: NotificationRow = { ...row.value, attempts, notBefore: addSeconds(now, getBackoffSeconds(attempts)) };
-  // Another worker has the lease, or the request just ended and the row was replaced.
-  if (!(await store.write([updateItem(schemas.outbox, row, leased)])).ok) return 'deferred';
+  const leased = await leaseRow(store, row, now);
+  if (leased === undefined) return 'deferred';
   const result = await sendAll(ports, pending);
   if (result === 'outdated') return 'deferred';
-  const rev = row.rev + 1;
+  const { rev } = leased;
   if (result === 'off') return completeRow(ports, row, rev, [buildSkippedEntry(pending, 'email is not configured')]);
   if (result === undefined) {
     const notifications =

@@ -1,6 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import type { Instant } from '../../contracts/common/time.ts';
 import { type LlmJob, type Question, QuestionRequest } from '../../contracts/llm/reasoning.ts';
+import { isJobOverdue } from '../common/job-timeout.ts';
 import { redactText } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';
 import { recordChange } from '../store/audit/record-change.ts';
@@ -11,8 +12,6 @@ import { defineHandlers, getCaller, getPathParam, ok, parseBody } from './handle
 
 /** The list of questions is not paginated, so its size is limited. */
 const maxQuestions = 100;
-/** A question that is pending for longer has probably lost its job. */
-const maxPendingSeconds = 900;
 
 /** Handlers for follow-up questions. They only queue the question; `process-llm-job` answers it. */
 export const questionHandlers = defineHandlers('questions', {
@@ -45,6 +44,6 @@ async function listQuestions(store: Store, tenant: string, incident: string): Pr
 }
 
 const failIfOverdue = (question: Question, now: Instant): Question =>
-  question.status === 'pending' && secondsBetween(question.at, now) > maxPendingSeconds
+  question.status === 'pending' && isJobOverdue(question.at, now)
     ? { ...question, status: 'failed', failure: 'The question was not answered in time. Ask it again.' }
     : question;

@@ -2,9 +2,9 @@ import { utf8ToBytes } from '@noble/hashes/utils.js';
 import pMap from 'p-map';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
-import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { ProbeReport, type ServiceResult } from '../../../contracts/probes/report.ts';
 import type { Enhancement, ProbeRunRecord, ScheduleState } from '../../../contracts/probes/schedule.ts';
+import { isJobOverdue } from '../../common/job-timeout.ts';
 import type { Ports, Store, Write } from '../../ports.ts';
 import { hashJson } from '../../store/hash.ts';
 import { keys } from '../../store/keys.ts';
@@ -23,12 +23,6 @@ type FilePorts = Pick<Ports, 'store' | 'reportFiles'>;
 
 const reportFile = 'report.json';
 const concurrency = 8;
-/** Allows for one attempt that times out and a second one. */
-const maxRunSeconds = 900;
-
-/** Whether a run that was requested at this time and has not finished is considered lost. */
-export const isOverdue = (requestedAt: Instant, now: Instant): boolean =>
-  secondsBetween(requestedAt, now) > maxRunSeconds;
 
 /** Loads what the LLM added, if this is an enhanced run that has finished. */
 export async function loadEnhancement(
@@ -48,7 +42,7 @@ export async function describeRun(
   if (run.status !== 'pending') return run;
   const enhancement = (await loadEnhancement(store, tenant, run))?.value;
   if (enhancement === undefined)
-    return isOverdue(run.at, clock.now()) ? { ...run, status: 'failed', error: 'it did not finish in time' } : run;
+    return isJobOverdue(run.at, clock.now()) ? { ...run, status: 'failed', error: 'it did not finish in time' } : run;
   if (enhancement.status === 'failed') return { ...run, ...enhancement };
   const base = await loadRun(store, { tenant, manifest: run.manifest, run: run.baseReport ?? run.id });
   if (base?.value.summary === undefined) return { ...run, status: 'failed', error: 'its basic run has expired' };

@@ -2,12 +2,13 @@ import pMap from 'p-map';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
+import { isJobOverdue } from '../../common/job-timeout.ts';
 import type { Ports } from '../../ports.ts';
 import { keys, prefixes } from '../../store/keys.ts';
 import { loadItems } from '../../store/read.ts';
 import { createItem, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
 import { listManifests } from './manifests.ts';
-import { isOverdue, listRuns, loadRun, loadState, type ManifestRef, toRunFailure } from './reports.ts';
+import { listRuns, loadRun, loadState, type ManifestRef, toRunFailure } from './reports.ts';
 
 type RequestPorts = Pick<Ports, 'clock' | 'ids' | 'store' | 'probeJobs'>;
 
@@ -61,7 +62,7 @@ export async function requestRun(ports: RequestPorts, ref: ManifestRef, requeste
   const at = ports.clock.now();
   const stored = await loadState(store, ref);
   const running = stored?.value.running && (await loadRun(store, { ...ref, run: stored.value.running }));
-  if (running && !isOverdue(running.value.at, at)) return running.value;
+  if (running && !isJobOverdue(running.value.at, at)) return running.value;
 
   const run: ProbeRunRecord = {
     id: ports.ids.next(),
