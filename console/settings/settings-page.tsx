@@ -15,6 +15,7 @@ const descriptions: Readonly<Record<SettingName, string>> = {
   autonomy: 'Operating modes and always-safe actions.',
   recovery: 'Recovery criteria and verification periods.',
   diagnosis: 'Scope and limits of evidence collection.',
+  rules: 'Your own causes: patterns for logs and events, and conditions on objects.',
   guardrails: 'Limits on the changes that actions can make.',
   probes: 'Limits of service probes, and probes that verify plans.',
   guard: 'The command denylist, and rules for your own programs and SQL functions.',

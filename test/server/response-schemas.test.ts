@@ -254,6 +254,7 @@ test('every route returns its declared response, and every change is audited', a
     'workflow',
     'recovery',
     'diagnosis',
+    'rules',
     'guardrails',
     'triage',
     'suppression',

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { SuppressionSettings } from '../alerts/suppression.ts';
 import { WeeklyWindow } from '../common/time.ts';
+import { RuleSettings } from '../diagnosis/user-rules.ts';
 import { KnowledgeSettings } from '../knowledge/settings.ts';
 import { AutonomySettings, LearningSettings } from '../learning/settings.ts';
 import { ProbeSettings } from '../probes/settings.ts';
@@ -135,6 +136,7 @@ export const settingSchemas = {
   autonomy: AutonomySettings,
   recovery: RecoverySettings,
   diagnosis: DiagnosisSettings,
+  rules: RuleSettings,
   guardrails: Guardrails,
   guard: GuardSettings,
   probes: ProbeSettings,

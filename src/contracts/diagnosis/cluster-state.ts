@@ -4,6 +4,7 @@ import { Instant } from '../common/time.ts';
 import { Kind, KubeObject } from '../kubernetes/core.ts';
 import { ProbeEvidence } from '../probes/evidence.ts';
 import { ExternalCheck, MetricSeries, ObservedChange, SignalType, TraceEdge } from './signals.ts';
+import { UserRule } from './user-rules.ts';
 
 /** A read request against a cluster: a list, a single object, container logs, custom resources or signals. */
 export const EvidenceQuery = z.discriminatedUnion('verb', [
@@ -59,6 +60,8 @@ export const ClusterStateRecord = z.strictObject({
   source: z.string(),
   at: Instant,
   reads: z.array(RecordedQuery),
+  /** The user's rules at the time of collection. */
+  rules: z.array(UserRule).optional(),
   /** Set instead of `reads` if the subject is an AWS resource. */
   aws: AwsEvidence.optional(),
   /** Set instead of `reads` if the subject is a probed service. */

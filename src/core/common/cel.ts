@@ -11,6 +11,15 @@ const maxPatternLength = 512;
 const maxCost = 20_000_000;
 const maxPredicateCost = 200_000;
 const stepCost = 20;
+/** `all`, `exists` and `||` continue after an error, and creating one takes as long as many operations. */
+const errorCost = 500;
+/** The functions whose time is bounded by what the meter counts. Others, such as `lastIndexOf`, take far longer. */
+const meteredFunctions = [
+  ...['has', 'all', 'exists', 'exists_one', 'filter', 'map', 'orValue', 'hasValue', 'size', 'int', 'double', 'string'],
+  ...['contains', 'startsWith', 'endsWith', 'lowerAscii', 'matches'],
+];
+/** V8 searches for a longer string in quadratic time. */
+const maxSearchLength = 250;
 
 /**
  * Evaluates an expression. JSON numbers are CEL doubles. In the result, timestamps are RFC 3339 strings.
@@ -67,20 +76,49 @@ export function compilePredicate(source: string, variables: Record<string, Recor
       for (const [name, schema] of Object.entries(variables)) environment.registerVariable({ name, schema });
     });
     if (type !== 'bool') throw new Error(`the result must be true or false, but has type ${type}`);
-    const nodes = listNodes(ast);
-    for (const node of nodes)
-      if (node.op === 'rcall' && node.args[0] === 'matchesRE2')
-        node.args[2].flatMap(listStrings).forEach(compilePattern);
+    listPatternNodes(ast).flatMap(listStrings).forEach(compilePattern);
     return {
       test: (values) => translateErrors(() => run(values) === true),
-      comparisons: nodes.flatMap(listComparisons),
+      comparisons: listNodes(ast).flatMap(listComparisons),
     };
   });
 }
 
+/**
+ * Compiles a condition on JSON values that charges its work to the caller's meter, so that evaluations share a budget.
+ *
+ * @returns `test`, which throws like an {@link Expression}, and the regular expressions that the condition uses.
+ * @throws MendgateError `InvalidInput` for a syntax or type error, or a call whose cost cannot be counted.
+ */
+export function compileMeteredCondition(source: string, variables: readonly string[]) {
+  return translateErrors(() => {
+    const { run, ast } = parse(source, maxCost, (environment) => {
+      for (const name of variables) environment.registerVariable(name, 'dyn');
+    });
+    listNodes(ast).forEach(assertMetered);
+    const test = (values: Readonly<Record<string, unknown>>, meter: CostMeter): boolean =>
+      translateErrors(() => {
+        const result = run(values, meter);
+        if (typeof result !== 'boolean') throw new Error('the result must be true or false');
+        return result;
+      });
+    return { test, patterns: listPatternNodes(ast).flatMap(listStrings) };
+  });
+}
+
+function assertMetered(node: ASTNode): void {
+  if (node.op !== 'call' && node.op !== 'rcall') return;
+  const name = node.args[0].replace('matchesRE2', 'matches');
+  if (!meteredFunctions.includes(name)) throw new Error(`${name}() is not allowed; use ${meteredFunctions.join(', ')}`);
+  if (node.op !== 'rcall' || (name !== 'matches' && name !== 'contains')) return;
+  const [argument] = node.args[2];
+  if (argument?.op !== 'value' || String(argument.args).length > maxSearchLength)
+    throw new Error(`the argument of ${name}() must be a string literal of up to ${maxSearchLength} characters`);
+}
+
 function parse(source: string, budget: number, declare: (environment: Environment) => void) {
   if (source.length > maxSourceLength) throw new Error(`longer than ${maxSourceLength} characters`);
-  const meter = new CostMeter();
+  const meter = new CostMeter(budget);
   const environment = new Environment({
     enableOptionalTypes: true,
     homogeneousAggregateLiterals: false,
@@ -96,14 +134,19 @@ function parse(source: string, budget: number, declare: (environment: Environmen
   instrument(program.ast, meter);
   const { valid, error, type } = program.check();
   if (!valid) throw error;
-  function run(values: Readonly<Record<string, unknown>>): unknown {
-    meter.reset(budget);
-    return program(values);
+  function run(values: Readonly<Record<string, unknown>>, shared?: CostMeter): unknown {
+    meter.remaining = shared?.remaining ?? budget;
+    try {
+      return program(values);
+    } finally {
+      if (shared) shared.remaining = meter.remaining;
+    }
   }
   return { run, type, ast: program.ast };
 }
 
-function compilePattern(pattern: string): RE2JS {
+/** Compiles an RE2 pattern, or returns it from a cache. @throws Error if it is invalid or too long. */
+export function compilePattern(pattern: string): RE2JS {
   if (pattern.length > maxPatternLength) throw new Error(`pattern longer than ${maxPatternLength} characters`);
   return patterns.memo(pattern);
 }
@@ -114,6 +157,9 @@ function listOperands(node: ASTNode): ASTNode[] {
 }
 
 const listNodes = (node: ASTNode): ASTNode[] => [node, ...listOperands(node).flatMap(listNodes)];
+
+const listPatternNodes = (ast: ASTNode): ASTNode[] =>
+  listNodes(ast).flatMap((node) => (node.op === 'rcall' && node.args[0] === 'matchesRE2' ? node.args[2] : []));
 
 function listStrings(node: ASTNode): string[] {
   if (node.op === 'list') return node.args.flatMap(listStrings);
@@ -132,18 +178,20 @@ function listComparisons(node: ASTNode): Predicate['comparisons'] {
   return values.map((value) => ({ field, value }));
 }
 
-class CostMeter {
-  #remaining = 0;
+/** Limits work by counting it, so that a result does not depend on the machine's speed. */
+export class CostMeter {
+  /** Negative once the limit is exceeded. */
+  remaining: number;
   // Created once, because `all` and `exists` continue after an error.
   readonly #exceeded = new Error('the cost limit is exceeded');
 
-  reset(budget: number): void {
-    this.#remaining = budget;
+  constructor(budget: number) {
+    this.remaining = budget;
   }
 
   charge(cost: number): void {
-    this.#remaining -= cost;
-    if (this.#remaining < 0) throw this.#exceeded;
+    this.remaining -= cost;
+    if (this.remaining < 0) throw this.#exceeded;
   }
 
   chargeValue(value: unknown): void {
@@ -166,10 +214,15 @@ function instrument(node: ASTNode, meter: CostMeter, isSelectedFrom = false): vo
   let { evaluate } = node as unknown as { evaluate: Evaluate };
   const metered: Evaluate = (...args) => {
     meter.charge(stepCost);
-    const value = evaluate.apply(node, args);
-    // Selecting a field does not read the rest of the object.
-    if (!isSelectedFrom) meter.chargeValue(value);
-    return value;
+    try {
+      const value = evaluate.apply(node, args);
+      // Selecting a field does not read the rest of the object.
+      if (!isSelectedFrom) meter.chargeValue(value);
+      return value;
+    } catch (error) {
+      meter.charge(errorCost);
+      throw error;
+    }
   };
   // A node replaces its own `evaluate` on first use.
   Object.defineProperty(node, 'evaluate', {

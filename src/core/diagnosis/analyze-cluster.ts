@@ -13,6 +13,7 @@ import { findCandidates } from './candidates.ts';
 import { rankFindings } from './rank/rank.ts';
 import { createScopeFilter, getScopeNamespace, type Scope } from './scope.ts';
 import { describeStarting } from './starting.ts';
+import { analyzeRules, mergeRuleFindings } from './user-rules.ts';
 
 /** Keeps a stored diagnosis small while a whole cluster restarts. */
 const MAX_STARTING = 50;
@@ -58,13 +59,14 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
     .filter(({ object }) => filter.has(object) && !reported.has(toTargetKey(object)))
     .sort((a, b) => Number(b.unavailable) - Number(a.unavailable));
   const incomplete = findIncomplete(cluster, reports, analyses);
+  const added = analyzeRules(cluster, record.rules ?? [], { scope, isWanted: filter.has });
   return {
     starting: starting.slice(0, MAX_STARTING),
-    analyses,
+    analyses: mergeRuleFindings(analyses, added.analyses),
     incomplete,
     affected: ranked.affected,
     dependents: ranked.dependents,
-    evidenceGaps: deduplicateGaps(allGaps),
+    evidenceGaps: deduplicateGaps([...allGaps, ...added.evidenceGaps]),
   };
 }
 

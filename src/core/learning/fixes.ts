@@ -9,6 +9,7 @@ import { findTarget } from '../actions/edit.ts';
 import { hasFieldValue, repeatChange } from '../actions/workloads/repeat-change.ts';
 import { redactJson, redactText } from '../common/redaction.ts';
 import type { ClusterState } from '../model/types.ts';
+import { isFromUserRule } from '../policy/facts.ts';
 import { hashJson } from '../store/hash.ts';
 
 /** Returns the history that an incident may draw on. AWS resources are real, whichever webhook reported them. */
@@ -55,6 +56,7 @@ export const canEarnAutonomy = ({ plan, hasSuppliedInputs }: Pick<Proposal, 'pla
   plan.strategy !== undefined &&
   plan.strategy.reason !== 'remembered' &&
   !isFromLlm(plan) &&
+  !isFromUserRule(plan) &&
   !hasSuppliedInputs &&
   plan.inputs === undefined &&
   !plan.steps.some(isIrreversible);

@@ -3,6 +3,7 @@ import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
+import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import type { ActionCall, Risk, Target } from '../../contracts/remediation/plan.ts';
@@ -150,7 +151,10 @@ export function toPlanningFields(
   finding: Finding | undefined,
 ): Pick<FindingRecord, 'actions' | 'affected' | 'refusal'> {
   const { actions = [], affected = [] } = finding ?? {};
-  const refusal = actions.find((action) => action.refusal !== undefined)?.refusal;
+  // This becomes the reason of an escalation, which is where a user expects the advice of their own rule.
+  const advice =
+    finding && isRuleCause(finding.cause.id) ? `${finding.cause.title}: ${actions[0]?.message}` : undefined;
+  const refusal = advice ?? actions.find((action) => action.refusal !== undefined)?.refusal;
   return {
     actions: filterPlannable(actions),
     ...(affected.length > 0 && { affected }),

@@ -111,6 +111,8 @@ function getVerdict(
     return { verdict: 'needs_approval', explanation: 'Approval is required for every submitted plan' };
   if (facts.origin === 'llm')
     return { verdict: 'needs_approval', explanation: 'Approval is required for every LLM-generated plan' };
+  if (facts.isFromUserRule)
+    return { verdict: 'needs_approval', explanation: 'Approval is required for every plan from a user-defined rule' };
   if (policy.resolution_requires_approval)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan' };
   if (flags.requires_approval)

@@ -1,5 +1,6 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
+import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
 import { type DryRunResult, getOrigin, type Origin, type Plan, type Risk } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
@@ -32,9 +33,14 @@ export interface PolicyFacts {
   dryRunPassed: boolean;
   /** Set if the plan asks an approver for values, or was built from them. */
   inputs?: 'missing' | 'supplied';
+  /** Set if a user's rule selected the plan. */
+  isFromUserRule?: true;
   /** Applied after the conditions, by `applyBandOverride`. */
   bandOverride?: BandOverride | undefined;
 }
+
+/** Whether a user's rule selected the plan. Such a plan always needs approval. */
+export const isFromUserRule = (plan: Plan): boolean => plan.preconditions.some(({ cause }) => isRuleCause(cause));
 
 /** Builds the input for policy evaluation. Severity defaults to `high` if there is no triaged alert. */
 export function buildPolicyFacts(input: {
@@ -78,6 +84,7 @@ export function buildPolicyFacts(input: {
     hasRollback: hasNothingToUndo || (plan.rollback !== undefined && dryRun?.rollback.ok === true),
     ...(plan.inputs !== undefined && { inputs: 'missing' }),
     ...(input.hasSuppliedInputs && { inputs: 'supplied' }),
+    ...(isFromUserRule(plan) && { isFromUserRule: true }),
     ...(input.bandOverride && { bandOverride: input.bandOverride }),
     dryRunPassed: dryRun?.ok === true,
   };

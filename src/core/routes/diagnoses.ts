@@ -41,6 +41,7 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
       at,
       scope,
       settings: diagnosisSettings,
+      rules: (await settings.read(tenant, 'rules')).value.rules,
       useClusterClock: true,
     });
     const { diagnosis } = diagnose(clusterState, scope, (analysis) =>

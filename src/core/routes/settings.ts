@@ -9,6 +9,7 @@ import type { SettingVersion } from '../../contracts/store/items.ts';
 import { assertEscalationChain } from '../approvals/follow-ups.ts';
 import { replayPolicy, simulatePolicy } from '../approvals/policy-review/preview.ts';
 import { assertReachableQuorum, assertValidPolicy } from '../approvals/policy-review/validate.ts';
+import { assertValidRules } from '../causes/user-rules/validate.ts';
 import { redactText } from '../common/redaction.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { describeChanges } from '../store/audit/record-change.ts';
@@ -58,6 +59,7 @@ export const settingHandlers = defineHandlers('settings', {
         'Nothing was changed. Correct the listed fields and send the complete document again.',
       );
     if (name === 'policy') assertValidPolicy(settingSchemas.policy.parse(document));
+    if (name === 'rules') assertValidRules(settingSchemas.rules.parse(document));
     if (name === 'workflow') {
       const workflow = settingSchemas.workflow.parse(document);
       await assertChainChannels(store, tenant, workflow);

@@ -3,7 +3,13 @@ import type { Json } from '../../contracts/common/json.ts';
 import { Resource } from '../../contracts/common/resource.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import { type ConnectionInfo, connectionTypesByRequest } from '../../contracts/connectors/request.ts';
-import { type ActionCall, getRiskRank, type Plan, type PlanRunbook } from '../../contracts/remediation/plan.ts';
+import {
+  type ActionCall,
+  getRiskRank,
+  type Plan,
+  type PlanRunbook,
+  Precondition,
+} from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
 import type { CommandGuard } from '../command-guard/guard.ts';
@@ -214,7 +220,7 @@ function assemblePlan(
     action: { id, params, risk: risks.reduce((a, b) => (getRiskRank(b) > getRiskRank(a) ? b : a)) },
     runbook,
     target: actions[0]?.target ?? target,
-    preconditions: [],
+    preconditions: runbook.variables.rule === undefined ? [] : [Precondition.parse(runbook.variables.rule)],
     steps,
     verification: { type: 'runbook', checks: [] },
     diff: actions.map(({ diff }) => diff).join(''),

@@ -1,6 +1,8 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import type { Json } from '../../contracts/common/json.ts';
+import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Precondition } from '../../contracts/remediation/plan.ts';
 import type { RunbookMatch } from '../../contracts/runbooks/definition.ts';
 import type { Runbook } from '../../contracts/runbooks/runbook.ts';
 import { matchesWildcard } from '../alerts/suppression.ts';
@@ -27,9 +29,29 @@ function findResource({ diagnosis }: Incident, alert: Alert | undefined) {
 
 const getAlertName = ({ labels, alarm, title }: Alert): string => labels.alertname ?? alarm?.name ?? title;
 
-/** An LLM's finding must not select a plan that can be auto-approved. */
+/** The finding of an LLM or of a user's rule must not select a plan that can be auto-approved. */
 const listCauses = ({ diagnosis }: Incident): string[] =>
-  (diagnosis?.findings ?? []).filter(({ origin }) => origin !== 'llm').map(({ cause }) => cause.id);
+  (diagnosis?.findings ?? [])
+    .filter(({ origin, cause }) => origin !== 'llm' && !isRuleCause(cause.id))
+    .map(({ cause }) => cause.id);
+
+/**
+ * Lists the runbooks that the findings of a user's rules name, each with the variables of its first finding. `rule`
+ * becomes the plan's precondition. As a variable, it is kept whenever the plan is compiled again.
+ */
+export function matchRuleRunbooks(
+  incident: Incident,
+  alert: Alert | undefined,
+): { name: string; reason: string; variables: Record<string, Json> }[] {
+  const matches = (incident.diagnosis?.findings ?? []).flatMap(({ origin, cause, object, facts = {} }) => {
+    if (origin === 'llm' || !isRuleCause(cause.id) || typeof facts.runbook !== 'string') return [];
+    const rule: Precondition = { analyzer: cause.id, version: 1, cause: cause.id, object, facts };
+    const variables = { ...getIncidentVariables(incident, alert), resource: object, causes: [cause.id], rule };
+    const reason = `${cause.title} (${cause.id} matches ${object.kind} ${object.name})`;
+    return [{ name: facts.runbook, reason, variables: variables as Record<string, Json> }];
+  });
+  return matches.filter(({ name }, index) => matches.findIndex((other) => other.name === name) === index);
+}
 
 /** Lists the active runbooks that match, each with its first matching alert. Those with more conditions come first. */
 export function matchRunbooks(

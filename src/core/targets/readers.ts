@@ -2,6 +2,7 @@ import { alarmKind } from '../../contracts/aws/resources.ts';
 import { isAwsResource } from '../../contracts/common/resource.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import type { UserRule } from '../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
@@ -24,9 +25,10 @@ export interface TargetReader {
   /**
    * Collects the evidence for a new diagnosis.
    *
-   * @param budgets - How many investigations' budgets of follow-up queries it may spend. The default is 1.
+   * @param options - `budgets` is how many investigations' budgets of follow-up queries it may spend (default 1). `rules`
+   * are the user's. A replan passes none, because their findings have no fix and would displace a symptom that has one.
    */
-  collect(scope: Scope, budgets?: number): Promise<ClusterStateRecord>;
+  collect(scope: Scope, options?: { budgets: number; rules: readonly UserRule[] }): Promise<ClusterStateRecord>;
   /** Reads the live state that the findings' actions need. */
   readLive(findings: readonly FindingRecord[]): Promise<ClusterState>;
 }
@@ -87,10 +89,10 @@ async function openCluster(
   const cluster = await ports.clusters.open(source, 'reader', { session });
   return {
     demo: cluster.demo,
-    async collect(scope, budgets = 1) {
+    async collect(scope, { budgets, rules } = { budgets: 1, rules: [] }) {
       const { value } = await ports.settings.read(incident.tenant, 'diagnosis');
       const settings = { ...value, maxFollowUpQueries: value.maxFollowUpQueries * budgets };
-      return collectClusterState({ cluster, source, at, scope, settings });
+      return collectClusterState({ cluster, source, at, scope, settings, rules });
     },
     readLive: (findings) => fetchPlanningState(cluster, findings, at),
   };

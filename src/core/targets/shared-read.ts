@@ -109,5 +109,6 @@ async function readCluster(ports: ReadPorts, incident: Incident, scope: Scope, a
     return createUnexaminedState(requireCluster(incident), at, `${message}. ${hint}`);
   }
   const active = await ports.store.queryIndex({ list: indexes.active(incident.tenant), limit: maxPooledBudgets });
-  return target.collect(scope, Math.max(1, active.items.length));
+  const { rules } = (await ports.settings.read(incident.tenant, 'rules')).value;
+  return target.collect(scope, { budgets: Math.max(1, active.items.length), rules });
 }

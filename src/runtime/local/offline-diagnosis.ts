@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
+import { assertConfigDirectory, readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
 import { withReadDeadline } from '../../adapters/kubernetes/deadline.ts';
 import { loadSnapshot } from '../../adapters/snapshot/reader.ts';
 import { type SnapshotProgress, writeSnapshot } from '../../adapters/snapshot/writer.ts';
@@ -10,6 +10,7 @@ import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
+import { assertValidRules } from '../../core/causes/user-rules/validate.ts';
 import { createEvidenceRedactor } from '../../core/common/evidence-redactor.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../core/diagnosis/diagnose.ts';
@@ -103,7 +104,9 @@ export async function diagnoseOffline(
     search?: InvestigationRequest['search'];
   },
 ): Promise<OfflineResult> {
+  if (options.defaultConfig !== undefined) assertConfigDirectory(options.defaultConfig);
   const config = loadConfig(options.defaultConfig);
+  assertValidRules(config.rules);
   const {
     cluster,
     at: now,
@@ -116,6 +119,7 @@ export async function diagnoseOffline(
     at: now,
     scope,
     settings: config.diagnosis,
+    rules: config.rules.rules,
     useClusterClock: true,
   });
   const { at } = clusterState;

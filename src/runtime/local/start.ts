@@ -18,6 +18,7 @@ import { createSignInCode, ownSignInCodeTtlSeconds } from '../../core/access/aut
 import { forEachTenant } from '../../core/access/tenancy/tenants.ts';
 import { linkSecretName } from '../../core/approvals/link.ts';
 import { assertValidPolicy } from '../../core/approvals/policy-review/validate.ts';
+import { assertValidRules } from '../../core/causes/user-rules/validate.ts';
 import { withRedactionKey } from '../../core/common/evidence-redactor.ts';
 import { requestEmbedding } from '../../core/knowledge/ingestion/embedding.ts';
 import { removeAllConnections } from '../../core/notifications/event-stream/connections.ts';
@@ -106,6 +107,7 @@ async function resolveOptions(options: StartOptions) {
   if (options.defaultConfig !== undefined) assertConfigDirectory(options.defaultConfig);
   const defaults = readDefaultConfig(options.defaultConfig ?? bundledDir, bundledDir);
   assertValidPolicy(defaults.config.policy);
+  assertValidRules(defaults.config.rules);
   return {
     ...defaults,
     aws: createLocalAws(options.aws ?? {}),

@@ -13,7 +13,7 @@ describe.each(SettingName.options)('%s', (name) => {
   });
 
   test('rejects incomplete documents', () => {
-    expect(validateSettingDraft(name, readDefault(name).slice(0, 20))).toMatch(/^Invalid JSON/);
+    expect(validateSettingDraft(name, readDefault(name).slice(0, 10))).toMatch(/^Invalid JSON/);
     expect(validateSettingDraft(name, '{}')).toMatch(/\w+: /);
     expect(validateSettingDraft(name, '[]')).toBeDefined();
   });

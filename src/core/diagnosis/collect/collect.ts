@@ -5,13 +5,16 @@ import {
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import { type ObservedChange, SignalType } from '../../../contracts/diagnosis/signals.ts';
+import { UserRule } from '../../../contracts/diagnosis/user-rules.ts';
 import { type Kind, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
 import { causes } from '../../causes/registry.ts';
+import { listRuleQueries } from '../../causes/user-rules/evaluate.ts';
 import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
 import type { LogQuery } from '../../model/types.ts';
 import { verificationKinds, workloadKinds } from '../../model/workloads/kinds.ts';
 import type { Cluster } from '../../ports.ts';
+import { findCandidates } from '../candidates.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';
 import { mergeChanges } from './changes.ts';
 import { planFollowUpQueries } from './follow-up-queries.ts';
@@ -28,6 +31,8 @@ type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & 
   cluster: QueryContext['cluster'] & Pick<Cluster, 'toClusterTime'>;
   source: string;
   scope: Scope;
+  /** The user's rules. Their evidence is collected too, and they are evaluated whenever the record is diagnosed. */
+  rules?: readonly UserRule[];
   /** Corrects for local clock skew. For read-only use: remediation compares evidence with its own local timestamps. */
   useClusterClock?: true;
   /** Leaves out the change history of the signal source, which is slow to read and rate-limited on AWS. */
@@ -41,6 +46,8 @@ type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & 
  */
 export async function collectClusterState(options: CollectOptions): Promise<ClusterStateRecord> {
   const { source, scope, settings } = options;
+  // Examples are left out of the record.
+  const rules = (options.rules ?? []).map((rule) => UserRule.strip().parse(rule));
   const namespace = getScopeNamespace(scope);
   // Sorted so that the record does not depend on the order of the analyzer registry.
   const kinds = [
@@ -48,6 +55,7 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
       ...workloadKinds,
       ...verificationKinds,
       ...causes.flatMap((cause) => [...cause.kinds, ...cause.requiredKinds]),
+      ...rules.flatMap(({ kind }) => kind ?? []),
     ]),
   ].sort();
   const queries = [
@@ -85,7 +93,22 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
     budget -= next.length;
     reads.push(...(await runQueries({ ...options, redactor, at }, next, { resolveEquivalent })));
   }
-  return record();
+  if (rules.length === 0) return record();
+  // Rules have their own budget, so that they never displace the evidence for built-in causes.
+  const next = planRuleQueries(record(), rules, scope)
+    .filter((query) => !completed.has(formatQuery(query)))
+    .slice(0, settings.maxFollowUpQueries);
+  reads.push(...(await runQueries({ ...options, redactor, at }, next, { resolveEquivalent })));
+  return { ...record(), rules };
+}
+
+function planRuleQueries(record: ClusterStateRecord, rules: readonly UserRule[], scope: Scope): EvidenceQuery[] {
+  const cluster = createClusterState(record);
+  const { requested = [], others = [] } = Object.groupBy(
+    findCandidates(cluster, scope, []).candidates,
+    ({ metadata }) => (metadata.name === scope.object?.name ? 'requested' : 'others'),
+  );
+  return listRuleQueries(cluster, rules, requested.length > 0 ? requested : others);
 }
 
 /**

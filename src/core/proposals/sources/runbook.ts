@@ -8,7 +8,7 @@ import { loadEpisodes } from '../../learning/memory.ts';
 import { rankPlans } from '../../learning/rank.ts';
 import { loadHistory } from '../../learning/select.ts';
 import type { Store } from '../../ports.ts';
-import { getIncidentVariables, matchRunbooks } from '../../runbooks/match.ts';
+import { getIncidentVariables, matchRuleRunbooks, matchRunbooks } from '../../runbooks/match.ts';
 import { listRunbooks } from '../../runbooks/store.ts';
 import { incidentPartition, prefixes } from '../../store/keys.ts';
 import { loadItems } from '../../store/read.ts';
@@ -97,15 +97,21 @@ async function listCandidates(
     .filter(({ value }) => ['rejected', 'refused', 'failed', 'rolled_back', 'unverified'].includes(value.outcome))
     .map(({ value }) => value.runbook?.name);
   const failed = (await loadEpisodes(store, incident.tenant, incident.id)).filter(hasFailed);
-  return matches
-    .filter(({ name }) => !failed.some(({ strategy }) => strategy.startsWith(`runbook:${name}@`)))
-    .filter(({ name }) => !tried.includes(name))
-    .slice(0, maxCandidates)
+  const named = matchRuleRunbooks(incident, firing[0])
+    .filter((match) => runbooks.some(({ name }) => name === match.name))
+    // A rule has seen evidence, so it is more specific than any conditions on the alert.
+    .map((match) => ({ ...match, conditions: Number.MAX_SAFE_INTEGER }));
+  const matched = matches
+    .filter((match) => !named.some(({ name }) => name === match.name))
     .map(({ name, alert, conditions }) => ({
       conditions,
       name,
       reason: `The alert "${alert.title}" matches runbook ${name}`,
-      given: {},
       variables: getIncidentVariables(incident, alert),
     }));
+  return [...named, ...matched]
+    .filter(({ name }) => !failed.some(({ strategy }) => strategy.startsWith(`runbook:${name}@`)))
+    .filter(({ name }) => !tried.includes(name))
+    .slice(0, maxCandidates)
+    .map((candidate) => ({ ...candidate, given: {} }));
 }

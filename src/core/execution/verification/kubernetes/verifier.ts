@@ -1,7 +1,9 @@
 import * as z from 'zod';
 import type { Json } from '../../../../contracts/common/json.ts';
+import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { getRuleCause, isRuleCause } from '../../../../contracts/diagnosis/user-rules.ts';
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
@@ -9,6 +11,7 @@ import { requireCluster } from '../../../access/tenancy/clusters.ts';
 import { getCause } from '../../../causes/registry.ts';
 import { collectClusterState } from '../../../diagnosis/collect/collect.ts';
 import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
+import { revalidateRule } from '../../../diagnosis/user-rules.ts';
 import { createClusterState } from '../../../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../../../model/types.ts';
 import { formatName, isSameObject } from '../../executors/kubernetes/client.ts';
@@ -45,6 +48,16 @@ export const analyzerChecker: PreconditionChecker = {
   check: async (precondition, context) => revalidatePrecondition(precondition, await context.readClusterState()),
 };
 
+/** Revalidates the finding of a user's rule. It is in the cluster even if its runbook changes an AWS resource. */
+export const ruleChecker: PreconditionChecker = {
+  handles: ({ cause }) => isRuleCause(cause),
+  check: async (precondition, context) =>
+    revalidateRule(
+      precondition,
+      await (isAwsResource(context.proposal.plan.target) ? collectPlanState(context) : context.readClusterState()),
+    ),
+};
+
 /** Collects the plan's namespace, or the whole cluster if it concerns several or its finding is cluster-scoped. */
 export async function collectPlanState({
   ports,
@@ -57,7 +70,10 @@ export async function collectPlanState({
   const affected = plan.verification.type === 'kubernetes' ? (plan.verification.affected ?? []) : [];
   const objects = [...listPlanObjects(plan), ...listRemovedPods(plan), ...affected];
   const isLocal = namespace !== undefined && objects.every((object) => (object.namespace ?? namespace) === namespace);
+  const causes = plan.preconditions.map(({ cause }) => cause);
+  const rules = causes.some(isRuleCause) ? (await ports.settings.read(proposal.tenant, 'rules')).value.rules : [];
   return collectClusterState({
+    rules: rules.filter((rule) => causes.includes(getRuleCause(rule))),
     skipChangeHistory: true,
     cluster: await ports.clusters.open(source, 'reader', { session: proposal.id }),
     source,
@@ -109,7 +125,12 @@ async function checkSubject({ object: target, baseline }: Subject, context: Subj
   const { clusterState, startedAt, proposal } = context;
   const revalidation = proposal.plan.preconditions
     .filter(({ object }) => isSameObject(object, target))
-    .map((precondition) => revalidatePrecondition(precondition, context.record))
+    .flatMap((precondition) => {
+      if (!isRuleCause(precondition.cause)) return revalidatePrecondition(precondition, context.record);
+      // Earlier lines stay in a log after a fix, so only a new match counts.
+      const result = revalidateRule(precondition, context.record, startedAt);
+      return result.is === 'gone' ? [] : result;
+    })
     .find((result) => result.is !== 'gone' || result.state !== 'healthy');
   const options = { clusterState, startedAt, hasNewRevision: createsRevision(proposal.plan, target) };
   if (baseline !== undefined) return checkWorkload({ ...options, target, baseline, revalidation });
