@@ -320,7 +320,8 @@ export const routes = [
 ] as const satisfies readonly Route[];
 
 type RegisteredRoute = (typeof routes)[number];
-type RoutesById = { readonly [R in RegisteredRoute as R['id']]: R };
+/** The declaration of each route, with literal types for its method, path and schemas. */
+export type RoutesById = { readonly [R in RegisteredRoute as R['id']]: R };
 /** The operation ID of a route. */
 export type RouteId = RegisteredRoute['id'];
 /** The operation IDs in a route group. */
@@ -329,3 +330,10 @@ export type RouteIdInGroup<Group extends RegisteredRoute['group']> = Extract<Reg
 export type RouteResponse<Id extends RouteId> = z.infer<RoutesById[Id]['response']>;
 /** The HTTP statuses for which a route returns its response body. */
 export type RouteStatus<Id extends RouteId> = RoutesById[Id]['statuses'][number];
+/** The path parameters of a route, by name. */
+export type RouteParams<Id extends RouteId> = Record<ParamNames<RoutesById[Id]['path']>, string>;
+type ParamNames<Path> = Path extends `${string}:${infer Name}/${infer Rest}`
+  ? Name | ParamNames<Rest>
+  : Path extends `${string}:${infer Name}`
+    ? Name
+    : never;

@@ -56,43 +56,50 @@ export const allRoles: readonly Role[] = Role.options;
 export const approverRoles: readonly Role[] = ['approver', 'owner'];
 export const ownerRoles: readonly Role[] = ['owner'];
 
-type GetRoute<Id, Group, Response> = Omit<Route, 'id' | 'group' | 'response' | 'statuses'> & {
-  readonly id: Id;
-  readonly group: Group;
-  readonly response: Response;
-  readonly statuses: readonly [200];
-};
+type GetOptions = Partial<Pick<Route, 'query' | 'errors' | 'roles' | 'etag' | 'description'>>;
 /** Defines a GET route that, by default, any signed-in user can call. */
-export const defineGetRoute = <Id extends string, Group extends RouteGroup, Response extends z.ZodType>(
+export const defineGetRoute = <
+  Id extends string,
+  Path extends string,
+  Group extends RouteGroup,
+  Response extends z.ZodType,
+  const Options extends GetOptions = Record<never, never>,
+>(
   id: Id,
-  path: string,
+  path: Path,
   group: Group,
   summary: string,
   response: Response,
-  overrides: Partial<Pick<Route, 'query' | 'errors' | 'roles' | 'etag' | 'description'>> = {},
-): GetRoute<Id, Group, Response> => ({
-  id,
-  method: 'GET',
-  path,
-  auth: 'user',
-  roles: allRoles,
-  group,
-  summary,
-  maxBodyBytes: 0,
-  response,
-  statuses: [200],
-  errors: [],
-  ...overrides,
-});
+  options: Options = {} as Options,
+) =>
+  ({
+    id,
+    method: 'GET',
+    path,
+    auth: 'user',
+    roles: allRoles,
+    group,
+    summary,
+    maxBodyBytes: 0,
+    response,
+    statuses: [200],
+    errors: [] as readonly ErrorCode[],
+    ...(options as NoInfer<Omit<Options, 'roles' | 'errors'>>),
+  }) as const;
 /** Defines a GET route that needs no authentication. */
-export const definePublicRoute = <Id extends string, Group extends RouteGroup, Response extends z.ZodType>(
+export const definePublicRoute = <
+  Id extends string,
+  Path extends string,
+  Group extends RouteGroup,
+  Response extends z.ZodType,
+>(
   id: Id,
-  path: string,
+  path: Path,
   group: Group,
   summary: string,
   response: Response,
-  overrides: Partial<Pick<Route, 'etag' | 'description'>> = {},
-) => ({ ...defineGetRoute(id, path, group, summary, response, overrides), auth: 'none', roles: [] }) as const;
+  options: Partial<Pick<Route, 'etag' | 'description'>> = {},
+) => ({ ...defineGetRoute(id, path, group, summary, response), ...options, auth: 'none', roles: [] }) as const;
 
 /** Lists every error code that a route can return. */
 export function listRouteErrors(

@@ -5,7 +5,7 @@ import { approverRoles, defineGetRoute, ownerRoles, type Route } from './route.t
 
 const group = 'services';
 const manifests = '/api/v1/service-manifests';
-const runs = `${manifests}/:manifest/runs`;
+const runs = `${manifests}/:manifest/runs` as const;
 const errors = ['NotFound'] as const;
 const change = { auth: 'user', roles: ownerRoles, group, response: StoredManifest, statuses: [200] } as const;
 const start = {
