@@ -6,7 +6,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import { CreateTokenResponse, TokenList, type TokenView } from '../../src/contracts/api/auth.ts';
 import { describeCredential } from '../../src/contracts/auth/principal.ts';
-import { TokenScope, tokenScopes } from '../../src/contracts/auth/scopes.ts';
+import { scopeDescriptions, TokenScope } from '../../src/contracts/auth/scopes.ts';
 import { toCallerCredential } from '../../src/contracts/auth/token.ts';
 import { EmptyResponse, fetchJson } from '../api/client.ts';
 import { useFullList } from '../api/full-list.ts';
@@ -103,7 +103,7 @@ function CreateDialog({ onCreated, onClose }: { onCreated(secret: NewSecret): vo
             key={scope}
             checked={scopes.includes(scope)}
             disabled={scope === 'read'}
-            description={tokenScopes[scope].description}
+            description={scopeDescriptions[scope]}
             onChange={({ detail }) =>
               setScopes(detail.checked ? [...scopes, scope] : scopes.filter((other) => other !== scope))
             }

@@ -1,11 +1,6 @@
+import { routes as allRoutes, type RouteGroup, routeWiring } from '../../src/contracts/api/routes/registry.ts';
 import type { ClusterIdentity } from '../../src/contracts/deployment/clusters.ts';
-import {
-  type PortName,
-  type RouteGroup,
-  routeWiring,
-  type StepId,
-  stepWiring,
-} from '../../src/contracts/deployment/wiring.ts';
+import { type PortName, type StepId, stepWiring } from '../../src/contracts/deployment/wiring.ts';
 import type { Partition } from '../iam/partitions.ts';
 
 /** A Lambda function: the handlers it runs, and the limits on the permissions that their ports imply. */
@@ -55,32 +50,8 @@ const specs = {
     writes: [],
     secrets: 'link-key',
   },
+  // Also serves every route group that no other function lists.
   api: {
-    routes: [
-      'incidents',
-      'approvals',
-      'decisions',
-      'feedback',
-      'reviews',
-      'settings',
-      'kill-switch',
-      'dead-letters',
-      'me',
-      'users',
-      'tokens',
-      'websocket-tickets',
-      'investigations',
-      'executions',
-      'projects',
-      'tenants',
-      'lifecycle',
-      'reflexion',
-      'questions',
-      'analytics',
-      'runbooks',
-      'llm-usage',
-      'services',
-    ],
     timeoutSeconds: apiTimeoutSeconds,
     writes: [
       ...userPartitions,
@@ -312,8 +283,13 @@ const specs = {
 
 /** A function's name without the stack prefix. */
 export type FunctionId = keyof typeof specs;
+const assignedGroups = Object.values<FunctionSpec>(specs).flatMap((spec) => spec.routes ?? []);
+const deployedGroups = new Set(allRoutes.filter(({ only }) => only === undefined).map(({ group }) => group));
 /** The Lambda functions, grouped by privilege. Each has an entry point at `functions/<id>.ts`. */
-export const functionSpecs: Readonly<Record<FunctionId, FunctionSpec>> = specs;
+export const functionSpecs: Readonly<Record<FunctionId, FunctionSpec>> = {
+  ...specs,
+  api: { ...specs.api, routes: [...deployedGroups].filter((group) => !assignedGroups.includes(group)) },
+};
 export const functionIds = Object.keys(specs) as FunctionId[];
 
 /** Returns the ports used by any of a function's handlers. */

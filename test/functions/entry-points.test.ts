@@ -2,15 +2,14 @@ import { describe, expect, test, vi } from 'vitest';
 import { findFunction, functionIds, functionSpecs } from '../../lib/lambda/function-specs.ts';
 import { type Route, routes } from '../../src/contracts/api/routes/registry.ts';
 import { keepActiveEvent } from '../../src/contracts/deployment/keep-active.ts';
-import { localOnlyRouteGroups, routeWiring, stepWiring } from '../../src/contracts/deployment/wiring.ts';
+import { stepWiring } from '../../src/contracts/deployment/wiring.ts';
 import { workflowSteps } from '../../src/core/steps/registry.ts';
 import { captureLogs, httpEvent } from './helpers.ts';
 
 test('every step and route group is assigned to exactly one function', () => {
   const assigned = Object.values(functionSpecs).flatMap(({ routes = [], steps = [] }) => [...routes, ...steps]);
-  expect([...assigned, ...localOnlyRouteGroups].toSorted()).toEqual(
-    [...Object.keys(stepWiring), ...Object.keys(routeWiring)].toSorted(),
-  );
+  const groups = new Set(routes.filter(({ only }) => only === undefined).map(({ group }) => group));
+  expect(assigned.toSorted()).toEqual([...Object.keys(stepWiring), ...groups].toSorted());
 });
 
 // Without configuration, an event that reaches its handler fails on opening the ports. Any other is rejected earlier.

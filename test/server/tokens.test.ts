@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CreateTokenResponse } from '../../src/contracts/api/auth.ts';
 import { routes } from '../../src/contracts/api/routes/registry.ts';
-import { findRouteScope, TokenScope, tokenScopes } from '../../src/contracts/auth/scopes.ts';
+import { TokenScope } from '../../src/contracts/auth/scopes.ts';
 import { tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from './support/http.ts';
 import { editUser, withToken } from './support/sign-in.ts';
@@ -75,7 +75,7 @@ test('is limited to its scopes on every route, and no scope can vote or manage a
     withToken((await server.send('POST', '/api/v1/tokens', { as: 'owner', body: { name: 'ci', scopes } })).body.token);
   const [reader, full] = [await create(['read']), await create(TokenScope.options)];
   for (const route of routes.filter(({ auth }) => auth === 'user')) {
-    const scope = findRouteScope(route);
+    const { scope } = route;
     if (['decisions', 'users', 'tokens', 'kill-switch'].includes(route.group) && route.method !== 'GET')
       expect(scope, route.id).toBeUndefined();
     if (scope === 'read') continue;
@@ -83,8 +83,6 @@ test('is limited to its scopes on every route, and no scope can vote or manage a
     expect((await server.send(route.method, path, reader)).status, route.id).toBe(403);
     expect((await server.send(route.method, path, full)).status === 403, route.id).toBe(scope === undefined);
   }
-  const scoped = Object.values(tokenScopes).flatMap((scope) => scope.routes);
-  expect(scoped.filter((id) => !routes.some((route) => route.id === id))).toEqual([]);
 });
 
 test("is named in the audit log, hidden from other approvers, and does not use up its creator's rate limit", async () => {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
 import pRetry from 'p-retry';
-import { knowledgeRoutes } from '../../contracts/api/routes/knowledge.ts';
+import { knowledgeRoutes } from '../../contracts/api/knowledge.ts';
 import type { RouteIdInGroup, RouteResponse } from '../../contracts/api/routes/registry.ts';
 import { errorCodes, toMendgateError } from '../../contracts/common/errors.ts';
 import type { KnowledgeClient, KnowledgeRequest } from '../../runtime/local/knowledge-client.ts';
@@ -26,7 +26,7 @@ function createHttpClient(api: ApiClient, pollIntervalMs: number): KnowledgeClie
   return {
     wait: () => setTimeout(pollIntervalMs),
     call<Id extends RouteIdInGroup<'knowledge'>>(id: Id, { params = {}, query, body }: KnowledgeRequest = {}) {
-      const route = knowledgeRoutes.find((candidate) => candidate.id === id);
+      const route = knowledgeRoutes.routes.find((candidate) => candidate.id === id);
       if (route === undefined) throw new TypeError(`unknown route ${id}`);
       const { method } = route;
       const path = route.path.replace(/:(\w+)/g, (_match, name: string) => encodeURIComponent(params[name] ?? ''));

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { CreateTokenResponse, RevokeTokenResponse, TokenView } from '../../contracts/api/auth.ts';
-import { TokenScope, tokenScopes } from '../../contracts/auth/scopes.ts';
+import { scopeDescriptions, TokenScope } from '../../contracts/auth/scopes.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { type ApiClient, fetchAllPages } from '../client/api-client.ts';
@@ -9,7 +9,7 @@ import { printJson, printLine, printStderr, printTable } from '../output/termina
 import { createSession } from '../session.ts';
 
 const tokenTypes = { start: 'server', user: 'login', 'sign-in': 'session', service: 'service' } as const;
-const scopeHelp = TokenScope.options.map((scope) => `  ${scope.padEnd(10)} ${tokenScopes[scope].description}`);
+const scopeHelp = TokenScope.options.map((scope) => `  ${scope.padEnd(10)} ${scopeDescriptions[scope]}`);
 
 interface AddTokenOptions {
   scope?: string[];

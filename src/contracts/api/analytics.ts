@@ -3,6 +3,7 @@ import { Instant } from '../common/time.ts';
 import { Dataset, Episode } from '../learning/episode.ts';
 import { Strategy } from '../learning/strategy.ts';
 import { PageQuery, pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const Filter = z.string().min(1).max(300).optional();
 /** Null if there is nothing to compute it from. */
@@ -172,3 +173,56 @@ export type Postmortem = z.infer<typeof Postmortem>;
 /** How many generated episodes were added. */
 export const SampleHistoryResponse = z.strictObject({ added: z.int() });
 export type SampleHistoryResponse = z.infer<typeof SampleHistoryResponse>;
+
+/** Routes that report on past incidents and on what was learned from them. */
+export const analyticsRoutes = defineRoutes('analytics', ['clock', 'store', 'settings', 'site'], {
+  'list-strategies': {
+    endpoint: 'GET /api/v1/strategies',
+    summary: 'List strategies with their records',
+    access: { role: 'viewer', scope: 'read' },
+    query: StrategyQuery,
+    response: StrategyList,
+  },
+  'get-strategy': {
+    endpoint: 'GET /api/v1/strategies/:strategy',
+    summary: 'Get a strategy',
+    access: { role: 'viewer', scope: 'read' },
+    response: StrategyView,
+    errors: ['NotFound'],
+  },
+  'list-episodes': {
+    endpoint: 'GET /api/v1/episodes',
+    summary: 'List attempted fixes, newest first',
+    access: { role: 'viewer', scope: 'read' },
+    query: EpisodeQuery,
+    response: EpisodeList,
+  },
+  'get-learning-metrics': {
+    endpoint: 'GET /api/v1/analytics/metrics',
+    summary: 'Get the success rate, MTTR, calibration and learning trends',
+    access: { role: 'viewer', scope: 'read' },
+    query: AnalyticsQuery,
+    response: MetricsReport,
+  },
+  'get-patterns': {
+    endpoint: 'GET /api/v1/analytics/patterns',
+    summary: 'Find significant patterns and compare strategies',
+    access: { role: 'viewer', scope: 'read' },
+    query: AnalyticsQuery,
+    response: PatternReport,
+  },
+  'get-incident-durations': {
+    endpoint: 'GET /api/v1/incidents/:incident/durations',
+    summary: 'Get the time to triage, plan and recover',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: IncidentDurations,
+    errors: ['NotFound'],
+  },
+  'get-postmortem': {
+    endpoint: 'GET /api/v1/incidents/:incident/postmortem',
+    summary: 'Draft a postmortem in Markdown',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: Postmortem,
+    errors: ['NotFound'],
+  },
+});

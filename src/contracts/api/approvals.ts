@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { Problem } from '../common/errors.ts';
 import { parseInstant } from '../common/time.ts';
-import { IncidentStatus } from '../incidents/incident.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
 import { Alternative, ApprovalStatus, Decision, Proposal } from '../remediation/remediation.ts';
@@ -9,6 +8,7 @@ import { Schedule } from '../remediation/timing.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { ApprovalRequestView } from './incidents.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** An answer to the open question on an approval request. It does not approve or reject the plan. */
 export const AnswerRequest = z.strictObject({
@@ -24,31 +24,6 @@ export const AnswerResponse = z.strictObject({
   by: z.string(),
 });
 export type AnswerResponse = z.infer<typeof AnswerResponse>;
-
-const count = z.int().min(0);
-/**
- * The approval status of an incident. `all_approved` and `any_rejected` ignore withdrawn and superseded requests, and
- * are both false if there are no requests.
- */
-export const ApprovalSummary = z.strictObject({
-  incident: z.string(),
-  status: IncidentStatus,
-  counts: z.record(ApprovalStatus, count),
-  all_approved: z.boolean(),
-  any_rejected: z.boolean(),
-  approvalRequests: z.array(
-    z.strictObject({
-      approvalRequest: z.string(),
-      proposal: z.string(),
-      title: z.string(),
-      status: ApprovalStatus,
-      approvals: count,
-      requiredApprovals: z.int().min(1),
-      expiresAt: z.string(),
-    }),
-  ),
-});
-export type ApprovalSummary = z.infer<typeof ApprovalSummary>;
 
 /** The signed token after `/decide#` in an approval link. This schema does not verify the signature. */
 export const ApprovalLinkToken = z.string().min(1).max(2048);
@@ -194,3 +169,83 @@ export const ApprovalRequired = Problem.extend({
   incident_id: z.string(),
 });
 export type ApprovalRequired = z.infer<typeof ApprovalRequired>;
+
+/** Routes for reading approval requests. */
+export const approvalRoutes = defineRoutes('approvals', ['store', 'clock'], {
+  'list-approvals': {
+    endpoint: 'GET /api/v1/approvals',
+    summary: 'List pending approval requests, highest risk first',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: ApprovalQuery,
+    response: ApprovalList,
+  },
+  'get-approval': {
+    endpoint: 'GET /api/v1/approvals/:approvalRequest',
+    summary: 'Get an approval request and its plan',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    etag: true,
+    response: ApprovalDetails,
+    errors: ['NotFound'],
+  },
+});
+
+/** Routes for voting. They have no `scope`, because a service token must never vote. */
+export const decisionRoutes = defineRoutes('decisions', ['clock', 'store', 'secrets', 'settings'], {
+  'submit-decision': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/decision',
+    summary: 'Approve, reject or ask about a plan',
+    access: { role: 'approver', projectMembers: true },
+    body: DecisionRequest,
+    idempotency: 'receipt',
+    response: DecisionResponse,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+  'submit-batch-decision': {
+    endpoint: 'POST /api/v1/incidents/:incident/decisions',
+    summary: 'Approve or reject several plans of an incident',
+    access: { role: 'approver', projectMembers: true },
+    body: BatchDecisionRequest,
+    idempotency: 'response',
+    response: BatchDecisionResponse,
+    errors: ['NotFound'],
+  },
+});
+
+/** Routes for answering a question about a plan and for selecting an alternative. */
+export const feedbackRoutes = defineRoutes('feedback', ['clock', 'store'], {
+  'answer-question': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/answer',
+    summary: 'Answer a question about a plan',
+    access: { role: 'approver', scope: 'propose', projectMembers: true },
+    body: AnswerRequest,
+    idempotency: 'receipt',
+    response: AnswerResponse,
+    errors: ['NotFound', 'Conflict'],
+  },
+  'select-alternative': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/alternative',
+    summary: 'Select an alternative fix',
+    description: 'Does not approve anything. The alternative is planned, dry-run and gets its own approval request.',
+    access: { role: 'approver', projectMembers: true },
+    body: AlternativeRequest,
+    idempotency: 'receipt',
+    response: AlternativeResponse,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+});
+
+/** The route that explains why a plan cannot be run directly. */
+export const proposalRoutes = defineRoutes('proposals', ['store'], {
+  'run-proposal': {
+    endpoint: 'POST /api/v1/proposals/:proposal/run',
+    summary: 'Request execution of a proposal',
+    description:
+      'Never starts an execution, because approved plans run automatically. The error response explains the state of the plan.',
+    access: { role: 'approver', projectMembers: true },
+    idempotency: 'inherent',
+    response: RunProposalResponse,
+    statuses: [],
+    errors: ['NotFound', 'Conflict'],
+    errorSchemas: { Forbidden: ApprovalRequired },
+  },
+});

@@ -2,8 +2,10 @@ import * as z from 'zod';
 import { TokenScope } from '../auth/scopes.ts';
 import { Token } from '../auth/token.ts';
 import { Instant } from '../common/time.ts';
+import { SubscriptionQuery } from '../incidents/event-stream.ts';
 import { ProjectIds } from '../tenancy/project.ts';
-import { pageSchema } from './common.ts';
+import { PageQuery, pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 import { CreateUserRequest, CurrentUser } from './users.ts';
 
 /** A single-use ticket for connecting to `/live?ticket=…`. */
@@ -70,3 +72,105 @@ export type CreateTokenResponse = z.infer<typeof CreateTokenResponse>;
 /** Identifies a revoked token or session. */
 export const RevokeTokenResponse = z.strictObject({ id: z.string(), user: z.string() });
 export type RevokeTokenResponse = z.infer<typeof RevokeTokenResponse>;
+
+/** The route that authorizes a connection to the event stream. */
+export const webSocketTicketRoutes = defineRoutes('websocket-tickets', ['clock', 'ids', 'store'], {
+  'create-websocket-ticket': {
+    endpoint: 'POST /api/v1/live/tickets',
+    summary: 'Create a single-use WebSocket ticket, valid for one minute',
+    description:
+      'Connect to `/live?ticket=…` to receive an event for each new audit log entry. Fetch the details from the audit log with `after`. With `incident`, the stream has only that incident, and each message has its state.',
+    // Viewers are allowed, because the stream exposes only what they can already read.
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: SubscriptionQuery,
+    idempotency: 'inherent',
+    response: WebSocketTicket,
+    errors: ['NotFound'],
+  },
+});
+
+/** Routes for signing in and out in local mode. */
+export const sessionRoutes = defineRoutes('session', ['clock', 'ids', 'store', 'site'], {
+  'create-session': {
+    endpoint: 'POST /api/v1/session',
+    summary: 'Sign in with the code from a sign-in link',
+    access: 'none',
+    only: 'local',
+    body: SignInRequest,
+    response: SignInResponse,
+    errors: ['Unauthorized'],
+  },
+  'request-sign-in-email': {
+    endpoint: 'POST /api/v1/session/email',
+    summary: 'Request a sign-in link by email',
+    access: 'none',
+    only: 'local',
+    body: SignInEmailRequest,
+    response: SignInEmailResponse,
+    statuses: [202],
+    errors: ['Unprocessable'],
+  },
+  'start-sso': {
+    endpoint: 'POST /api/v1/session/sso',
+    summary: 'Start signing in with the OIDC provider',
+    access: 'none',
+    only: 'local',
+    response: SsoRedirect,
+    errors: ['Unprocessable'],
+  },
+  'complete-sso': {
+    endpoint: 'POST /api/v1/session/sso/callback',
+    summary: 'Sign in with the response of the OIDC provider',
+    access: 'none',
+    only: 'local',
+    body: SsoCallbackRequest,
+    response: SignInResponse,
+    errors: ['Unauthorized', 'Unprocessable'],
+  },
+  'delete-session': {
+    endpoint: 'DELETE /api/v1/session',
+    summary: 'Sign out',
+    access: { role: 'viewer', projectMembers: true },
+    only: 'local',
+    response: SignOutResponse,
+  },
+});
+
+/** Routes for service tokens, CLI logins and sessions. */
+export const tokenRoutes = defineRoutes('tokens', ['clock', 'ids', 'store'], {
+  'list-tokens': {
+    endpoint: 'GET /api/v1/tokens',
+    summary: 'List tokens and sessions',
+    description: 'Owners see those of all users.',
+    access: { role: 'viewer', projectMembers: true },
+    query: PageQuery,
+    response: TokenList,
+  },
+  'create-token': {
+    endpoint: 'POST /api/v1/tokens',
+    summary: 'Create a service token (the token is returned only once)',
+    access: { role: 'approver', projectMembers: true },
+    body: CreateTokenRequest,
+    idempotency: 'marker',
+    response: CreateTokenResponse,
+    statuses: [201],
+  },
+  'confirm-login': {
+    endpoint: 'POST /api/v1/logins',
+    summary: 'Confirm a CLI login from the browser',
+    access: { role: 'viewer', projectMembers: true },
+    body: ConfirmLoginRequest,
+    idempotency: 'response',
+    response: TokenView,
+    statuses: [201],
+    errors: ['Conflict'],
+  },
+  'revoke-token': {
+    endpoint: 'DELETE /api/v1/tokens/:token',
+    summary: 'Revoke a token or session',
+    description: 'Only owners can revoke those of other users.',
+    access: { role: 'viewer', projectMembers: true },
+    response: RevokeTokenResponse,
+    errors: ['NotFound', 'Unprocessable'],
+  },
+});

@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { SampleHistoryResponse } from './analytics.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** An outage that can be started in the demo cluster. */
 export const DemoScenario = z.enum(['memory', 'image', 'variable', 'input', 'probe', 'revision', 'command', 'leak']);
@@ -23,3 +25,26 @@ export type StartDemoRequest = z.infer<typeof StartDemoRequest>;
 /** The outage that was started, and the namespace that it runs in. */
 export const StartDemoResponse = z.strictObject({ scenario: DemoScenario, namespace: z.string() });
 export type StartDemoResponse = z.infer<typeof StartDemoResponse>;
+
+/** Routes for demo outages and sample history. */
+export const demoRoutes = defineRoutes('demo', ['clock', 'store', 'settings', 'site'], {
+  'load-sample-history': {
+    endpoint: 'POST /api/v1/demo/history',
+    summary: 'Add generated episodes to the sample dataset',
+    access: { role: 'approver' },
+    only: 'local',
+    maxBodyBytes: 1024,
+    idempotency: 'inherent',
+    response: SampleHistoryResponse,
+  },
+  'start-demo': {
+    endpoint: 'POST /api/v1/demo/outages',
+    summary: 'Start an outage in the demo cluster',
+    access: { role: 'approver' },
+    only: 'local',
+    body: StartDemoRequest,
+    idempotency: 'response',
+    response: StartDemoResponse,
+    errors: ['NotFound'],
+  },
+});

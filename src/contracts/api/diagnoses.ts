@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { Instant } from '../common/time.ts';
-import { Report } from '../diagnosis/report.ts';
-import { pageSchema } from './common.ts';
+import { DiagnosisRequest, Report } from '../diagnosis/report.ts';
+import { PageQuery, pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** A stored diagnosis as it appears in lists. */
 export const ReportSummary = Report.omit({ diagnosis: true, omittedFindings: true }).extend({
@@ -35,3 +36,45 @@ export const PodSummary = z.strictObject({
   ),
 });
 export type PodSummary = z.infer<typeof PodSummary>;
+
+/** Routes for on-demand diagnoses. */
+export const diagnosisRoutes = defineRoutes(
+  'diagnoses',
+  ['inventory', 'clock', 'ids', 'store', 'clusters', 'settings'],
+  {
+    'create-diagnosis': {
+      endpoint: 'POST /api/v1/diagnoses',
+      summary: 'Diagnose a cluster, namespace or object',
+      description:
+        'Stores and returns causes, affected workloads, suggested fixes and evidence gaps. No incident is opened.',
+      // Read-only, but viewers are excluded because a diagnosis adds load to a cluster that may already be degraded.
+      access: { role: 'approver', scope: 'propose', projectMembers: true },
+      body: DiagnosisRequest,
+      idempotency: 'response',
+      response: Report,
+      statuses: [201],
+      errors: ['NotFound'],
+    },
+    'list-diagnoses': {
+      endpoint: 'GET /api/v1/diagnoses',
+      summary: 'List on-demand diagnoses, newest first',
+      access: { role: 'viewer', scope: 'read', projectMembers: true },
+      query: PageQuery,
+      response: ReportList,
+    },
+    'get-diagnosis': {
+      endpoint: 'GET /api/v1/diagnoses/:diagnosis',
+      summary: 'Get a stored diagnosis',
+      access: { role: 'viewer', scope: 'read', projectMembers: true },
+      response: Report,
+      errors: ['NotFound'],
+    },
+    'get-pod': {
+      endpoint: 'GET /api/v1/clusters/:cluster/pods/:namespace/:pod',
+      summary: 'Get the current status of a pod',
+      access: { role: 'viewer', scope: 'read', projectMembers: true },
+      response: PodSummary,
+      errors: ['NotFound'],
+    },
+  },
+);

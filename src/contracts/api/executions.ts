@@ -5,6 +5,7 @@ import { RunbookName } from '../runbooks/definition.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { RemediationView } from './incidents.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const IncidentId = z.string().regex(/^\w{1,64}$/, 'must be an incident ID');
 
@@ -85,3 +86,32 @@ export const formatExecutionStatus = ({ status, outcome }: Remediation): string 
 /** Formats a step as `2. Restart` or `Rollback of 2. Restart`. */
 export const formatStepTitle = ({ direction, number, title }: ExecutionStep): string =>
   `${direction === 'rollback' ? 'Rollback of ' : ''}${number}. ${title}`;
+
+/** Routes for running runbooks. */
+export const executionRoutes = defineRoutes('executions', ['inventory', 'clock', 'ids', 'store'], {
+  'start-execution': {
+    endpoint: 'POST /api/v1/executions',
+    summary: 'Run the active version of a runbook, subject to policy and approval',
+    access: { role: 'approver', scope: 'executions', projectMembers: true },
+    body: StartExecutionRequest,
+    maxBodyBytes: 32 * 1024,
+    idempotency: 'response',
+    response: StartExecutionResponse,
+    statuses: [202],
+    errors: ['NotFound', 'Conflict', 'Unprocessable'],
+  },
+  'list-executions': {
+    endpoint: 'GET /api/v1/executions',
+    summary: 'List runbook executions',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: ExecutionQuery,
+    response: ExecutionList,
+  },
+  'get-execution': {
+    endpoint: 'GET /api/v1/incidents/:incident/executions/:execution',
+    summary: 'Get the steps of an execution with their output so far',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: Execution,
+    errors: ['NotFound'],
+  },
+});

@@ -1,13 +1,24 @@
 import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
 import { AuditEntry } from '../incidents/audit-log.ts';
-import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../incidents/incident.ts';
+import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
+import { IncidentState } from '../incidents/state.ts';
 import { Episode } from '../learning/episode.ts';
 import { CitedText, Reasoning } from '../llm/reasoning.ts';
-import { ApprovalRequest, Decision, OperationRecord, Proposal, Remediation } from '../remediation/remediation.ts';
+import {
+  ApprovalRequest,
+  ApprovalStatus,
+  Decision,
+  OperationRecord,
+  Proposal,
+  Remediation,
+} from '../remediation/remediation.ts';
 import { DraftResult } from '../runbooks/drafting.ts';
 import { ProjectId } from '../tenancy/project.ts';
-import { pageSchema } from './common.ts';
+import { Bytes, pageSchema } from './common.ts';
+import { IncidentQuery } from './lifecycle.ts';
+import { defineRoutes } from './routes/route.ts';
+import { SubmissionStatus } from './submissions.ts';
 
 /** A page of incidents, newest first. */
 export const IncidentList = pageSchema(Incident);
@@ -24,6 +35,32 @@ export type RemediationView = z.infer<typeof RemediationView>;
 /** An approval request without its task token, which the API never returns. */
 export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true });
 export type ApprovalRequestView = z.infer<typeof ApprovalRequestView>;
+
+const count = z.int().min(0);
+
+/**
+ * The approval status of an incident. `all_approved` and `any_rejected` ignore withdrawn and superseded requests, and
+ * are both false if there are no requests.
+ */
+export const ApprovalSummary = z.strictObject({
+  incident: z.string(),
+  status: IncidentStatus,
+  counts: z.record(ApprovalStatus, count),
+  all_approved: z.boolean(),
+  any_rejected: z.boolean(),
+  approvalRequests: z.array(
+    z.strictObject({
+      approvalRequest: z.string(),
+      proposal: z.string(),
+      title: z.string(),
+      status: ApprovalStatus,
+      approvals: count,
+      requiredApprovals: z.int().min(1),
+      expiresAt: z.string(),
+    }),
+  ),
+});
+export type ApprovalSummary = z.infer<typeof ApprovalSummary>;
 
 /** An incident with all related records. Secret values are redacted. */
 export const IncidentDetails = z.strictObject({
@@ -99,3 +136,59 @@ export type AuditLogQuery = z.infer<typeof AuditLogQuery>;
 /** A page of audit entries, oldest first. `seq` is the last sequence number in the log at the time of the request. */
 export const AuditLogPage = pageSchema(AuditEntry).extend({ seq: z.int().min(1) });
 export type AuditLogPage = z.infer<typeof AuditLogPage>;
+
+/** Routes for reading incidents, their audit logs and their alerts. */
+export const incidentRoutes = defineRoutes('incidents', ['store', 'objects'], {
+  'list-incidents': {
+    endpoint: 'GET /api/v1/incidents',
+    summary: 'List incidents, newest first',
+    description: 'With filters, a page can be short or empty. Continue until `cursor` is null.',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: IncidentQuery,
+    response: IncidentList,
+  },
+  'get-incident': {
+    endpoint: 'GET /api/v1/incidents/:incident',
+    summary: 'Get an incident with all related records',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    etag: true,
+    response: IncidentDetails,
+    errors: ['NotFound'],
+  },
+  'get-incident-approvals': {
+    endpoint: 'GET /api/v1/incidents/:incident/approvals',
+    summary: 'Get the approval status of an incident',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: ApprovalSummary,
+    errors: ['NotFound'],
+  },
+  'get-incident-state': {
+    endpoint: 'GET /api/v1/incidents/:incident/state',
+    summary: 'Get the current step and progress of an incident',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: IncidentState,
+    errors: ['NotFound'],
+  },
+  'get-incident-log': {
+    endpoint: 'GET /api/v1/incidents/:incident/log',
+    summary: 'List the audit log entries of an incident',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: AuditLogQuery,
+    response: AuditLogPage,
+    errors: ['NotFound'],
+  },
+  'get-alert-raw': {
+    endpoint: 'GET /api/v1/incidents/:incident/alerts/:alert/raw',
+    summary: 'Download the payload of an alert, with credentials redacted',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: Bytes,
+    errors: ['NotFound'],
+  },
+  'get-incident-proposals': {
+    endpoint: 'GET /api/v1/incidents/:incident/proposals',
+    summary: "Get the progress of an incident's plans",
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: SubmissionStatus,
+    errors: ['NotFound'],
+  },
+});

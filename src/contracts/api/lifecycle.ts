@@ -1,9 +1,10 @@
 import * as z from 'zod';
 import { Alert, Severity } from '../alerts/alert.ts';
 import { AlertMatcher, Silence, SuppressedAlert } from '../alerts/suppression.ts';
-import { IncidentStatus, TriageCorrection } from '../incidents/incident.ts';
+import { Incident, IncidentStatus, TriageCorrection } from '../incidents/incident.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const Id = z.string().regex(/^[!-~]{1,256}$/, 'must be an ID');
 const Note = z.string().trim().min(1).max(4000);
@@ -61,3 +62,58 @@ export type SilenceList = z.infer<typeof SilenceList>;
 /** A page of suppressed alerts, in no particular order. */
 export const SuppressedAlertList = pageSchema(SuppressedAlert);
 export type SuppressedAlertList = z.infer<typeof SuppressedAlertList>;
+
+/** Routes for managing incidents and silences. */
+export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store', 'settings'], {
+  'run-incident-command': {
+    endpoint: 'POST /api/v1/incidents/:incident/commands',
+    summary: 'Acknowledge, assign, comment on, close, reopen, investigate, merge or split an incident',
+    description: 'Returns the incident. For `merge` and `split`, returns the incident that received the alerts.',
+    access: { role: 'approver', scope: 'incidents', projectMembers: true },
+    body: IncidentCommand,
+    idempotency: 'response',
+    response: Incident,
+    errors: ['NotFound', 'Conflict'],
+  },
+  'submit-triage-feedback': {
+    endpoint: 'POST /api/v1/incidents/:incident/feedback',
+    summary: 'Correct or confirm the triage of an incident',
+    description:
+      '`actionable: false` closes the incident as a false positive. Other corrections withdraw pending plans and start a new investigation. The audit log keeps both versions.',
+    access: { role: 'approver', projectMembers: true },
+    body: TriageFeedback,
+    idempotency: 'response',
+    response: Incident,
+    errors: ['NotFound', 'Conflict'],
+  },
+  'list-silences': {
+    endpoint: 'GET /api/v1/silences',
+    summary: 'List active and scheduled silences',
+    access: { role: 'viewer', scope: 'read' },
+    response: SilenceList,
+  },
+  'create-silence': {
+    endpoint: 'POST /api/v1/silences',
+    summary: 'Keep matching alerts from opening incidents for a period',
+    access: { role: 'approver', scope: 'incidents' },
+    body: CreateSilenceRequest,
+    idempotency: 'response',
+    response: Silence,
+    statuses: [201],
+    errors: ['Unprocessable'],
+  },
+  'expire-silence': {
+    endpoint: 'DELETE /api/v1/silences/:silence',
+    summary: 'End a silence now',
+    access: { role: 'approver', scope: 'incidents' },
+    response: Silence,
+    errors: ['NotFound'],
+  },
+  'list-suppressed-alerts': {
+    endpoint: 'GET /api/v1/suppressed-alerts',
+    summary: 'List suppressed alerts and heartbeats with the reason',
+    access: { role: 'viewer', scope: 'read' },
+    query: SearchQuery,
+    response: SuppressedAlertList,
+  },
+});

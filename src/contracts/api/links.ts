@@ -4,6 +4,7 @@ import { Finding } from '../diagnosis/diagnosis.ts';
 import { Incident } from '../incidents/incident.ts';
 import { ApprovalStatus, Remediation } from '../remediation/remediation.ts';
 import { ApprovalDetails, ApprovalLinkToken } from './approvals.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** The token from the link in an approval email. */
 export const OpenLinkRequest = z.strictObject({ link: ApprovalLinkToken });
@@ -50,3 +51,17 @@ export const OpenLinkResponse = z.strictObject({
   remediation: Remediation.pick({ status: true, outcome: true, reason: true, attempt: true }),
 });
 export type OpenLinkResponse = z.infer<typeof OpenLinkResponse>;
+
+/** The route behind the link in an approval email. */
+export const linkRoutes = defineRoutes('links', ['clock', 'store', 'secrets'], {
+  'open-link': {
+    endpoint: 'POST /api/v1/links/open',
+    summary: 'Get the approval request for an email link',
+    description: 'Read-only. The signed link authorizes the request, so no sign-in is needed.',
+    access: 'link',
+    body: OpenLinkRequest,
+    maxBodyBytes: 4 * 1024,
+    response: OpenLinkResponse,
+    errors: ['PreconditionFailed'],
+  },
+});

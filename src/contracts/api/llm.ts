@@ -1,7 +1,9 @@
 import * as z from 'zod';
 import { LlmSettings } from '../config/llm.ts';
 import { LlmCall, LlmCounter, LlmTotals } from '../llm/call.ts';
+import { Question, QuestionList, QuestionRequest } from '../llm/reasoning.ts';
 import { pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** Usage by tier and in total. */
 export const LlmUsage = LlmCounter.extend({
@@ -37,3 +39,45 @@ export const LlmUsageReport = z.strictObject({
   incidents: z.array(z.strictObject({ incident: z.string(), usage: LlmUsage })),
 });
 export type LlmUsageReport = z.infer<typeof LlmUsageReport>;
+
+/** Routes for reading LLM calls and their cost. */
+export const llmUsageRoutes = defineRoutes('llm-usage', ['clock', 'store', 'settings'], {
+  'list-llm-calls': {
+    endpoint: 'GET /api/v1/incidents/:incident/llm-calls',
+    summary: 'List the LLM calls of an incident with their prompts and cost',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: LlmCallQuery,
+    response: LlmCallList,
+    errors: ['NotFound'],
+  },
+  'get-llm-usage': {
+    endpoint: 'GET /api/v1/llm/usage',
+    summary: 'Get LLM usage by tier, day and incident',
+    access: { role: 'viewer', scope: 'read' },
+    query: LlmUsageQuery,
+    response: LlmUsageReport,
+  },
+});
+
+/** Routes for follow-up questions about an incident. */
+export const questionRoutes = defineRoutes('questions', ['clock', 'ids', 'store', 'llmJobs'], {
+  'ask-question': {
+    endpoint: 'POST /api/v1/incidents/:incident/questions',
+    summary: 'Ask the LLM a question about an incident',
+    description: 'The question is queued. Poll the list of questions until its status is no longer `pending`.',
+    // Viewers are excluded because an answer is charged to the LLM budget.
+    access: { role: 'approver', scope: 'incidents', projectMembers: true },
+    body: QuestionRequest,
+    idempotency: 'response',
+    response: Question,
+    statuses: [202],
+    errors: ['NotFound', 'Unprocessable'],
+  },
+  'list-questions': {
+    endpoint: 'GET /api/v1/incidents/:incident/questions',
+    summary: 'List the questions about an incident, with their answers',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: QuestionList,
+    errors: ['NotFound'],
+  },
+});

@@ -1,10 +1,11 @@
 import * as z from 'zod';
 import { Instant } from '../common/time.ts';
-import { Dataset, Episode, FailureMode } from '../learning/episode.ts';
+import { Dataset, Episode, FailureMode, Reflection } from '../learning/episode.ts';
 import { Strategy, StrategyVersion } from '../learning/strategy.ts';
 import { StrategyChoice } from '../remediation/plan.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { CreateIncidentRequest } from './incidents.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const KubernetesName = CreateIncidentRequest.shape.namespace.unwrap();
 const Token = z.string().regex(/^[\w.:-]{1,200}$/, 'must be 1 to 200 letters, digits or the characters _ . : -');
@@ -85,3 +86,58 @@ export const StrategyVersionList = pageSchema(StrategyVersion);
 export type StrategyVersionList = z.infer<typeof StrategyVersionList>;
 /** The version to restore. 0 is the state before the first outcome. */
 export const StrategyRollbackRequest = z.strictObject({ version: z.int().min(0) });
+
+/** Routes for the retry loop, strategy versions and earned autonomy. */
+export const reflexionRoutes = defineRoutes('reflexion', ['clock', 'store', 'settings'], {
+  'get-loop-status': {
+    endpoint: 'GET /api/v1/reflexion/workflows/:incident',
+    summary: "Get the stages and result of an incident's attempts",
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: LoopStatus,
+    errors: ['NotFound'],
+  },
+  'simulate-reflection': {
+    endpoint: 'POST /api/v1/reflexion/simulate',
+    summary: 'Reflect on a hypothetical outcome without storing anything',
+    access: { role: 'approver' },
+    body: SimulateReflectionRequest,
+    maxBodyBytes: 4 * 1024,
+    idempotency: 'inherent',
+    response: Reflection,
+  },
+  'list-strategy-versions': {
+    endpoint: 'GET /api/v1/strategies/:strategy/versions',
+    summary: "List a strategy's versions",
+    access: { role: 'viewer', scope: 'read' },
+    query: StrategyVersionQuery,
+    response: StrategyVersionList,
+    errors: ['NotFound'],
+  },
+  'roll-back-strategy': {
+    endpoint: 'POST /api/v1/strategies/:strategy/rollback',
+    summary: 'Restore the ranking of an earlier version of a strategy',
+    access: { role: 'owner' },
+    body: StrategyRollbackRequest,
+    maxBodyBytes: 4 * 1024,
+    idempotency: 'response',
+    response: Strategy,
+    errors: ['NotFound', 'Unprocessable'],
+  },
+  'list-autonomy': {
+    endpoint: 'GET /api/v1/autonomy',
+    summary: 'List suggested, granted and revoked autonomy',
+    access: { role: 'viewer', scope: 'read' },
+    query: AutonomyQuery,
+    response: AutonomyList,
+  },
+  'set-autonomy': {
+    endpoint: 'POST /api/v1/strategies/:strategy/autonomy',
+    summary: 'Grant or revoke auto-approval for a strategy in its scope',
+    access: { role: 'owner' },
+    body: AutonomyRequest,
+    maxBodyBytes: 4 * 1024,
+    idempotency: 'response',
+    response: Strategy,
+    errors: ['NotFound', 'Conflict'],
+  },
+});

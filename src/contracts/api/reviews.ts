@@ -3,9 +3,11 @@ import { Json } from '../common/json.ts';
 import { Instant } from '../common/time.ts';
 import { Triage } from '../incidents/incident.ts';
 import { Episode } from '../learning/episode.ts';
-import { ApprovalDetails, DecisionRequest } from './approvals.ts';
+import { AlternativeResponse, ApprovalDetails, DecisionRequest } from './approvals.ts';
 import { pageSchema } from './common.ts';
+import { RemediationView } from './incidents.ts';
 import { TriageFeedback } from './lifecycle.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const Note = z.string().trim().min(1).max(2000);
 
@@ -63,3 +65,57 @@ export const ActionAnswer = z.discriminatedUnion('name', [
   z.strictObject({ name: z.literal('escalation'), command: z.enum(['acknowledge', 'investigate', 'close']) }),
 ]);
 export type ActionAnswer = z.infer<typeof ActionAnswer>;
+
+/** Routes for editing and canceling plans, and for an incident's pending actions. */
+export const reviewRoutes = defineRoutes('reviews', ['clock', 'store', 'secrets', 'settings'], {
+  'edit-plan': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/edit',
+    summary: 'Edit the parameters of a plan',
+    description:
+      'Voids earlier approvals. The edited plan gets its own guardrail check, dry run, policy decision and approval request. If it is refused, the previous plan is proposed again with `inputError`.',
+    access: { role: 'approver', projectMembers: true },
+    body: EditRequest,
+    maxBodyBytes: 32 * 1024,
+    idempotency: 'receipt',
+    response: AlternativeResponse,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+  'check-edit': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/edit/check',
+    summary: 'Validate an edit without applying it',
+    access: { role: 'approver', projectMembers: true },
+    body: EditRequest,
+    maxBodyBytes: 32 * 1024,
+    idempotency: 'inherent',
+    response: EditCheck,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+  'cancel-execution': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/cancel',
+    summary: 'Cancel an approved plan that has not started',
+    access: { role: 'approver', projectMembers: true },
+    body: CancelRequest,
+    maxBodyBytes: 32 * 1024,
+    idempotency: 'response',
+    response: RemediationView,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+  'list-pending-actions': {
+    endpoint: 'GET /api/v1/incidents/:incident/actions',
+    summary: 'List the reviews, approvals and escalations that an incident is waiting for',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: PendingActionList,
+    errors: ['NotFound'],
+  },
+  'answer-pending-action': {
+    endpoint: 'POST /api/v1/incidents/:incident/actions',
+    summary: 'Answer a pending action by name',
+    description: 'Returns the actions that are still pending.',
+    access: { role: 'approver', projectMembers: true },
+    body: ActionAnswer,
+    maxBodyBytes: 32 * 1024,
+    idempotency: 'response',
+    response: PendingActionList,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+});

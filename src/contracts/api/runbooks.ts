@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { RunbookName, RunbookProblem } from '../runbooks/definition.ts';
 import { DraftResult } from '../runbooks/drafting.ts';
 import { Runbook, RunbookVersion } from '../runbooks/runbook.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const VersionParam = z.coerce.number().int().min(1).max(1_000_000);
 
@@ -58,3 +59,93 @@ export const DraftRunbookRequest = z.strictObject({ name: RunbookName.optional()
 /** An incident's latest drafting result, if there is one. */
 export const IncidentDraft = z.strictObject({ draft: DraftResult.nullable() });
 export type IncidentDraft = z.infer<typeof IncidentDraft>;
+
+/** Routes for drafting, editing and activating runbooks. */
+export const runbookRoutes = defineRoutes('runbooks', ['clock', 'store', 'settings', 'llmJobs'], {
+  'list-runbooks': {
+    endpoint: 'GET /api/v1/runbooks',
+    summary: 'List runbooks',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: RunbookList,
+  },
+  'get-runbook': {
+    endpoint: 'GET /api/v1/runbooks/:runbook',
+    summary: 'Get a version of a runbook',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: RunbookQuery,
+    response: RunbookDetails,
+    errors: ['NotFound'],
+  },
+  'diff-runbook': {
+    endpoint: 'GET /api/v1/runbooks/:runbook/diff',
+    summary: 'Compare two versions',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: RunbookDiffQuery,
+    response: RunbookDiff,
+    errors: ['NotFound'],
+  },
+  'save-runbook': {
+    endpoint: 'POST /api/v1/runbooks',
+    summary: 'Create a runbook or add a version',
+    description: 'The active version does not change. Saving the source of the latest version has no effect.',
+    access: { role: 'approver', scope: 'runbooks' },
+    body: SaveRunbookRequest,
+    maxBodyBytes: 256 * 1024,
+    idempotency: 'inherent',
+    response: SavedRunbook,
+    errors: ['Unprocessable', 'Conflict'],
+  },
+  'validate-runbook': {
+    endpoint: 'POST /api/v1/runbook-validations',
+    summary: 'Check a runbook without saving it',
+    access: { role: 'approver', scope: 'runbooks' },
+    body: RunbookSource,
+    maxBodyBytes: 256 * 1024,
+    idempotency: 'inherent',
+    response: RunbookValidation,
+  },
+  'activate-runbook': {
+    endpoint: 'POST /api/v1/runbooks/:runbook/active',
+    summary: 'Make a version the one that runs',
+    access: { role: 'owner' },
+    body: ActivateRunbookRequest,
+    maxBodyBytes: 256 * 1024,
+    idempotency: 'response',
+    response: Runbook,
+    errors: ['NotFound', 'Unprocessable'],
+  },
+  'deactivate-runbook': {
+    endpoint: 'DELETE /api/v1/runbooks/:runbook/active',
+    summary: 'Stop a runbook from running',
+    access: { role: 'approver' },
+    response: Runbook,
+    errors: ['NotFound'],
+  },
+  'archive-runbook': {
+    endpoint: 'DELETE /api/v1/runbooks/:runbook',
+    summary: 'Deactivate and archive a runbook',
+    description: 'Its versions are kept, and it is not drafted again. Saving or activating a version restores it.',
+    access: { role: 'approver' },
+    response: Runbook,
+    errors: ['NotFound'],
+  },
+  'draft-runbook': {
+    endpoint: 'POST /api/v1/incidents/:incident/runbook-draft',
+    summary: 'Find or draft a runbook for an incident',
+    description: 'The request is queued. Poll the draft until its status is no longer `pending`.',
+    access: { role: 'approver', scope: 'runbooks' },
+    body: DraftRunbookRequest,
+    maxBodyBytes: 256 * 1024,
+    idempotency: 'response',
+    response: IncidentDraft,
+    statuses: [202],
+    errors: ['NotFound', 'Conflict'],
+  },
+  'get-runbook-draft': {
+    endpoint: 'GET /api/v1/incidents/:incident/runbook-draft',
+    summary: 'Get the runbook that was found or drafted for an incident',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: IncidentDraft,
+    errors: ['NotFound'],
+  },
+});

@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { SettingName, settingSchemas } from '../config/settings.ts';
 import { KillSwitch, SettingVersion } from '../store/items.ts';
+import { ReplayPage, ReplayRequest, Simulation, SimulationRequest } from './policy.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const effectiveSetting = <N extends SettingName, D extends z.ZodType>(name: N, document: D) =>
   z.strictObject({
@@ -66,3 +68,67 @@ export type KillSwitchRequest = z.infer<typeof KillSwitchRequest>;
 /** The state of the kill switch. `by` and `at` are omitted if it has never been changed. */
 export const KillSwitchState = KillSwitch.partial({ by: true, at: true });
 export type KillSwitchState = z.infer<typeof KillSwitchState>;
+
+/** Routes for reading and replacing settings, and for trying out a policy. */
+export const settingRoutes = defineRoutes('settings', ['clock', 'store', 'settings'], {
+  'simulate-policy': {
+    endpoint: 'POST /api/v1/settings/policy/simulations',
+    summary: 'Show what triage and policy would do with an alert',
+    access: { role: 'approver', scope: 'settings' },
+    body: SimulationRequest,
+    maxBodyBytes: 272 * 1024,
+    idempotency: 'inherent',
+    response: Simulation,
+    errors: ['Unprocessable'],
+  },
+  'replay-policy': {
+    endpoint: 'POST /api/v1/settings/policy/replays',
+    summary: 'Compare a draft policy with the saved one on past incidents',
+    access: { role: 'owner', scope: 'settings' },
+    body: ReplayRequest,
+    maxBodyBytes: 272 * 1024,
+    idempotency: 'inherent',
+    response: ReplayPage,
+    errors: ['Unprocessable'],
+  },
+  'get-setting': {
+    endpoint: 'GET /api/v1/settings/:name',
+    summary: 'Get the effective value and version of a setting',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    etag: true,
+    response: Setting,
+    errors: ['NotFound', 'Unprocessable'],
+  },
+  'put-setting': {
+    endpoint: 'PUT /api/v1/settings/:name',
+    summary: 'Replace a setting',
+    access: { role: 'owner', scope: 'settings' },
+    body: SettingDocument,
+    handlerParsesBody: true,
+    maxBodyBytes: 256 * 1024,
+    ifMatch: 'required',
+    etag: true,
+    response: UpdateSettingResponse,
+    errors: ['NotFound', 'Unprocessable'],
+  },
+});
+
+/** Routes for the kill switch. */
+export const killSwitchRoutes = defineRoutes('kill-switch', ['clock', 'store'], {
+  'get-kill-switch': {
+    endpoint: 'GET /api/v1/kill-switch',
+    summary: 'Get the state of the kill switch',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    etag: true,
+    response: KillSwitchState,
+  },
+  'put-kill-switch': {
+    endpoint: 'PUT /api/v1/kill-switch',
+    summary: 'Turn the kill switch on or off',
+    access: { role: 'approver', projectMembers: true },
+    body: KillSwitchRequest,
+    ifMatch: 'optional',
+    etag: true,
+    response: KillSwitchState,
+  },
+});

@@ -3,6 +3,7 @@ import { Risk } from '../remediation/plan.ts';
 import { RemediationOutcome } from '../remediation/remediation.ts';
 import { ProposedAction } from '../remediation/submission.ts';
 import { NamespaceName, ProjectId } from '../tenancy/project.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** Plans to open an incident for. Each is approved and executed on its own. */
 export const SubmissionRequest = z.strictObject({
@@ -44,3 +45,23 @@ export const SubmissionStatus = z.strictObject({
   proposals: z.array(ProposalProgress),
 });
 export type SubmissionStatus = z.infer<typeof SubmissionStatus>;
+
+/** The route for submitting plans. */
+export const submissionRoutes = defineRoutes(
+  'submissions',
+  ['clock', 'inventory', 'ids', 'store', 'settings', 'clusters', 'aws', 'secrets', 'git'],
+  {
+    'submit-proposals': {
+      endpoint: 'POST /api/v1/proposals',
+      summary: 'Submit plans for approval',
+      description:
+        'Opens one incident. Each plan passes the guardrails, dry run and policy, and needs the approval of another user. If any plan cannot be built, nothing is stored.',
+      access: { role: 'approver', scope: 'propose', projectMembers: true },
+      body: SubmissionRequest,
+      idempotency: 'response',
+      response: SubmissionStatus,
+      statuses: [202],
+      errors: ['NotFound', 'Unprocessable'],
+    },
+  },
+);

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defineRoutes } from './routes/route.ts';
 
 /** The parts of an OpenAPI 3.1 document that Mendgate itself reads. */
 export const OpenApi = z.looseObject({
@@ -47,3 +48,54 @@ export const SiteConfig = z.strictObject({
   webSocketPath: z.string().startsWith('/'),
 });
 export type SiteConfig = z.infer<typeof SiteConfig>;
+
+/** The route that configures the console. */
+export const configRoutes = defineRoutes('config', ['site'], {
+  'get-config': {
+    endpoint: 'GET /config.json',
+    summary: 'Get the public configuration of the console',
+    access: 'none',
+    response: SiteConfig,
+  },
+});
+
+/** The route that describes the API. */
+export const openApiRoutes = defineRoutes('openapi', [], {
+  'get-openapi': {
+    endpoint: 'GET /api/v1/openapi.json',
+    summary: 'Get the OpenAPI 3.1 document',
+    access: 'none',
+    etag: true,
+    response: OpenApi,
+  },
+});
+
+/** Liveness and readiness checks. */
+export const healthRoutes = defineRoutes('health', ['store', 'site'], {
+  health: {
+    endpoint: 'GET /health',
+    summary: 'Liveness check (alias of /healthz)',
+    access: 'none',
+    response: Liveness,
+  },
+  'api-health': {
+    endpoint: 'GET /api/v1/health',
+    summary: 'Readiness check (alias of /readyz)',
+    access: 'none',
+    response: Readiness,
+    statuses: [200, 503],
+  },
+  healthz: {
+    endpoint: 'GET /healthz',
+    summary: 'Liveness check',
+    access: 'none',
+    response: Liveness,
+  },
+  readyz: {
+    endpoint: 'GET /readyz',
+    summary: 'Readiness check with the status of each dependency',
+    access: 'none',
+    response: Readiness,
+    statuses: [200, 503],
+  },
+});

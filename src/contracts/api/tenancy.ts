@@ -4,6 +4,7 @@ import { IncidentStatus } from '../incidents/incident.ts';
 import { ApprovalStatus, Proposal } from '../remediation/remediation.ts';
 import { NamespaceName, Project, ProjectId, ProjectScope } from '../tenancy/project.ts';
 import { Tenant } from '../tenancy/tenant.ts';
+import { defineRoutes } from './routes/route.ts';
 import { CreateUserRequest, SignInLink } from './users.ts';
 
 /** A new project. */
@@ -59,3 +60,120 @@ export const InvestigationSummary = z.strictObject({
   approvalStatus: ApprovalStatus.nullable(),
 });
 export type InvestigationSummary = z.infer<typeof InvestigationSummary>;
+
+/** Routes for managing projects. */
+export const projectRoutes = defineRoutes('projects', ['clock', 'store', 'inventory'], {
+  'list-projects': {
+    endpoint: 'GET /api/v1/projects',
+    summary: 'List projects',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: ProjectList,
+  },
+  'get-project': {
+    endpoint: 'GET /api/v1/projects/:project',
+    summary: 'Get a project',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    etag: true,
+    response: Project,
+    errors: ['NotFound'],
+  },
+  'create-project': {
+    endpoint: 'POST /api/v1/projects',
+    summary: 'Create a project',
+    access: { role: 'owner' },
+    body: CreateProjectRequest,
+    idempotency: 'response',
+    response: Project,
+    statuses: [201],
+    errors: ['NotFound', 'Conflict'],
+  },
+  'update-project': {
+    endpoint: 'PUT /api/v1/projects/:project',
+    summary: 'Replace what a project owns',
+    access: { role: 'owner' },
+    body: UpdateProjectRequest,
+    ifMatch: 'required',
+    etag: true,
+    response: Project,
+    errors: ['NotFound', 'Conflict'],
+  },
+  'delete-project': {
+    endpoint: 'DELETE /api/v1/projects/:project',
+    summary: 'Delete a project that owns no scopes or connections',
+    access: { role: 'owner' },
+    response: Project,
+    errors: ['NotFound', 'Conflict'],
+  },
+});
+
+/** Routes with which the primary tenant manages other tenants. */
+export const tenantRoutes = defineRoutes('tenants', ['clock', 'ids', 'store', 'inventory', 'site'], {
+  'list-tenants': {
+    endpoint: 'GET /api/v1/tenants',
+    summary: 'List tenants',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    response: TenantList,
+  },
+  'get-tenant': {
+    endpoint: 'GET /api/v1/tenants/:tenant',
+    summary: 'Get a tenant',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    etag: true,
+    response: Tenant,
+    errors: ['NotFound'],
+  },
+  'create-tenant': {
+    endpoint: 'POST /api/v1/tenants',
+    summary: 'Create a tenant and its first owner',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    body: CreateTenantRequest,
+    idempotency: 'marker',
+    response: CreatedTenant,
+    statuses: [201],
+    errors: ['NotFound', 'Conflict'],
+  },
+  'update-tenant': {
+    endpoint: 'PUT /api/v1/tenants/:tenant',
+    summary: 'Replace the clusters of a tenant',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    body: UpdateTenantRequest,
+    ifMatch: 'required',
+    etag: true,
+    response: Tenant,
+    errors: ['NotFound', 'Conflict'],
+  },
+  'replace-tenant-link': {
+    endpoint: 'POST /api/v1/tenants/:tenant/sign-in-link',
+    summary: 'Replace the sign-in link of a tenant that nobody has signed in to',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    only: 'local',
+    idempotency: 'marker',
+    response: SignInLink,
+    statuses: [201],
+    errors: ['NotFound', 'Conflict'],
+  },
+});
+
+/** Routes for listing and testing clusters. */
+export const clusterRoutes = defineRoutes('clusters', ['clock', 'ids', 'store', 'inventory', 'clusters'], {
+  'list-clusters': {
+    endpoint: 'GET /api/v1/clusters',
+    summary: 'List clusters',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: ClusterList,
+  },
+  'test-cluster': {
+    endpoint: 'POST /api/v1/clusters/:cluster/test',
+    summary: 'Test the connection to a cluster',
+    access: { role: 'approver', projectMembers: true },
+    body: TestClusterRequest,
+    idempotency: 'inherent',
+    response: ClusterTest,
+    errors: ['NotFound'],
+  },
+});

@@ -4,7 +4,8 @@ import { Role, User } from '../auth/user.ts';
 import { sanitizeLine } from '../common/text.ts';
 import { Instant } from '../common/time.ts';
 import { ProjectIds } from '../tenancy/project.ts';
-import { pageSchema } from './common.ts';
+import { PageQuery, pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** A user ID. It appears in URLs and keys, so it is limited to lowercase ASCII. */
 export const UserId = z
@@ -105,3 +106,63 @@ export const CurrentUser = User.pick({
   projects: true,
 }).extend({ credential: CallerCredential.optional() });
 export type CurrentUser = z.infer<typeof CurrentUser>;
+
+/** The route that describes the caller. */
+export const currentUserRoutes = defineRoutes('me', ['store'], {
+  'get-me': {
+    endpoint: 'GET /api/v1/me',
+    summary: 'Get the current user',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: CurrentUser,
+  },
+});
+
+/** Routes for managing users. */
+export const userRoutes = defineRoutes('users', ['clock', 'ids', 'store', 'site'], {
+  'list-users': {
+    endpoint: 'GET /api/v1/users',
+    summary: 'List users',
+    access: { role: 'owner' },
+    query: PageQuery,
+    response: UserList,
+  },
+  'get-user': {
+    endpoint: 'GET /api/v1/users/:user',
+    summary: 'Get a user',
+    access: { role: 'owner' },
+    etag: true,
+    response: UserView,
+    errors: ['NotFound'],
+  },
+  'add-user': {
+    endpoint: 'POST /api/v1/users',
+    summary: 'Add a user by OIDC subject, invitation or sign-in link',
+    access: { role: 'owner' },
+    body: CreateUserRequest,
+    idempotency: 'marker',
+    etag: true,
+    response: CreateUserResponse,
+    statuses: [201],
+    errors: ['Conflict', 'Unprocessable'],
+  },
+  'update-user': {
+    endpoint: 'PUT /api/v1/users/:user',
+    summary: 'Update a user, or remove them by clearing their roles',
+    access: { role: 'owner' },
+    body: UpdateUserRequest,
+    ifMatch: 'required',
+    etag: true,
+    response: UserView,
+    errors: ['NotFound', 'Conflict', 'Unprocessable'],
+  },
+  'create-sign-in-link': {
+    endpoint: 'POST /api/v1/users/:user/sign-in-link',
+    summary: 'Create a single-use sign-in link for a user',
+    access: { role: 'owner' },
+    only: 'local',
+    idempotency: 'marker',
+    response: SignInLink,
+    statuses: [201],
+    errors: ['NotFound', 'Unprocessable'],
+  },
+});

@@ -1,9 +1,10 @@
 import * as z from 'zod';
-import { ParsedDelivery } from '../alerts/alert.ts';
+import { maxDeliveryBytes, ParsedDelivery } from '../alerts/alert.ts';
 import { alertSources } from '../alerts/sources.ts';
 import { Webhook } from '../alerts/webhook.ts';
 import { DeadLetter } from '../store/items.ts';
-import { pageSchema } from './common.ts';
+import { PageQuery, pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** A queued delivery: its ID, the number of alerts in it and the parts that were ignored. */
 export const DeliveryResponse = z.strictObject({
@@ -77,3 +78,113 @@ export type WebhookCredentials = z.infer<typeof WebhookCredentials>;
 
 /** A payload in the format of the webhook's source. Without one, Mendgate sends its own test alert. */
 export const TestWebhookRequest = z.strictObject({ payload: z.string().min(1).max(50_000).optional() });
+
+/** The route that monitoring systems send alerts to. */
+export const receiveWebhookRoutes = defineRoutes(
+  'receive-webhook',
+  ['clock', 'ids', 'store', 'alerts', 'secrets', 'sns'],
+  {
+    'receive-webhook': {
+      endpoint: 'POST /webhooks/:source/:webhook',
+      summary: 'Receive alerts from a monitoring system',
+      description:
+        'Send the native payload of the source; it is stored unmodified. 202 means that the delivery is queued. An `sns` webhook verifies message signatures instead of a secret, and confirms subscriptions automatically.',
+      access: 'webhook',
+      maxBodyBytes: maxDeliveryBytes,
+      tooLargeHint: 'Send fewer alerts per request (Alertmanager: max_alerts).',
+      response: DeliveryResponse,
+      statuses: [202],
+      errors: ['InvalidInput', 'Unsupported'],
+    },
+  },
+);
+
+/** Routes for reading and replaying dead letters. */
+export const deadLetterRoutes = defineRoutes('dead-letters', ['clock', 'ids', 'store', 'objects', 'alerts'], {
+  'list-dead-letters': {
+    endpoint: 'GET /api/v1/dead-letters',
+    summary: 'List dead letters',
+    access: { role: 'viewer', scope: 'read' },
+    query: PageQuery,
+    response: DeadLetterList,
+  },
+  'get-dead-letter': {
+    endpoint: 'GET /api/v1/dead-letters/:deadLetter',
+    summary: 'Get a dead letter and its payload',
+    access: { role: 'viewer', scope: 'read' },
+    response: DeadLetterDetails,
+    errors: ['NotFound'],
+  },
+  'replay-dead-letter': {
+    endpoint: 'POST /api/v1/dead-letters/:deadLetter/replay',
+    summary: 'Replay a dead letter',
+    description: 'Send a body to replace the original payload, or no body to replay it unchanged.',
+    access: { role: 'owner' },
+    maxBodyBytes: maxDeliveryBytes,
+    idempotency: 'response',
+    response: ReplayResponse,
+    statuses: [202],
+    errors: ['InvalidInput', 'NotFound', 'Unsupported', 'Unprocessable'],
+  },
+});
+
+/** Routes for managing webhooks. */
+export const webhookRoutes = defineRoutes(
+  'webhooks',
+  ['clock', 'ids', 'store', 'inventory', 'alerts', 'secretWriter'],
+  {
+    'list-webhooks': {
+      endpoint: 'GET /api/v1/webhooks',
+      summary: 'List webhooks',
+      access: { role: 'owner' },
+      query: PageQuery,
+      response: WebhookList,
+    },
+    'get-webhook': {
+      endpoint: 'GET /api/v1/webhooks/:webhook',
+      summary: 'Get a webhook',
+      access: { role: 'owner' },
+      etag: true,
+      response: WebhookView,
+      errors: ['NotFound'],
+    },
+    'add-webhook': {
+      endpoint: 'POST /api/v1/webhooks',
+      summary: 'Add a webhook (the secret is returned only once)',
+      access: { role: 'owner' },
+      body: CreateWebhookRequest,
+      idempotency: 'marker',
+      response: WebhookCredentials,
+      statuses: [201],
+      errors: ['Conflict'],
+    },
+    'update-webhook': {
+      endpoint: 'PUT /api/v1/webhooks/:webhook',
+      summary: 'Replace the clusters and mapping of a webhook, and optionally set its secret',
+      access: { role: 'owner' },
+      body: UpdateWebhookRequest,
+      ifMatch: 'optional',
+      etag: true,
+      response: WebhookView,
+      errors: ['NotFound'],
+    },
+    'rotate-webhook-secret': {
+      endpoint: 'POST /api/v1/webhooks/:webhook/secret',
+      summary: 'Rotate a webhook secret (the previous secret stays valid)',
+      access: { role: 'owner' },
+      idempotency: 'marker',
+      response: WebhookCredentials,
+      errors: ['NotFound'],
+    },
+    'test-webhook': {
+      endpoint: 'POST /api/v1/webhooks/:webhook/test',
+      summary: 'Send a test alert through a webhook',
+      access: { role: 'owner' },
+      body: TestWebhookRequest,
+      idempotency: 'response',
+      response: DeliveryResponse,
+      statuses: [202],
+      errors: ['NotFound'],
+    },
+  },
+);

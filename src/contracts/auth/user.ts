@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { Instant } from '../common/time.ts';
 import { ProjectIds } from '../tenancy/project.ts';
 
-/** Viewers can read, approvers can also decide on plans, and owners can also administer the tenant. */
+/** In order of privilege: viewers read, approvers also decide on plans, and owners also administer the tenant. */
 export const Role = z.enum(['viewer', 'approver', 'owner']);
 export type Role = z.infer<typeof Role>;
 /** A user of a tenant. A user without roles is removed: the record remains for the audit log but grants no access. */

@@ -1,6 +1,6 @@
 /**
- * The names of all ports. The tables below are the source for IAM policies, for the ports that each handler receives at
- * run time, and for the handler's type.
+ * The names of all ports. The table below and the route groups are the source for IAM policies, for the ports that each
+ * handler receives at run time, and for the handler's type.
  */
 export const portNames = [
   'clock',
@@ -142,53 +142,3 @@ export const stepWiring = {
   'add-user': ['clock', 'store', 'site'],
 } as const satisfies Record<string, readonly PortName[]>;
 export type StepId = keyof typeof stepWiring;
-
-/** The ports that each route group uses. */
-export const routeWiring = {
-  'receive-webhook': ['clock', 'ids', 'store', 'alerts', 'secrets', 'sns'],
-  incidents: ['store', 'objects'],
-  investigations: ['timer', 'inventory', 'clock', 'ids', 'store', 'objects', 'settings'],
-  reflexion: ['clock', 'store', 'settings'],
-  executions: ['inventory', 'clock', 'ids', 'store'],
-  lifecycle: ['clock', 'ids', 'store', 'settings'],
-  runbooks: ['clock', 'store', 'settings', 'llmJobs'],
-  services: ['clock', 'ids', 'store', 'probeJobs', 'llmJobs', 'reportReader'],
-  questions: ['clock', 'ids', 'store', 'llmJobs'],
-  approvals: ['store', 'clock'],
-  reviews: ['clock', 'store', 'secrets', 'settings'],
-  decisions: ['clock', 'store', 'secrets', 'settings'],
-  links: ['clock', 'store', 'secrets'],
-  feedback: ['clock', 'store'],
-  projects: ['clock', 'store', 'inventory'],
-  tenants: ['clock', 'ids', 'store', 'inventory', 'site'],
-  clusters: ['clock', 'ids', 'store', 'inventory', 'clusters'],
-  diagnoses: ['inventory', 'clock', 'ids', 'store', 'clusters', 'settings'],
-  proposals: ['store'],
-  submissions: ['clock', 'inventory', 'ids', 'store', 'settings', 'clusters', 'aws', 'secrets', 'git'],
-  settings: ['clock', 'store', 'settings'],
-  'kill-switch': ['clock', 'store'],
-  'dead-letters': ['clock', 'ids', 'store', 'objects', 'alerts'],
-  knowledge: ['clock', 'ids', 'store', 'settings', 'uploads', 'knowledgeJobs', 'knowledge', 'embedder', 'reranker'],
-  analytics: ['clock', 'store', 'settings', 'site'],
-  'llm-usage': ['clock', 'store', 'settings'],
-  health: ['store', 'site'],
-  'service-fixes': ['clock', 'store', 'settings', 'docker', 'clusters', 'aws', 'connectors'],
-  openapi: [],
-  config: ['site'],
-  me: ['store'],
-  users: ['clock', 'ids', 'store', 'site'],
-  webhooks: ['clock', 'ids', 'store', 'inventory', 'alerts', 'secretWriter'],
-  channels: ['clock', 'ids', 'store', 'settings', 'channels'],
-  'slack-link': ['clock', 'store'],
-  slack: ['clock', 'ids', 'store', 'site', 'channels'],
-  repositories: ['clock', 'store', 'secretWriter', 'git'],
-  connections: ['clock', 'store', 'credentialWriter', 'connectionTester'],
-  session: ['clock', 'ids', 'store', 'site'],
-  demo: ['clock', 'store', 'settings', 'site'],
-  tokens: ['clock', 'ids', 'store'],
-  'websocket-tickets': ['clock', 'ids', 'store'],
-} as const satisfies Record<string, readonly PortName[]>;
-export type RouteGroup = keyof typeof routeWiring;
-
-/** Route groups that exist only in local mode and have no Lambda function. */
-export const localOnlyRouteGroups = ['session', 'demo', 'service-fixes'] as const satisfies readonly RouteGroup[];

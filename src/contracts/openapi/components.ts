@@ -20,7 +20,6 @@ import {
   ApprovalDetails,
   ApprovalList,
   ApprovalRequired,
-  ApprovalSummary,
   BatchDecisionRequest,
   BatchDecisionResponse,
   DecisionRequest,
@@ -48,6 +47,7 @@ import { Execution, ExecutionList, StartExecutionRequest, StartExecutionResponse
 import {
   AlertView,
   ApprovalRequestView,
+  ApprovalSummary,
   AuditLogPage,
   CreateIncidentRequest,
   CreateIncidentResponse,

@@ -1,4 +1,4 @@
-import type { Route } from '../api/routes/route.ts';
+import type { Route } from '../api/routes/registry.ts';
 import type { OpenApi } from '../api/system.ts';
 import { EventName } from '../incidents/audit-log.ts';
 import { buildSharedResponses, problemExamples } from './errors.ts';

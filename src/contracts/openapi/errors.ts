@@ -1,5 +1,6 @@
 import { errorDescriptions } from '../api/common.ts';
-import { listRouteErrors, type Route } from '../api/routes/route.ts';
+import type { Route } from '../api/routes/registry.ts';
+import { listRouteErrors } from '../api/routes/route.ts';
 import { type ErrorCode, errorCodes } from '../common/errors.ts';
 import { toJsonSchema } from './schemas.ts';
 

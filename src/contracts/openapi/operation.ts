@@ -1,5 +1,5 @@
 import { Bytes } from '../api/common.ts';
-import type { Route } from '../api/routes/route.ts';
+import type { Route } from '../api/routes/registry.ts';
 import { pathParameters } from './components.ts';
 import { buildErrorResponses, findErrorResponse } from './errors.ts';
 import { type JsonSchema, toJsonSchema } from './schemas.ts';

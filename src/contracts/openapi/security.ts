@@ -1,4 +1,4 @@
-import type { Route } from '../api/routes/route.ts';
+import type { Route } from '../api/routes/registry.ts';
 
 /** The authentication methods of the API. */
 export const securitySchemes = {

@@ -1,4 +1,5 @@
-import type { ApprovalDetails, ApprovalSummary } from '../../contracts/api/approvals.ts';
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { ApprovalSummary } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { type ApprovalRequest, ApprovalStatus, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { redactStep } from '../common/redaction.ts';

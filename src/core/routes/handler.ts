@@ -1,17 +1,18 @@
 import type * as z from 'zod';
 import {
   type Route,
+  type RouteGroup,
   type RouteId,
   type RouteIdInGroup,
   type RouteResponse,
   type RouteStatus,
   routes,
+  routeWiring,
 } from '../../contracts/api/routes/registry.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { type ErrorCode, formatIssues, MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import { type RouteGroup, routeWiring } from '../../contracts/deployment/wiring.ts';
 import type { IdempotencyRecord } from '../../contracts/store/items.ts';
 import { isOpenToProjectMembers } from '../../contracts/tenancy/routes.ts';
 import { assertTenantWide } from '../access/tenancy/projects.ts';

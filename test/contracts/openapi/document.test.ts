@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { Bytes } from '../../../src/contracts/api/common.ts';
+import type { Route } from '../../../src/contracts/api/routes/registry.ts';
 import { routes } from '../../../src/contracts/api/routes/registry.ts';
-import type { Route } from '../../../src/contracts/api/routes/route.ts';
 import type { OpenApi } from '../../../src/contracts/api/system.ts';
 import { namedSchemas, pathParameters } from '../../../src/contracts/openapi/components.ts';
 import { buildOpenApiDocument } from '../../../src/contracts/openapi/document.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type Route, routes } from '../../../src/contracts/api/routes/registry.ts';
+import { type Route, routes, routeWiring } from '../../../src/contracts/api/routes/registry.ts';
 import { listRouteErrors } from '../../../src/contracts/api/routes/route.ts';
 import { errorCodes } from '../../../src/contracts/common/errors.ts';
-import { localOnlyRouteGroups, type PortName, routeWiring } from '../../../src/contracts/deployment/wiring.ts';
+import type { PortName } from '../../../src/contracts/deployment/wiring.ts';
 import { routeGroups } from '../../../src/core/routes/registry.ts';
 
 describe('the route table', () => {
@@ -34,12 +34,6 @@ describe('the route table', () => {
         expect(route.roles, route.id).not.toContain('viewer');
     }
   });
-
-  test('a group has no Lambda function only if all of its routes are local-only', () => {
-    const groups = Object.groupBy(routes as readonly Route[], ({ group }) => group);
-    const local = Object.entries(groups).filter(([, rows = []]) => rows.every(({ only }) => only === 'local'));
-    expect(local.map(([group]) => group).toSorted()).toEqual([...localOnlyRouteGroups].toSorted());
-  });
 });
 
 /** Lists the API conventions that a route violates. */
@@ -58,10 +52,9 @@ function findViolations(route: Route): string[] {
   if (route.ifMatch !== undefined && !route.etag) violations.push('If-Match requires an ETag in the response');
   if (route.method === 'GET' && (route.maxBodyBytes > 0 || route.body !== undefined))
     violations.push('GET must have no body');
-  if (route.body !== undefined && !route.errors.includes('Unsupported'))
-    violations.push('a body requires the Unsupported error');
-  if ((route.body ?? route.query) !== undefined && !route.errors.includes('InvalidInput'))
-    violations.push('input requires the InvalidInput error');
+  if (isUserRoute && !ports.includes('store')) violations.push('authentication requires the store port');
+  if (route.scope === 'read' && !route.roles.includes('viewer'))
+    violations.push('the read scope allows only what a viewer can do');
   for (const code of listRouteErrors(route)) if (!(code in errorCodes)) violations.push(`unknown error code ${code}`);
   for (const status of route.statuses) if (status < 200 || status > 599) violations.push(`invalid status ${status}`);
   return violations;
@@ -90,7 +83,7 @@ describe('the convention check', () => {
     ['an idempotent route without the required ports', { ...validRoute, group: 'proposals' }, /clock/],
     ['a PUT without If-Match', { ...withoutIdempotency, method: 'PUT' }, /must support If-Match/],
     ['a GET with a body', { ...withoutIdempotency, method: 'GET' }, /no body/],
-    ['a body without validation errors', { ...validRoute, body: validRoute.response, errors: [] }, /Unsupported error/],
+    ['the read scope on a route for owners', { ...validRoute, scope: 'read' }, /read scope/],
   ])('detects %s', ([, route, expected]) => {
     expect(findViolations(route).join('; ')).toMatch(expected);
   });

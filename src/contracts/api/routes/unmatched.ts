@@ -1,5 +1,5 @@
 import { MendgateError } from '../../common/errors.ts';
-import type { Route } from './route.ts';
+import type { Route } from './registry.ts';
 
 function matchesPath(pattern: string, path: string): boolean {
   const expected = pattern.split('/');

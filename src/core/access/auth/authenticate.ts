@@ -1,6 +1,6 @@
-import type { Route } from '../../../contracts/api/routes/route.ts';
+import type { Route } from '../../../contracts/api/routes/registry.ts';
 import type { Principal } from '../../../contracts/auth/principal.ts';
-import { findRouteScope, type TokenScope } from '../../../contracts/auth/scopes.ts';
+import type { TokenScope } from '../../../contracts/auth/scopes.ts';
 import { type Token, toCallerCredential } from '../../../contracts/auth/token.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
@@ -89,8 +89,7 @@ export function authorizeRoute(principal: Principal, route: Route): Principal {
   );
 }
 
-function assertScope(scopes: readonly TokenScope[], route: Route): void {
-  const scope = findRouteScope(route);
+function assertScope(scopes: readonly TokenScope[], { scope }: Route): void {
   if (scope === undefined)
     throw new MendgateError(
       'Forbidden',

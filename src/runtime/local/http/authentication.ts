@@ -1,4 +1,4 @@
-import type { Route } from '../../../contracts/api/routes/route.ts';
+import type { Route } from '../../../contracts/api/routes/registry.ts';
 import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { authenticateBearer, authenticateSession } from '../../../core/access/auth/authenticate.ts';

@@ -1,0 +1,29 @@
+import { ConnectRepositoryRequest, Repository, RepositoryList } from '../gitops/repository.ts';
+import { defineRoutes } from './routes/route.ts';
+
+/** Routes for connecting Git repositories. */
+export const repositoryRoutes = defineRoutes('repositories', ['clock', 'store', 'secretWriter', 'git'], {
+  'list-repositories': {
+    endpoint: 'GET /api/v1/repositories',
+    summary: 'List connected Git repositories',
+    access: { role: 'viewer', scope: 'read' },
+    response: RepositoryList,
+  },
+  'connect-repository': {
+    endpoint: 'POST /api/v1/repositories/:repository',
+    summary: 'Connect a Git repository, or replace its token and mappings',
+    description: 'Checks that the token has access to the repository. The token is never returned.',
+    access: { role: 'owner' },
+    body: ConnectRepositoryRequest,
+    idempotency: 'response',
+    response: Repository,
+    errors: ['Unprocessable', 'Conflict'],
+  },
+  'disconnect-repository': {
+    endpoint: 'DELETE /api/v1/repositories/:repository',
+    summary: 'Disconnect a Git repository and overwrite its stored token',
+    access: { role: 'owner' },
+    response: Repository,
+    errors: ['NotFound'],
+  },
+});
