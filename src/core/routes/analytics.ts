@@ -1,5 +1,5 @@
 import { median } from 'simple-statistics';
-import { AnalyticsQuery, EpisodeQuery, StrategyQuery, type StrategyView } from '../../contracts/api/analytics.ts';
+import type { EpisodeQuery, StrategyView } from '../../contracts/api/analytics.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Dataset, Episode } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
@@ -12,13 +12,12 @@ import type { Ports, Store } from '../ports.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { loadItems, readFilteredPage, requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseQuery } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /** Read-only handlers for strategies, episodes, metrics, patterns and postmortems. */
 export const analyticsHandlers = defineHandlers('analytics', {
-  'list-strategies': async ({ clock, store, settings, site }, request) => {
-    const { tenant } = getCaller(request);
-    const query = parseQuery(request, StrategyQuery);
+  'list-strategies': async ({ clock, store, settings, site }, { user, query }) => {
+    const { tenant } = user;
     const list = indexes.strategies(tenant, query.dataset ?? getDefaultDataset(site), query.level);
     const page = await readFilteredPage(schemas.strategy, query, {
       read: (limit, cursor) => store.queryIndex({ list, limit, ...(cursor !== undefined && { cursor }) }),
@@ -27,15 +26,14 @@ export const analyticsHandlers = defineHandlers('analytics', {
     const { value: learning } = await settings.read(tenant, 'learning');
     return ok({ ...page, items: page.items.map((strategy) => toView(strategy, clock.now(), learning)) });
   },
-  'get-strategy': async ({ clock, store, settings }, request) => {
-    const { tenant } = getCaller(request);
-    const id = getPathParam(request, 'strategy');
+  'get-strategy': async ({ clock, store, settings }, { user, params }) => {
+    const { tenant } = user;
+    const id = params.strategy;
     const { value } = await requireItem(store, schemas.strategy, keys.strategy(tenant, id), `strategy ${id}`);
     return ok(toView(value, clock.now(), (await settings.read(tenant, 'learning')).value));
   },
-  'list-episodes': async ({ store, site }, request) => {
-    const query = parseQuery(request, EpisodeQuery);
-    const list = indexes.episodes(getCaller(request).tenant, query.dataset ?? getDefaultDataset(site));
+  'list-episodes': async ({ store, site }, { user, query }) => {
+    const list = indexes.episodes(user.tenant, query.dataset ?? getDefaultDataset(site));
     const page = await readFilteredPage(schemas.episode, query, {
       read: (limit, cursor) =>
         store.queryIndex({ list, newestFirst: true, limit, ...(cursor !== undefined && { cursor }) }),
@@ -43,22 +41,22 @@ export const analyticsHandlers = defineHandlers('analytics', {
     });
     return ok(page);
   },
-  'get-learning-metrics': async ({ clock, store, site }, request) => {
-    const { days, dataset = getDefaultDataset(site) } = parseQuery(request, AnalyticsQuery);
-    return ok(await readMetrics(store, { tenant: getCaller(request).tenant, dataset }, clock.now(), days));
+  'get-learning-metrics': async ({ clock, store, site }, { user, query }) => {
+    const { days, dataset = getDefaultDataset(site) } = query;
+    return ok(await readMetrics(store, { tenant: user.tenant, dataset }, clock.now(), days));
   },
-  'get-patterns': async ({ clock, store, site }, request) => {
-    const { days, dataset = getDefaultDataset(site) } = parseQuery(request, AnalyticsQuery);
+  'get-patterns': async ({ clock, store, site }, { user, query }) => {
+    const { days, dataset = getDefaultDataset(site) } = query;
     // The probability distributions are loaded on first use.
     const { readPatterns } = await import('../learning/analytics/patterns.ts');
-    return ok(await readPatterns(store, { tenant: getCaller(request).tenant, dataset }, clock.now(), days));
+    return ok(await readPatterns(store, { tenant: user.tenant, dataset }, clock.now(), days));
   },
-  'get-incident-durations': async ({ store }, request) => {
-    const { details, log } = await loadRecord(store, getCaller(request).tenant, getPathParam(request, 'incident'));
+  'get-incident-durations': async ({ store }, { user, params }) => {
+    const { details, log } = await loadRecord(store, user.tenant, params.incident);
     return ok(measureDurations(details, log));
   },
-  'get-postmortem': async ({ store }, request) => {
-    const { details, log } = await loadRecord(store, getCaller(request).tenant, getPathParam(request, 'incident'));
+  'get-postmortem': async ({ store }, { user, params }) => {
+    const { details, log } = await loadRecord(store, user.tenant, params.incident);
     return ok({ incident: details.incident.id, markdown: draftPostmortem(details, log) });
   },
 });

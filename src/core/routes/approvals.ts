@@ -1,12 +1,4 @@
-import {
-  AlternativeRequest,
-  AnswerRequest,
-  type AnswerResponse,
-  type ApprovalDetails,
-  ApprovalQuery,
-  BatchDecisionRequest,
-  DecisionRequest,
-} from '../../contracts/api/approvals.ts';
+import type { AnswerResponse, ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
 import { assertProjects } from '../access/tenancy/projects.ts';
@@ -23,17 +15,16 @@ import { deriveId, hashJson } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { checkUnchanged, schemas, updateItem } from '../store/schemas.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for answering a question about a plan and for selecting an alternative. */
 export const feedbackHandlers = defineHandlers('feedback', {
-  'answer-question': async ({ store, clock }, request) => {
-    const user = getCaller(request);
+  'answer-question': async ({ store, clock }, { user, params, body, headers }) => {
     const { tenant } = user;
-    const { message } = parseBody(request, AnswerRequest);
-    const name = getPathParam(request, 'approvalRequest');
+    const { message } = body;
+    const name = params.approvalRequest;
     const { incident } = (await getApprovalRequest(store, tenant, name)).value;
-    const key = request.headers['idempotency-key'];
+    const key = headers['idempotency-key'];
     const receipt =
       key === undefined ? {} : { receipt: deriveId('response', user.id, name, key, hashJson({ message })) };
     const response = await commit<AnswerResponse>(store, { tenant, incident, ...receipt }, async () => {
@@ -62,38 +53,38 @@ export const feedbackHandlers = defineHandlers('feedback', {
     });
     return ok(response);
   },
-  'select-alternative': async (ports, request) => {
+  'select-alternative': async (ports, { user, params, body, headers }) => {
     const input = {
-      user: getCaller(request),
-      request: parseBody(request, AlternativeRequest),
-      name: getPathParam(request, 'approvalRequest'),
+      user,
+      request: body,
+      name: params.approvalRequest,
     };
-    return ok(await submitReplacement(ports, { ...input, key: request.headers['idempotency-key'] }));
+    return ok(await submitReplacement(ports, { ...input, key: headers['idempotency-key'] }));
   },
 });
 
 /** Handlers for single and batch decisions. */
 export const decisionHandlers = defineHandlers('decisions', {
-  'submit-decision': async (ports, request) => {
+  'submit-decision': async (ports, { user, params, body, headers }) => {
     const input = {
-      user: getCaller(request),
-      request: parseBody(request, DecisionRequest),
-      name: getPathParam(request, 'approvalRequest'),
+      user,
+      request: body,
+      name: params.approvalRequest,
     };
     await assertWithinWindows(ports, input.user.tenant, input.request);
-    return ok(await submitDecision(ports, { ...input, key: request.headers['idempotency-key'] }));
+    return ok(await submitDecision(ports, { ...input, key: headers['idempotency-key'] }));
   },
-  'submit-batch-decision': async (ports, request) => {
-    const input = { user: getCaller(request), request: parseBody(request, BatchDecisionRequest) };
-    return ok(await submitBatchDecision(ports, { ...input, incident: getPathParam(request, 'incident') }));
+  'submit-batch-decision': async (ports, { user, params, body }) => {
+    const input = { user, request: body };
+    return ok(await submitBatchDecision(ports, { ...input, incident: params.incident }));
   },
 });
 
 /** Handlers for reading approval requests. */
 export const approvalHandlers = defineHandlers('approvals', {
   'list-approvals': async ({ store, clock }, request) => {
-    const caller = getCaller(request);
-    const { project, ...query } = parseQuery(request, ApprovalQuery);
+    const caller = request.user;
+    const { project, ...query } = request.query;
     if (project !== undefined) await assertProjects(store, caller, [project]);
     const projects = project === undefined ? getProjectLimit(caller) : [project];
     const page = await readApprovalQueue(store, { ...query, tenant: caller.tenant, projects });
@@ -101,9 +92,9 @@ export const approvalHandlers = defineHandlers('approvals', {
     const open = page.items.filter(({ expiresAt }) => expiresAt > now);
     return ok({ ...page, items: await Promise.all(open.map((item) => loadApprovalDetails(store, item))) });
   },
-  'get-approval': async ({ store }, request) => {
-    const { tenant } = getCaller(request);
-    const approvalRequest = await getApprovalRequest(store, tenant, getPathParam(request, 'approvalRequest'));
+  'get-approval': async ({ store }, { user, params }) => {
+    const { tenant } = user;
+    const approvalRequest = await getApprovalRequest(store, tenant, params.approvalRequest);
     return ok(await loadApprovalDetails(store, approvalRequest.value), { etag: `"${approvalRequest.rev}"` });
   },
 });

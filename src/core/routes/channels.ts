@@ -1,5 +1,3 @@
-import { ChannelSpec } from '../../contracts/channels/channel.ts';
-import { LinkSlackRequest } from '../../contracts/channels/slack.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { toMillis } from '../../contracts/common/time.ts';
 import { assertProjects } from '../access/tenancy/projects.ts';
@@ -15,7 +13,7 @@ import {
 import { getSlackLink, linkSlackAccount, unlinkSlackAccount } from '../notifications/channels/slack-accounts.ts';
 import { handleSlackInteraction } from '../notifications/channels/slack-clicks.ts';
 import { parseChange, withEtag } from './connections.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseBody } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /** From Slack's "Verifying requests from Slack". */
 const maxRequestAgeSeconds = 300;
@@ -23,15 +21,15 @@ const payloadLimits = { bytes: 256 * 1024, depth: 32, nodes: 10_000 };
 
 /** Handlers that manage and test channels. */
 export const channelHandlers = defineHandlers('channels', {
-  'list-channels': async ({ store }, request) => {
-    const channels = await listChannels(store, getCaller(request).tenant);
+  'list-channels': async ({ store }, { user }) => {
+    const channels = await listChannels(store, user.tenant);
     return ok({ items: await Promise.all(channels.map((channel) => loadChannelStatus(store, channel))) });
   },
   'get-channel': async ({ store }, request) =>
     withEtag((await requireChannel(store, parseChange(request, 'channel', 'NotFound'))).value),
   'put-channel': async (ports, request) => {
-    const spec = parseBody(request, ChannelSpec);
-    await assertProjects(ports.store, getCaller(request), spec.projects);
+    const spec = request.body;
+    await assertProjects(ports.store, request.user, spec.projects);
     return withEtag(await putChannel(ports, parseChange(request, 'channel', 'InvalidInput'), spec));
   },
   'delete-channel': async (ports, request) =>
@@ -41,18 +39,17 @@ export const channelHandlers = defineHandlers('channels', {
 
 /** Handlers for the caller's own Slack account. There is no way to link an account to another user. */
 export const slackLinkHandlers = defineHandlers('slack-link', {
-  'get-slack-link': async ({ store }, request) => ok(await getSlackLink(store, getCaller(request))),
-  'link-slack': async (ports, request) =>
-    ok(await linkSlackAccount(ports, getCaller(request), parseBody(request, LinkSlackRequest).code)),
-  'unlink-slack': async (ports, request) => ok(await unlinkSlackAccount(ports, getCaller(request))),
+  'get-slack-link': async ({ store }, { user }) => ok(await getSlackLink(store, user)),
+  'link-slack': async (ports, { user, body }) => ok(await linkSlackAccount(ports, user, body.code)),
+  'unlink-slack': async (ports, { user }) => ok(await unlinkSlackAccount(ports, user)),
 });
 
 /** Receives signed interactions from Slack. */
 export const slackHandlers = defineHandlers('slack', {
-  'receive-slack-interaction': async (ports, request) => {
-    if (request.tooLarge) throw request.tooLarge;
-    const app = { tenant: getPathParam(request, 'tenant'), credential: getPathParam(request, 'credential') };
-    const { 'x-slack-request-timestamp': timestamp = '', 'x-slack-signature': signature = '' } = request.headers;
+  'receive-slack-interaction': async (ports, { params, bytes, headers, tooLarge }) => {
+    if (tooLarge) throw tooLarge;
+    const app = { tenant: params.tenant, credential: params.credential };
+    const { 'x-slack-request-timestamp': timestamp = '', 'x-slack-signature': signature = '' } = headers;
     const isRecent = Math.abs(toMillis(ports.clock.now()) / 1000 - Number(timestamp)) <= maxRequestAgeSeconds;
     if (!isRecent)
       throw new MendgateError(
@@ -60,13 +57,13 @@ export const slackHandlers = defineHandlers('slack', {
         'the Slack timestamp is missing or more than five minutes off',
         "Check the server's clock.",
       );
-    if (!(await ports.channels.verifySlackRequest(app, { timestamp, signature, body: request.body })))
+    if (!(await ports.channels.verifySlackRequest(app, { timestamp, signature, body: bytes })))
       throw new MendgateError(
         'Unauthorized',
         'the Slack signature is not valid',
         "Check the request URL and the credential's signingSecret.",
       );
-    const payload = new URLSearchParams(new TextDecoder().decode(request.body)).get('payload') ?? '{}';
+    const payload = new URLSearchParams(new TextDecoder().decode(bytes)).get('payload') ?? '{}';
     await handleSlackInteraction(ports, app, parseUntrustedJson(new TextEncoder().encode(payload), payloadLimits));
     return ok({});
   },

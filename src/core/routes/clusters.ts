@@ -1,4 +1,4 @@
-import { type ClusterTest, TestClusterRequest } from '../../contracts/api/tenancy.ts';
+import type { ClusterTest } from '../../contracts/api/tenancy.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
@@ -7,15 +7,13 @@ import { clusterNotFound, listConnectedClusters } from '../access/tenancy/cluste
 import { authorizeTarget, listProjects } from '../access/tenancy/projects.ts';
 import { redactText } from '../common/redaction.ts';
 import type { Cluster, ClusterIdentity } from '../ports.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseBody, type RoutePorts } from './handler.ts';
+import { defineHandlers, ok, type RoutePorts } from './handler.ts';
 
 /** Handlers for listing clusters and testing their credentials. */
 export const clusterHandlers = defineHandlers('clusters', {
-  'list-clusters': async (ports, request) => ok({ items: await listOwnClusters(ports, getCaller(request)) }),
-  'test-cluster': async (ports, request) => {
-    const caller = getCaller(request);
-    const input = parseBody(request, TestClusterRequest);
-    const cluster = getPathParam(request, 'cluster');
+  'list-clusters': async (ports, { user }) => ok({ items: await listOwnClusters(ports, user) }),
+  'test-cluster': async (ports, { user: caller, params, body: input }) => {
+    const cluster = params.cluster;
     const info = (await listOwnClusters(ports, caller)).find(({ id }) => id === cluster);
     if (info === undefined) throw clusterNotFound(cluster);
     const target = { cluster, namespace: input.namespace ?? info.namespaces?.[0] ?? 'default' };

@@ -1,6 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { ConnectionSpec } from '../../contracts/connectors/connection.ts';
-import { Name, PutCredentialRequest } from '../../contracts/connectors/credential.ts';
+import { Name } from '../../contracts/connectors/credential.ts';
 import {
   type Change,
   deleteConnection,
@@ -14,20 +13,20 @@ import {
 } from '../access/connections/connections.ts';
 import { redactText } from '../common/redaction.ts';
 import { hashJson } from '../store/hash.ts';
-import { assertIfMatch, defineHandlers, getCaller, getPathParam, ok, parseBody } from './handler.ts';
+import { assertIfMatch, defineHandlers, ok, type UserRequest } from './handler.ts';
 
 const getEtag = (item: object | undefined): string => `"${hashJson(JSON.stringify(item ?? null))}"`;
 /** Builds a 200 response with the ETag that `parseChange` checks. */
 export const withEtag = <T extends object>(item: T) => ({ ...ok(item), headers: { etag: getEtag(item) } });
 
 /** Reads who changes which named item. `code` is the error for an invalid name. */
-export function parseChange(
-  request: Parameters<typeof getCaller>[0],
-  param: string,
+export function parseChange<Param extends string>(
+  request: UserRequest<NoInfer<Param>>,
+  param: Param,
   code: 'InvalidInput' | 'NotFound',
 ): Change {
-  const { tenant, id } = getCaller(request);
-  const name = Name.safeParse(getPathParam(request, param)).data;
+  const { tenant, id } = request.user;
+  const name = Name.safeParse(request.params[param]).data;
   const assertCurrent = (current: object | undefined) => assertIfMatch(request, getEtag(current), 'optional');
   if (name !== undefined) return { tenant, by: { kind: 'user', id }, name, assertCurrent };
   throw new MendgateError(code, 'the name is not valid', 'Use 1 to 63 lowercase letters, digits, - or _.');
@@ -35,20 +34,13 @@ export function parseChange(
 
 /** Handlers for connections and credentials. None of them can read a credential's value. */
 export const connectionHandlers = defineHandlers('connections', {
-  'list-connections': async ({ store }, request) =>
-    ok({ items: await listConnections(store, getCaller(request).tenant) }),
+  'list-connections': async ({ store }, { user }) => ok({ items: await listConnections(store, user.tenant) }),
   'get-connection': async ({ store }, request) => {
     const { tenant, name } = parseChange(request, 'connection', 'NotFound');
     return withEtag((await requireConnection(store, tenant, name)).value);
   },
   'put-connection': async (ports, request) =>
-    withEtag(
-      await putConnection(
-        ports,
-        parseChange(request, 'connection', 'InvalidInput'),
-        parseBody(request, ConnectionSpec),
-      ),
-    ),
+    withEtag(await putConnection(ports, parseChange(request, 'connection', 'InvalidInput'), request.body)),
   'delete-connection': async (ports, request) =>
     ok(await deleteConnection(ports, parseChange(request, 'connection', 'NotFound'))),
   'test-connection': async ({ store, connectionTester }, request) => {
@@ -57,20 +49,13 @@ export const connectionHandlers = defineHandlers('connections', {
     const result = await connectionTester.test(tenant, name);
     return ok({ ...result, message: redactText(result.message) });
   },
-  'list-credentials': async ({ store }, request) =>
-    ok({ items: await listCredentials(store, getCaller(request).tenant) }),
+  'list-credentials': async ({ store }, { user }) => ok({ items: await listCredentials(store, user.tenant) }),
   'get-credential': async ({ store }, request) => {
     const { tenant, name } = parseChange(request, 'credential', 'NotFound');
     return withEtag((await requireCredential(store, tenant, name)).value);
   },
   'put-credential': async (ports, request) =>
-    withEtag(
-      await putCredential(
-        ports,
-        parseChange(request, 'credential', 'InvalidInput'),
-        parseBody(request, PutCredentialRequest),
-      ),
-    ),
+    withEtag(await putCredential(ports, parseChange(request, 'credential', 'InvalidInput'), request.body)),
   'delete-credential': async (ports, request) =>
     ok(await deleteCredential(ports, parseChange(request, 'credential', 'NotFound'))),
 });

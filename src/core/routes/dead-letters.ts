@@ -1,4 +1,3 @@
-import { PageQuery } from '../../contracts/api/common.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { QueuedDelivery } from '../alerts/incoming.ts';
@@ -8,14 +7,14 @@ import { sha256Hex } from '../store/hash.ts';
 import { indexes, keys } from '../store/keys.ts';
 import { loadItem, requireItem } from '../store/read.ts';
 import { parseItem, schemas, updateItem } from '../store/schemas.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseQuery } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for reading and replaying dead letters. */
 export const deadLetterHandlers = defineHandlers('dead-letters', {
-  'list-dead-letters': async ({ store }, request) => {
-    const { limit, cursor } = parseQuery(request, PageQuery);
+  'list-dead-letters': async ({ store }, { user, query }) => {
+    const { limit, cursor } = query;
     const page = await store.queryIndex({
-      list: indexes.deadLetters(getCaller(request).tenant),
+      list: indexes.deadLetters(user.tenant),
       newestFirst: true,
       limit,
       ...(cursor !== undefined && { cursor }),
@@ -25,12 +24,12 @@ export const deadLetterHandlers = defineHandlers('dead-letters', {
       cursor: page.cursor ?? null,
     });
   },
-  'get-dead-letter': async ({ store, objects }, request) => {
-    const id = getPathParam(request, 'deadLetter');
+  'get-dead-letter': async ({ store, objects }, { user, params }) => {
+    const id = params.deadLetter;
     const deadLetter = await requireItem(
       store,
       schemas.deadLetter,
-      keys.deadLetter(getCaller(request).tenant, id),
+      keys.deadLetter(user.tenant, id),
       `dead letter ${id}`,
     );
     const bytes = await objects.get(deadLetter.value.raw);
@@ -40,13 +39,13 @@ export const deadLetterHandlers = defineHandlers('dead-letters', {
   },
   /** Queues the original payload again, or the request body if the user supplies a corrected one. */
   'replay-dead-letter': async ({ store, objects, alerts, clock, ids }, request) => {
-    const id = getPathParam(request, 'deadLetter');
-    const { tenant } = getCaller(request);
+    const id = request.params.deadLetter;
+    const { tenant } = request.user;
     const deadLetter = await requireItem(store, schemas.deadLetter, keys.deadLetter(tenant, id), `dead letter ${id}`);
     const { webhook: webhookId, source, raw } = deadLetter.value;
     // The original content type may be why the delivery was rejected.
-    const contentType = request.body.length > 0 ? request.headers['content-type'] : deadLetter.value.contentType;
-    const bytes = request.body.length > 0 ? request.body : await objects.get(raw);
+    const contentType = request.bytes.length > 0 ? request.headers['content-type'] : deadLetter.value.contentType;
+    const bytes = request.bytes.length > 0 ? request.bytes : await objects.get(raw);
     const webhook = await loadItem(store, schemas.webhook, keys.webhook(webhookId));
     if (bytes === undefined || webhook === undefined)
       throw new MendgateError(
@@ -84,13 +83,13 @@ export const deadLetterHandlers = defineHandlers('dead-letters', {
         log: [
           {
             at: receivedAt,
-            actor: { kind: 'user', id: getCaller(request).id },
+            actor: { kind: 'user', id: request.user.id },
             event: 'dead_letter_replayed',
             subject: id,
             detail: {
               webhook: webhookId,
               delivery: delivery.id,
-              corrected: request.body.length > 0,
+              corrected: request.bytes.length > 0,
               sha256: sha256Hex(bytes),
             },
           },

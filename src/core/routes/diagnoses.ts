@@ -1,9 +1,8 @@
-import { PageQuery } from '../../contracts/api/common.ts';
 import type { PodSummary, ReportSummary } from '../../contracts/api/diagnoses.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import { DiagnosisRequest, type Report } from '../../contracts/diagnosis/report.ts';
+import type { Report } from '../../contracts/diagnosis/report.ts';
 import { type KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import { assertTenantCluster } from '../access/tenancy/clusters.ts';
 import { authorizeTarget } from '../access/tenancy/projects.ts';
@@ -16,19 +15,18 @@ import { recordChange } from '../store/audit/record-change.ts';
 import { indexes, keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { createItem, parseItem, schemas } from '../store/schemas.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 const maxFindings = 25;
 
 /** Handlers for on-demand diagnoses. Results are stored, but no incident is opened and the cluster is not changed. */
 export const diagnosisHandlers = defineHandlers('diagnoses', {
-  'create-diagnosis': async ({ clock, ids, store, clusters, inventory, settings }, request) => {
-    const { tenant, id: by } = getCaller(request);
-    const input = parseBody(request, DiagnosisRequest);
+  'create-diagnosis': async ({ clock, ids, store, clusters, inventory, settings }, { user, body: input }) => {
+    const { tenant, id: by } = user;
     const at = clock.now();
     const { cluster: source, namespace, object } = input;
     await assertTenantCluster({ store, inventory }, tenant, source);
-    const project = await authorizeTarget(store, getCaller(request), { cluster: source, namespace });
+    const project = await authorizeTarget(store, user, { cluster: source, namespace });
     const namespaceScope = namespace === undefined ? {} : { namespace };
     const scope = { ...namespaceScope, ...(object !== undefined && { object: { ...object, ...namespaceScope } }) };
     const id = ids.next();
@@ -57,35 +55,30 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
       omittedFindings: omitted,
     };
     await store.write([createItem(schemas.report, keys.report(tenant, id), { tenant, project, ...report })]);
-    await recordChange({ store, clock }, getCaller(request), 'diagnosis_created', id, {
+    await recordChange({ store, clock }, user, 'diagnosis_created', id, {
       cluster: source,
       ...namespaceScope,
     });
     return { status: 201, body: report };
   },
-  'list-diagnoses': async ({ store }, request) => {
-    const { limit, cursor } = parseQuery(request, PageQuery);
-    const list = indexes.reports(getCaller(request).tenant);
+  'list-diagnoses': async ({ store }, { user, query }) => {
+    const { limit, cursor } = query;
+    const list = indexes.reports(user.tenant);
     const page = await store.queryIndex({ list, newestFirst: true, limit, ...(cursor !== undefined && { cursor }) });
     const items = page.items.map((item) => summarizeReport(parseItem(schemas.report, item).value));
     return ok({ items, cursor: page.cursor ?? null });
   },
-  'get-diagnosis': async ({ store }, request) => {
-    const id = getPathParam(request, 'diagnosis');
-    const stored = await requireItem(
-      store,
-      schemas.report,
-      keys.report(getCaller(request).tenant, id),
-      `diagnosis ${id}`,
-    );
+  'get-diagnosis': async ({ store }, { user, params }) => {
+    const id = params.diagnosis;
+    const stored = await requireItem(store, schemas.report, keys.report(user.tenant, id), `diagnosis ${id}`);
     const { tenant: _tenant, project: _project, ...report } = stored.value;
     return ok(report);
   },
-  'get-pod': async ({ clock, ids, store, clusters, inventory }, request) => {
-    const [source, namespace] = [getPathParam(request, 'cluster'), getPathParam(request, 'namespace')];
-    const name = getPathParam(request, 'pod');
-    await assertTenantCluster({ store, inventory }, getCaller(request).tenant, source);
-    await authorizeTarget(store, getCaller(request), { cluster: source, namespace });
+  'get-pod': async ({ clock, ids, store, clusters, inventory }, { user, params }) => {
+    const [source, namespace] = [params.cluster, params.namespace];
+    const name = params.pod;
+    await assertTenantCluster({ store, inventory }, user.tenant, source);
+    await authorizeTarget(store, user, { cluster: source, namespace });
     const cluster = await clusters.open(source, 'reader', { session: ids.next() });
     const pod = await cluster.get({ kind: 'Pod', namespace, name });
     if (pod === undefined)

@@ -1,9 +1,4 @@
-import {
-  type Execution,
-  ExecutionQuery,
-  type ExecutionStep,
-  StartExecutionRequest,
-} from '../../contracts/api/executions.ts';
+import type { Execution, ExecutionStep, StartExecutionRequest } from '../../contracts/api/executions.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
@@ -30,17 +25,16 @@ import { commit } from '../store/commit.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { loadItems, readFilteredPage, requireItem } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers that start runbooks and show their progress. Only the workflow runs commands. */
 export const executionHandlers = defineHandlers('executions', {
-  'start-execution': async ({ store, clock, ids, inventory }, request) => {
-    const { tenant, id: by } = getCaller(request);
-    const body = parseBody(request, StartExecutionRequest);
+  'start-execution': async ({ store, clock, ids, inventory }, { user, body }) => {
+    const { tenant, id: by } = user;
     if (body.cluster !== undefined) await assertTenantCluster({ store, inventory }, tenant, body.cluster);
     const { name, title } = await checkRequest(store, tenant, body);
     const { incident = ids.next(), cluster, params } = body;
-    const project = body.incident === undefined ? await resolveProject(store, getCaller(request), body) : undefined;
+    const project = body.incident === undefined ? await resolveProject(store, user, body) : undefined;
     const at = clock.now();
     const origin: Origin = { at, actor: { kind: 'user', id: by } };
     const reason = `${by} requested ${body.dryRun ? 'a dry run of ' : ''}runbook ${name}`;
@@ -75,8 +69,8 @@ export const executionHandlers = defineHandlers('executions', {
   },
 
   'list-executions': async ({ store }, request) => {
-    const { tenant } = getCaller(request);
-    const { runbook, incident, ...query } = parseQuery(request, ExecutionQuery);
+    const { tenant } = request.user;
+    const { runbook, incident, ...query } = request.query;
     const matches = (item: Remediation) =>
       item.runbook !== undefined && (runbook === undefined || runbook === item.runbook.name);
     if (incident !== undefined) {
@@ -100,9 +94,9 @@ export const executionHandlers = defineHandlers('executions', {
     return ok({ ...page, items: page.items.map(toRemediationView) });
   },
 
-  'get-execution': async ({ store }, request) => {
-    const { tenant } = getCaller(request);
-    const [incident, id] = [getPathParam(request, 'incident'), getPathParam(request, 'execution')];
+  'get-execution': async ({ store }, { user, params }) => {
+    const { tenant } = user;
+    const [incident, id] = [params.incident, params.execution];
     const { value } = await requireItem(
       store,
       schemas.remediation,

@@ -4,8 +4,10 @@ import {
   type RouteGroup,
   type RouteId,
   type RouteIdInGroup,
+  type RouteParams,
   type RouteResponse,
   type RouteStatus,
+  type RoutesById,
   routes,
   routeWiring,
 } from '../../contracts/api/routes/registry.ts';
@@ -17,6 +19,7 @@ import type { IdempotencyRecord } from '../../contracts/store/items.ts';
 import { isOpenToProjectMembers } from '../../contracts/tenancy/routes.ts';
 import { assertTenantWide } from '../access/tenancy/projects.ts';
 import { scopeRequestPorts } from '../access/tenancy/scoped-ports.ts';
+import { assertPrimaryTenant } from '../access/tenancy/tenants.ts';
 import { parseUntrustedJson } from '../common/parse-json.ts';
 import type { Ports } from '../ports.ts';
 import { attributeToCredential } from '../store/audit/record-change.ts';
@@ -148,52 +151,87 @@ export interface ApiResponse<Body = unknown, Status extends number = number> {
   headers?: Record<string, string>;
 }
 
+/** What every handler receives. */
+interface BaseRequest<Params> extends Pick<ApiRequest, 'headers' | 'tooLarge' | 'limitRate'> {
+  params: Params;
+  /** The body as it was sent. */
+  bytes: Uint8Array;
+}
+/** The request of a signed-in user, with the named path parameters. */
+export type UserRequest<Param extends string = never> = BaseRequest<Record<Param, string>> & { user: Principal };
+/** A validated request. It has `user` and `body` only if the route declares them. Without a schema, `query` is as sent. */
+type RouteRequest<Id extends RouteId, R = RoutesById[Id]> = BaseRequest<RouteParams<Id>> &
+  (R extends { auth: 'user' } ? { user: Principal } : unknown) &
+  (R extends { query: infer Query } ? { query: z.output<Query> } : Pick<ApiRequest, 'query'>) &
+  (R extends { body: infer Body; handlerParsesBody?: never } ? { body: z.output<Body> } : unknown);
+
 /** The ports available to a route group. */
 export type RoutePorts<G extends RouteGroup> = Pick<Ports, (typeof routeWiring)[G][number]>;
-/** A route handler. Its response type and statuses come from the route table. */
-export type Handler<G extends RouteGroup, Id extends RouteId> = (
+/** A route handler. The types of its request, response and statuses come from the route table. */
+export type Handler<G extends RouteGroup, Id extends RouteId, Request = RouteRequest<Id>> = (
   ports: RoutePorts<G>,
-  request: ApiRequest,
+  request: Request,
 ) => Promise<ApiResponse<RouteResponse<Id>, RouteStatus<Id>>>;
-/** The handlers of routes that share the same ports. */
+/** The handlers of routes that share the same ports, as a runtime calls them after authentication. */
 export interface HandlerGroup<G extends RouteGroup> {
   readonly group: G;
   readonly uses: readonly string[];
-  readonly handle: { readonly [Id in RouteIdInGroup<G>]: Handler<G, Id> };
+  readonly handle: { readonly [Id in RouteIdInGroup<G>]: Handler<G, Id, ApiRequest> };
 }
-/** Defines the handlers of a route group and adds `Idempotency-Key` support where the route table specifies it. */
-export const defineHandlers = <G extends RouteGroup>(group: G, handle: HandlerGroup<G>['handle']): HandlerGroup<G> => ({
-  group,
-  uses: routeWiring[group],
-  handle: Object.fromEntries(
-    Object.entries<UntypedHandler<G>>(handle).map(([id, handler]) => [
-      id,
-      withAccessControl(id, withIdempotency(id, handler)),
-    ]),
-  ) as HandlerGroup<G>['handle'],
-});
-type UntypedHandler<G extends RouteGroup> = (ports: RoutePorts<G>, request: ApiRequest) => Promise<ApiResponse>;
 
-/** Applies the caller's tenant and project limits to every authenticated route, in every runtime. */
-function withAccessControl<G extends RouteGroup>(id: string, handler: UntypedHandler<G>): UntypedHandler<G> {
-  const definition: Route | undefined = routes.find((route) => route.id === id);
-  if (definition?.auth !== 'user') return handler;
-  return async (ports, request) => {
-    const caller = getCaller(request);
-    if (!isOpenToProjectMembers(definition)) assertTenantWide(caller, 'this request');
-    return handler(attributeToCredential(scopeRequestPorts(ports, caller), caller), request);
+/** Defines the handlers of a route group. Each is called only with a request that its route allows. */
+export function defineHandlers<G extends RouteGroup>(
+  group: G,
+  handlers: { readonly [Id in RouteIdInGroup<G>]: Handler<G, Id> },
+): HandlerGroup<G> {
+  const byId = handlers as unknown as Record<string, UntypedHandler>;
+  const handle = routes.flatMap((route) => {
+    const handler = byId[route.id];
+    return handler ? [[route.id, (ports: Ports, request: ApiRequest) => dispatch(route, handler, ports, request)]] : [];
+  });
+  return { group, uses: routeWiring[group], handle: Object.fromEntries(handle) };
+}
+type UntypedHandler = (ports: Ports, request: object) => Promise<ApiResponse>;
+
+/**
+ * Applies, in this order and in every runtime: the caller's tenant and project limits, `Idempotency-Key`, and the
+ * schemas of the query and the body. A test checks that each group has the ports that this needs.
+ */
+async function dispatch(
+  route: Route,
+  handler: UntypedHandler,
+  ports: Ports,
+  request: ApiRequest,
+): Promise<ApiResponse> {
+  if (route.auth !== 'user') return handler(ports, validateRequest(route, request));
+  const { user } = request;
+  if (user === undefined)
+    throw new MendgateError(
+      'Internal',
+      'an authenticated route was called without a user',
+      'This is a bug in Mendgate. Please report it.',
+    );
+  if (!isOpenToProjectMembers(route)) assertTenantWide(user, 'this request');
+  const scoped = attributeToCredential(scopeRequestPorts(ports, user), user);
+  if (route.primaryTenant) await assertPrimaryTenant(scoped.store, user.tenant, 'manage tenants');
+  const handle = () => handler(scoped, validateRequest(route, request));
+  if (route.idempotency === undefined || route.idempotency === 'inherent') return handle();
+  return runIdempotently(route, scoped, request, user, handle);
+}
+
+function validateRequest(route: Route, { query, body: bytes, ...rest }: ApiRequest) {
+  const request = { ...rest, bytes };
+  return {
+    ...request,
+    query: route.query ? parseFields(route.query, query, 'parameters') : query,
+    body: route.body && !route.handlerParsesBody ? parseBody(request, route.body) : undefined,
   };
 }
 
-/** Wrapping the handler here makes idempotency apply in every runtime. */
-function withIdempotency<G extends RouteGroup>(id: string, handler: UntypedHandler<G>): UntypedHandler<G> {
-  const definition: Route | undefined = routes.find((route) => route.id === id);
-  if (definition?.idempotency === undefined || definition.idempotency === 'inherent') return handler;
-  return (ports, request) =>
-    // A test checks that groups with idempotent routes have both ports.
-    runIdempotently(definition, ports as unknown as Pick<Ports, 'store' | 'clock'>, request, getCaller(request), () =>
-      handler(ports, request),
-    );
+function parseFields<T>(schema: z.ZodType<T>, input: unknown, noun: string): T {
+  const parsed = schema.safeParse(input);
+  if (parsed.success) return parsed.data;
+  throw new MendgateError('InvalidInput', formatIssues(parsed.error), `Correct the listed ${noun} and retry.`);
 }
 
 /** Builds a 200 response. */
@@ -204,38 +242,11 @@ export const ok = <Body>(body: Body, headers?: Record<string, string>): ApiRespo
 });
 
 /**
- * Returns the signed-in user.
- *
- * @throws MendgateError `Internal` if the runtime did not authenticate the request.
- */
-export function getCaller(request: ApiRequest): Principal {
-  if (request.user === undefined)
-    throw new MendgateError(
-      'Internal',
-      'an authenticated route was called without a user',
-      'This is a bug in Mendgate. Please report it.',
-    );
-  return request.user;
-}
-
-/**
- * Returns a path parameter.
- *
- * @throws MendgateError `InvalidInput` if it is missing or empty.
- */
-export function getPathParam(request: ApiRequest, name: string): string {
-  const value = request.params[name];
-  if (value === undefined || value === '')
-    throw new MendgateError('InvalidInput', `path parameter ${name} is missing`, `Include the ${name} in the URL.`);
-  return value;
-}
-
-/**
- * Parses and validates a JSON request body.
+ * Parses and validates a JSON request body. Only the handler of a route with `handlerParsesBody` needs to call it.
  *
  * @throws MendgateError `Unsupported` for another content type, `TooLarge` if a limit is exceeded, or `InvalidInput`.
  */
-export function parseBody<T>(request: ApiRequest, schema: z.ZodType<T>): T {
+export function parseBody<T>(request: BaseRequest<unknown>, schema: z.ZodType<T>): T {
   const type = (request.headers['content-type'] ?? '').split(';')[0]?.trim().toLowerCase();
   if (type !== 'application/json')
     throw new MendgateError(
@@ -243,22 +254,11 @@ export function parseBody<T>(request: ApiRequest, schema: z.ZodType<T>): T {
       `unsupported content type: ${type || '(none)'}`,
       'Send JSON with content-type: application/json.',
     );
-  const parsed = schema.safeParse(parseUntrustedJson(request.body, { bytes: 1024 * 1024, depth: 32, nodes: 50_000 }));
-  if (!parsed.success)
-    throw new MendgateError('InvalidInput', formatIssues(parsed.error), 'Correct the listed fields and retry.');
-  return parsed.data;
-}
-
-/**
- * Validates the query parameters.
- *
- * @throws MendgateError `InvalidInput`, listing the invalid parameters.
- */
-export function parseQuery<T>(request: ApiRequest, schema: z.ZodType<T>): T {
-  const parsed = schema.safeParse(request.query);
-  if (!parsed.success)
-    throw new MendgateError('InvalidInput', formatIssues(parsed.error), 'Correct the listed parameters and retry.');
-  return parsed.data;
+  return parseFields(
+    schema,
+    parseUntrustedJson(request.bytes, { bytes: 1024 * 1024, depth: 32, nodes: 50_000 }),
+    'fields',
+  );
 }
 
 /**
@@ -266,7 +266,7 @@ export function parseQuery<T>(request: ApiRequest, schema: z.ZodType<T>): T {
  *
  * @throws MendgateError `PreconditionFailed` if it differs, or `InvalidInput` if it is required and missing.
  */
-export function assertIfMatch(request: ApiRequest, etag: string, mode: 'required' | 'optional'): void {
+export function assertIfMatch(request: Pick<ApiRequest, 'headers'>, etag: string, mode: 'required' | 'optional'): void {
   const header = request.headers['if-match'];
   if (header === undefined && mode === 'optional') return;
   if (header === undefined)

@@ -1,5 +1,3 @@
-import { AuditLogQuery } from '../../contracts/api/incidents.ts';
-import { IncidentQuery } from '../../contracts/api/lifecycle.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { matchesQuery } from '../../contracts/incidents/filter.ts';
 import { formatApprovalName } from '../approvals/requests.ts';
@@ -10,13 +8,12 @@ import { loadSubmissionStatus } from '../proposals/submissions/status.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems, readFilteredPage, requireItem } from '../store/read.ts';
 import { parseItem, schemas } from '../store/schemas.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseQuery } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for reading incidents, their audit logs and their alerts. */
 export const incidentHandlers = defineHandlers('incidents', {
-  'list-incidents': async ({ store }, request) => {
-    const query = parseQuery(request, IncidentQuery);
-    const list = indexes.incidents(getCaller(request).tenant);
+  'list-incidents': async ({ store }, { user, query }) => {
+    const list = indexes.incidents(user.tenant);
     const page = await readFilteredPage(schemas.incident, query, {
       read: (limit, cursor) =>
         store.queryIndex({ list, newestFirst: true, limit, ...(cursor !== undefined && { cursor }) }),
@@ -24,15 +21,15 @@ export const incidentHandlers = defineHandlers('incidents', {
     });
     return ok(page);
   },
-  'get-incident': async ({ store }, request) => {
-    const { tenant } = getCaller(request);
-    const id = getPathParam(request, 'incident');
+  'get-incident': async ({ store }, { user, params }) => {
+    const { tenant } = user;
+    const id = params.incident;
     const head = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
     return ok(await loadIncidentDetails(store, head.value), { etag: `"${head.rev}"` });
   },
-  'get-incident-approvals': async ({ store }, request) => {
-    const { tenant } = getCaller(request);
-    const id = getPathParam(request, 'incident');
+  'get-incident-approvals': async ({ store }, { user, params }) => {
+    const { tenant } = user;
+    const id = params.incident;
     const { value: incident } = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
     const pk = incidentPartition(tenant, id);
     const [approvalRequests, proposals] = await Promise.all([
@@ -48,14 +45,14 @@ export const incidentHandlers = defineHandlers('incidents', {
       }),
     );
   },
-  'get-incident-state': async ({ store }, request) =>
-    ok(await loadIncidentState(store, getCaller(request).tenant, getPathParam(request, 'incident'))),
-  'get-incident-proposals': async ({ store }, request) =>
-    ok(await loadSubmissionStatus(store, getCaller(request).tenant, getPathParam(request, 'incident'))),
-  'get-incident-log': async ({ store }, request) => {
-    const { tenant } = getCaller(request);
-    const id = getPathParam(request, 'incident');
-    const { after, cursor, limit } = parseQuery(request, AuditLogQuery);
+  'get-incident-state': async ({ store }, { user, params }) =>
+    ok(await loadIncidentState(store, user.tenant, params.incident)),
+  'get-incident-proposals': async ({ store }, { user, params }) =>
+    ok(await loadSubmissionStatus(store, user.tenant, params.incident)),
+  'get-incident-log': async ({ store }, { user, params, query }) => {
+    const { tenant } = user;
+    const id = params.incident;
+    const { after, cursor, limit } = query;
     const head = await loadItem(store, schemas.logHead, keys.logHead(tenant, id));
     if (head === undefined)
       throw new MendgateError('NotFound', `incident ${id} not found`, 'Run `mendgate incidents list` to find the ID.');
@@ -69,9 +66,9 @@ export const incidentHandlers = defineHandlers('incidents', {
     const lastEntry = page.cursor === undefined ? undefined : items.at(-1);
     return ok({ items, cursor: lastEntry === undefined ? null : String(lastEntry.seq), seq: head.value.seq });
   },
-  'get-alert-raw': async ({ store, objects }, request) => {
-    const { tenant } = getCaller(request);
-    const [incident, alert] = [getPathParam(request, 'incident'), getPathParam(request, 'alert')];
+  'get-alert-raw': async ({ store, objects }, { user, params }) => {
+    const { tenant } = user;
+    const [incident, alert] = [params.incident, params.alert];
     const record = await loadItem(store, schemas.alert, keys.alert(tenant, incident, alert));
     const bytes = record && (await objects.get(record.value.raw));
     if (bytes === undefined)

@@ -1,6 +1,4 @@
-import { CreateIncidentRequest, WaitQuery } from '../../contracts/api/incidents.ts';
-import { ProcessRequest } from '../../contracts/api/reflexion.ts';
-import { InvestigateNamespaceRequest } from '../../contracts/api/tenancy.ts';
+import type { CreateIncidentRequest } from '../../contracts/api/incidents.ts';
 import { normalizeLine, normalizeText } from '../../contracts/common/text.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -18,16 +16,7 @@ import { requireIncident } from '../incidents/transitions.ts';
 import type { Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { schemas, updateItem } from '../store/schemas.ts';
-import {
-  type ApiRequest,
-  defineHandlers,
-  getCaller,
-  getPathParam,
-  ok,
-  parseBody,
-  parseQuery,
-  type RoutePorts,
-} from './handler.ts';
+import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Recorded in place of a webhook ID. */
 const webhook = 'api';
@@ -36,30 +25,30 @@ const pollSeconds = 0.25;
 /** The handler for alerts that users submit. It bypasses the alert queue, so that it can return the incident ID. */
 export const investigationHandlers = defineHandlers('investigations', {
   'create-incident': async (ports, request) => {
-    const { wait } = parseQuery(request, WaitQuery);
-    const ingested = await submitAlert(ports, request, parseBody(request, CreateIncidentRequest));
+    const { wait } = request.query;
+    const ingested = await submitAlert(ports, request, request.body);
     const body = { incident: ingested.incident, opened: ingested.result === 'opened' };
-    const scope = { tenant: getCaller(request).tenant, incident: body.incident };
+    const scope = { tenant: request.user.tenant, incident: body.incident };
     const incident = await waitForIncident(ports, scope, wait, ({ status }) => status !== 'open');
     if (incident === undefined) return { status: 202, body };
     return ok({ ...body, result: { incident, plans: await summarizePlans(ports.store, incident) } });
   },
   'investigate-namespace': async (ports, request) => {
-    const caller = getCaller(request);
-    const input = parseBody(request, InvestigateNamespaceRequest);
+    const caller = request.user;
+    const input = request.body;
     const cluster = input.cluster ?? (await inferCluster(ports, caller, input));
     const title = `Investigation of namespace ${input.namespace}`;
     const { incident } = await submitAlert(ports, request, { ...input, cluster, title });
     const body = await summarizeInvestigation(ports, caller.tenant, incident);
     return { status: 202, body, headers: { location: `/api/v1/investigations/${incident}` } };
   },
-  'get-investigation': async (ports, request) =>
-    ok(await summarizeInvestigation(ports, getCaller(request).tenant, getPathParam(request, 'incident'))),
+  'get-investigation': async (ports, { user, params }) =>
+    ok(await summarizeInvestigation(ports, user.tenant, params.incident)),
   'process-error': async (ports, request) => {
     const { store, clock } = ports;
-    const { tenant } = getCaller(request);
-    const { wait } = parseQuery(request, WaitQuery);
-    const { pod, errorType, thread, ...location } = parseBody(request, ProcessRequest);
+    const { tenant } = request.user;
+    const { wait } = request.query;
+    const { pod, errorType, thread, ...location } = request.body;
     const { incident } = await submitAlert(ports, request, { ...location, title: `${errorType}: ${pod}` }, { pod });
     if (thread !== undefined)
       await commit(store, { tenant, incident }, async () => {
@@ -98,11 +87,11 @@ async function summarizePlans(store: Store, incident: Incident) {
 
 async function submitAlert(
   ports: RoutePorts<'investigations'>,
-  request: ApiRequest,
+  request: UserRequest,
   fields: CreateIncidentRequest,
   labels: Record<string, string> = {},
 ) {
-  const { tenant, id: user } = getCaller(request);
+  const { tenant, id: user } = request.user;
   const { title, description, triageOnly, project: _, ...context } = fields;
   if (context.cluster !== undefined) await assertTenantCluster(ports, tenant, context.cluster);
   const id = ports.ids.next();
@@ -118,14 +107,14 @@ async function submitAlert(
     labels,
   });
   const [alert = submitted] = context.cluster ? [] : await resolveClusters(ports, { tenant, webhook }, [submitted]);
-  const caller = getCaller(request);
+  const caller = request.user;
   const project = alert.cluster
     ? await authorizeTarget(ports.store, caller, { ...fields, cluster: alert.cluster })
     : await selectProject(ports.store, caller, fields.project);
   const [ingested] = await ingestAlerts(ports, {
     delivery: { id, tenant, webhook, receivedAt: now, contentType: 'application/json' },
     deliveryId: id,
-    bytes: request.body,
+    bytes: request.bytes,
     alerts: [alert],
     now,
     user,

@@ -1,24 +1,23 @@
-import { KillSwitchRequest } from '../../contracts/api/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { assertTenantWide } from '../access/tenancy/projects.ts';
 import { commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas, upsertItem } from '../store/schemas.ts';
-import { assertIfMatch, defineHandlers, getCaller, ok, parseBody } from './handler.ts';
+import { assertIfMatch, defineHandlers, ok } from './handler.ts';
 
 /** Handlers for the kill switch, which is checked during revalidation and before every operation. */
 export const killSwitchHandlers = defineHandlers('kill-switch', {
-  'get-kill-switch': async ({ store }, request) => {
-    const { tenant } = getCaller(request);
+  'get-kill-switch': async ({ store }, { user }) => {
+    const { tenant } = user;
     const stored = await loadItem(store, schemas.killSwitch, keys.killSwitch(tenant));
     return ok(stored?.value ?? { tenant, stopped: false }, { etag: `"${stored?.rev ?? 0}"` });
   },
   /** `If-Match` is optional, so that a concurrent change cannot block an emergency stop. */
   'put-kill-switch': async ({ store, clock }, request) => {
-    const user = getCaller(request);
+    const user = request.user;
     const { tenant } = user;
-    const { stopped } = parseBody(request, KillSwitchRequest);
+    const { stopped } = request.body;
     if (!stopped) assertTenantWide(user, 'turning off the kill switch');
     const { state, rev } = await commit(store, { tenant, incident: tenantLogId }, async () => {
       const stored = await loadItem(store, schemas.killSwitch, keys.killSwitch(tenant));

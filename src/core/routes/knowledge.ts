@@ -1,12 +1,3 @@
-import { PageQuery } from '../../contracts/api/common.ts';
-import {
-  AddDocumentRequest,
-  ChunkQuery,
-  CreateKnowledgeJobRequest,
-  DocumentQuery,
-} from '../../contracts/api/knowledge.ts';
-import { GraphQuery } from '../../contracts/knowledge/graph.ts';
-import { SearchRequest } from '../../contracts/knowledge/search.ts';
 import { assertTenantWide, selectProject } from '../access/tenancy/projects.ts';
 import { redactText } from '../common/redaction.ts';
 import { listDocuments, requestRemoval } from '../knowledge/documents.ts';
@@ -20,11 +11,11 @@ import { recordChange } from '../store/audit/record-change.ts';
 import { indexes, keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { parseItem, schemas } from '../store/schemas.ts';
-import { type ApiRequest, defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
+import { defineHandlers, ok, type UserRequest } from './handler.ts';
 
-function requireDocument(store: Store, request: ApiRequest) {
-  const id = getPathParam(request, 'document');
-  return requireItem(store, schemas.document, keys.document(getCaller(request).tenant, id), `document ${id}`);
+function requireDocument(store: Store, request: UserRequest<'document'>) {
+  const id = request.params.document;
+  return requireItem(store, schemas.document, keys.document(request.user.tenant, id), `document ${id}`);
 }
 
 /** The job lists every file. The audit entry names the first ones, to stay small. */
@@ -35,33 +26,31 @@ const describeFiles = (files: readonly { path: string }[]) => ({
 
 /** Handlers for loading, listing and searching the knowledge base. */
 export const knowledgeHandlers = defineHandlers('knowledge', {
-  'search-knowledge': async (ports, request) =>
-    ok(await searchKnowledge(ports, getCaller(request).tenant, parseBody(request, SearchRequest))),
-  'upload-knowledge-part': async ({ uploads, ids }, request) => {
+  'search-knowledge': async (ports, { user, body }) => ok(await searchKnowledge(ports, user.tenant, body)),
+  'upload-knowledge-part': async ({ uploads, ids }, { user, bytes }) => {
     const id = ids.next();
-    await uploads.put(getPartKey(getCaller(request).tenant, id), request.body);
+    await uploads.put(getPartKey(user.tenant, id), bytes);
     return { status: 201, body: { id } };
   },
-  'create-knowledge-job': async (ports, request) => {
-    const { files } = parseBody(request, CreateKnowledgeJobRequest);
-    for (const file of files) file.project = await selectProject(ports.store, getCaller(request), file.project);
-    const { tenant, id: createdBy } = getCaller(request);
+  'create-knowledge-job': async (ports, { user, body }) => {
+    const { files } = body;
+    for (const file of files) file.project = await selectProject(ports.store, user, file.project);
+    const { tenant, id: createdBy } = user;
     const job = await createJob(ports, tenant, files, { id: ports.ids.next(), createdBy });
-    await recordChange(ports, getCaller(request), 'knowledge_added', job.id, describeFiles(files));
+    await recordChange(ports, user, 'knowledge_added', job.id, describeFiles(files));
     return { status: 202, body: job };
   },
-  'add-knowledge-document': async (ports, request) => {
-    const document = parseBody(request, AddDocumentRequest);
-    document.project = await selectProject(ports.store, getCaller(request), document.project);
-    const { tenant, id: createdBy } = getCaller(request);
+  'add-knowledge-document': async (ports, { user, body: document }) => {
+    document.project = await selectProject(ports.store, user, document.project);
+    const { tenant, id: createdBy } = user;
     const job = await enqueueDocument(ports, tenant, document, { id: ports.ids.next(), createdBy });
-    await recordChange(ports, getCaller(request), 'knowledge_added', job.id, describeFiles([document]));
+    await recordChange(ports, user, 'knowledge_added', job.id, describeFiles([document]));
     return { status: 202, body: job };
   },
-  'list-knowledge-jobs': async ({ store }, request) => {
-    const { limit, cursor } = parseQuery(request, PageQuery);
+  'list-knowledge-jobs': async ({ store }, { user, query }) => {
+    const { limit, cursor } = query;
     const page = await store.queryIndex({
-      list: indexes.knowledgeJobs(getCaller(request).tenant),
+      list: indexes.knowledgeJobs(user.tenant),
       newestFirst: true,
       limit,
       ...(cursor !== undefined && { cursor }),
@@ -71,18 +60,17 @@ export const knowledgeHandlers = defineHandlers('knowledge', {
       cursor: page.cursor ?? null,
     });
   },
-  'get-knowledge-job': async ({ store }, request) => {
-    const id = getPathParam(request, 'job');
-    const key = keys.knowledgeJob(getCaller(request).tenant, id);
+  'get-knowledge-job': async ({ store }, { user, params }) => {
+    const id = params.job;
+    const key = keys.knowledgeJob(user.tenant, id);
     return ok(toJobView((await requireItem(store, schemas.knowledgeJob, key, `job ${id}`)).value));
   },
-  'list-knowledge-documents': async ({ store }, request) =>
-    ok(await listDocuments(store, getCaller(request).tenant, parseQuery(request, DocumentQuery))),
+  'list-knowledge-documents': async ({ store }, { user, query }) => ok(await listDocuments(store, user.tenant, query)),
   'get-knowledge-document': async ({ store }, request) => ok((await requireDocument(store, request)).value.document),
   'list-knowledge-chunks': async ({ store, knowledge }, request) => {
-    const { limit, cursor, include } = parseQuery(request, ChunkQuery);
+    const { limit, cursor, include } = request.query;
     const { document } = (await requireDocument(store, request)).value;
-    const page = await knowledge.list(getCaller(request).tenant, {
+    const page = await knowledge.list(request.user.tenant, {
       document: document.id,
       limit,
       ...(cursor !== undefined && { cursor }),
@@ -94,25 +82,25 @@ export const knowledgeHandlers = defineHandlers('knowledge', {
   },
   'remove-knowledge-document': async (ports, request) => {
     const stored = await requireDocument(ports.store, request);
-    if (stored.value.document.project === undefined) assertTenantWide(getCaller(request), 'removing a shared document');
-    await requestRemoval(ports, getCaller(request).tenant, stored);
+    if (stored.value.document.project === undefined) assertTenantWide(request.user, 'removing a shared document');
+    await requestRemoval(ports, request.user.tenant, stored);
     const { id, path } = stored.value.document;
-    await recordChange(ports, getCaller(request), 'knowledge_removed', id, { path });
+    await recordChange(ports, request.user, 'knowledge_removed', id, { path });
     return { status: 202, body: stored.value.document };
   },
-  'get-knowledge-graph': async ({ store }, request) => {
-    const { cause, dataset } = parseQuery(request, GraphQuery);
-    const { tenant } = getCaller(request);
+  'get-knowledge-graph': async ({ store }, { user, query }) => {
+    const { cause, dataset } = query;
+    const { tenant } = user;
     const isDemo = dataset === undefined && (await listSolutions(store, { tenant, dataset: 'live' })).length === 0;
     return ok({
       solutions: await listSolutions(store, { tenant, cause, dataset: dataset ?? (isDemo ? 'demo' : 'live') }),
     });
   },
-  'get-knowledge-embeddings': async (ports, request) => ok(await getEmbeddingStatus(ports, getCaller(request).tenant)),
-  'start-knowledge-embeddings': async (ports, request) => {
-    const { tenant } = getCaller(request);
+  'get-knowledge-embeddings': async (ports, { user }) => ok(await getEmbeddingStatus(ports, user.tenant)),
+  'start-knowledge-embeddings': async (ports, { user }) => {
+    const { tenant } = user;
     await requestEmbedding(ports, tenant);
-    await recordChange(ports, getCaller(request), 'embedding_requested', 'knowledge');
+    await recordChange(ports, user, 'embedding_requested', 'knowledge');
     return { status: 202, body: await getEmbeddingStatus(ports, tenant) };
   },
 });

@@ -1,5 +1,5 @@
 import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
-import { CreateSilenceRequest, IncidentCommand, SearchQuery, TriageFeedback } from '../../contracts/api/lifecycle.ts';
+import type { TriageFeedback } from '../../contracts/api/lifecycle.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { containsWords } from '../../contracts/incidents/filter.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
@@ -12,29 +12,20 @@ import { commit } from '../store/commit.ts';
 import { suppressedPartition } from '../store/keys.ts';
 import { readFilteredPage } from '../store/read.ts';
 import { type Stored, schemas } from '../store/schemas.ts';
-import {
-  type ApiRequest,
-  defineHandlers,
-  getCaller,
-  getPathParam,
-  ok,
-  parseBody,
-  parseQuery,
-  type RoutePorts,
-} from './handler.ts';
+import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Handlers for managing incidents and silences. */
 export const lifecycleHandlers = defineHandlers('lifecycle', {
   'run-incident-command': async (ports, request) => {
     const { store, clock, ids } = ports;
-    const command = parseBody(request, IncidentCommand);
+    const command = request.body;
     if (command.command !== 'merge' && command.command !== 'split')
       return ok(await changeIncident(ports, request, (stored, origin) => buildCommand(store, stored, command, origin)));
-    const { tenant, id } = getCaller(request);
+    const { tenant, id } = request.user;
     const target = command.command === 'merge' ? command.into : ids.next();
     const move = {
       tenant,
-      source: getPathParam(request, 'incident'),
+      source: request.params.incident,
       target,
       actor: { kind: 'user', id },
       now: clock.now(),
@@ -43,19 +34,17 @@ export const lifecycleHandlers = defineHandlers('lifecycle', {
     else await splitIncident(store, move, command.alerts);
     return ok((await requireIncident(store, { tenant, incident: target })).value);
   },
-  'submit-triage-feedback': async (ports, request) =>
-    ok(await reviewTriage(ports, request, parseBody(request, TriageFeedback))),
-  'list-silences': async ({ store, clock }, request) =>
-    ok({ items: await listSilences(store, getCaller(request).tenant, clock.now()), cursor: null }),
-  'create-silence': async (ports, request) => ({
+  'submit-triage-feedback': async (ports, request) => ok(await reviewTriage(ports, request, request.body)),
+  'list-silences': async ({ store, clock }, { user }) =>
+    ok({ items: await listSilences(store, user.tenant, clock.now()), cursor: null }),
+  'create-silence': async (ports, { user, body }) => ({
     status: 201,
-    body: await createSilence(ports, getCaller(request), parseBody(request, CreateSilenceRequest)),
+    body: await createSilence(ports, user, body),
   }),
-  'expire-silence': async ({ store, clock }, request) =>
-    ok(await expireSilence(store, getCaller(request), getPathParam(request, 'silence'), clock.now())),
-  'list-suppressed-alerts': async ({ store }, request) => {
-    const query = parseQuery(request, SearchQuery);
-    const pk = suppressedPartition(getCaller(request).tenant);
+  'expire-silence': async ({ store, clock }, { user, params }) =>
+    ok(await expireSilence(store, user, params.silence, clock.now())),
+  'list-suppressed-alerts': async ({ store }, { user, query }) => {
+    const pk = suppressedPartition(user.tenant);
     const page = await readFilteredPage(schemas.suppressedAlert, query, {
       async read(limit, after) {
         const { items, cursor } = await store.query({ pk, limit, ...(after && { after }) });
@@ -76,7 +65,7 @@ type ChangePorts = Pick<RoutePorts<'lifecycle'>, 'store' | 'clock' | 'settings'>
 /** Applies the caller's triage feedback to the incident in the path. */
 export async function reviewTriage(
   ports: ChangePorts,
-  request: ApiRequest,
+  request: UserRequest<'incident'>,
   feedback: TriageFeedback,
 ): Promise<Incident> {
   const { band } = feedback;
@@ -87,8 +76,8 @@ export async function reviewTriage(
 }
 
 /** Skipping approval is reserved for owners, who could also change the policy. */
-async function authorizeBand({ settings }: ChangePorts, request: ApiRequest, band: string): Promise<BandOverride> {
-  const caller = getCaller(request);
+async function authorizeBand({ settings }: ChangePorts, request: UserRequest, band: string): Promise<BandOverride> {
+  const caller = request.user;
   const { bands } = (await settings.read(caller.tenant, 'policy')).value;
   if (!Object.hasOwn(bands, band))
     throw new MendgateError('InvalidInput', `unknown band ${band}`, `Use one of: ${Object.keys(bands).join(', ')}.`);
@@ -105,11 +94,11 @@ async function authorizeBand({ settings }: ChangePorts, request: ApiRequest, ban
 /** Commits the caller's change to the incident in the path, and returns the incident. */
 export async function changeIncident(
   { store, clock }: ChangePorts,
-  request: ApiRequest,
+  request: UserRequest<'incident'>,
   build: (stored: Stored<Incident>, origin: Origin) => Promise<Transition>,
 ): Promise<Incident> {
-  const { tenant, id } = getCaller(request);
-  const scope = { tenant, incident: getPathParam(request, 'incident') };
+  const { tenant, id } = request.user;
+  const scope = { tenant, incident: request.params.incident };
   await commit(store, scope, async () => {
     const stored = await requireIncident(store, scope);
     const { mergedInto } = stored.value;

@@ -1,4 +1,4 @@
-import { OpenLinkRequest, type OpenLinkResponse } from '../../contracts/api/links.ts';
+import type { OpenLinkResponse } from '../../contracts/api/links.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
@@ -19,16 +19,15 @@ import type { Store } from '../ports.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems, requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { defineHandlers, ok, parseBody } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /**
  * Serves the data for the approval link page. It has no side effects, because email scanners and previews open links
  * automatically. The token is sent in the body to keep it out of access logs.
  */
 export const linkHandlers = defineHandlers('links', {
-  'open-link': async ({ store, clock, secrets }, request) => {
+  'open-link': async ({ store, clock, secrets }, { body: input }) => {
     const now = clock.now();
-    const input = parseBody(request, OpenLinkRequest);
     const parsed = parseApprovalLink(input.link, await secrets.read(linkSecretName), now);
     if (parsed.is === 'forged') throw invalidLinkError('Unauthorized');
     if (parsed.is === 'expired') throw expiredLinkError(parsed.link);

@@ -1,4 +1,3 @@
-import { CreateProjectRequest, UpdateProjectRequest } from '../../contracts/api/tenancy.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { canAccessProject, type Project } from '../../contracts/tenancy/project.ts';
 import { requireConnection } from '../access/connections/connections.ts';
@@ -6,16 +5,7 @@ import { assertTenantCluster } from '../access/tenancy/clusters.ts';
 import { changeProject, listProjects } from '../access/tenancy/projects.ts';
 import type { Store } from '../ports.ts';
 import { deriveId } from '../store/hash.ts';
-import {
-  type ApiRequest,
-  assertIfMatch,
-  defineHandlers,
-  getCaller,
-  getPathParam,
-  ok,
-  parseBody,
-  type RoutePorts,
-} from './handler.ts';
+import { assertIfMatch, defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 const getEtag = (project: Project | undefined): string => `"${deriveId(JSON.stringify(project ?? null))}"`;
 
@@ -27,19 +17,19 @@ export const projectHandlers = defineHandlers('projects', {
     return ok(project, { etag: getEtag(project) });
   },
   'create-project': async (ports, request) => {
-    const project = parseBody(request, CreateProjectRequest);
+    const project = request.body;
     await assertReferences(ports, request, project);
-    await changeProject(ports, getCaller(request), project.id, (current) => {
+    await changeProject(ports, request.user, project.id, (current) => {
       if (current === undefined) return project;
       throw new MendgateError('Conflict', `project ${project.id} already exists`, 'Choose another name, or update it.');
     });
     return { status: 201, body: project };
   },
   'update-project': async (ports, request) => {
-    const input = parseBody(request, UpdateProjectRequest);
+    const input = request.body;
     const project = { id: (await requireProject(ports.store, request)).id, ...input };
     await assertReferences(ports, request, project);
-    await changeProject(ports, getCaller(request), project.id, (current) => {
+    await changeProject(ports, request.user, project.id, (current) => {
       assertIfMatch(request, getEtag(current), 'required');
       return project;
     });
@@ -47,7 +37,7 @@ export const projectHandlers = defineHandlers('projects', {
   },
   'delete-project': async (ports, request) => {
     const project = await requireProject(ports.store, request);
-    await changeProject(ports, getCaller(request), project.id, ({ id, scopes, connections } = project) => {
+    await changeProject(ports, request.user, project.id, ({ id, scopes, connections } = project) => {
       if (scopes.length + connections.length === 0) return undefined;
       const hint = 'Remove them first. A connection without a project is shared with all projects.';
       throw new MendgateError('Conflict', `project ${id} still owns scopes or connections`, hint);
@@ -56,21 +46,21 @@ export const projectHandlers = defineHandlers('projects', {
   },
 });
 
-async function listOwnProjects(store: Store, request: ApiRequest): Promise<Project[]> {
-  const caller = getCaller(request);
+async function listOwnProjects(store: Store, request: UserRequest): Promise<Project[]> {
+  const caller = request.user;
   return (await listProjects(store, caller.tenant)).filter(({ id }) => canAccessProject(caller, id));
 }
 
-async function requireProject(store: Store, request: ApiRequest): Promise<Project> {
-  const name = getPathParam(request, 'project');
+async function requireProject(store: Store, request: UserRequest<'project'>): Promise<Project> {
+  const name = request.params.project;
   const project = (await listOwnProjects(store, request)).find(({ id }) => id === name);
   if (project !== undefined) return project;
   throw new MendgateError('NotFound', `project ${name} not found`, 'Run `mendgate projects list` to find its name.');
 }
 
 /** A misspelled name would leave the intended cluster or connection without an owner. */
-async function assertReferences(ports: RoutePorts<'projects'>, request: ApiRequest, project: Project): Promise<void> {
-  const { tenant } = getCaller(request);
+async function assertReferences(ports: RoutePorts<'projects'>, request: UserRequest, project: Project): Promise<void> {
+  const { tenant } = request.user;
   for (const id of new Set(project.scopes.map(({ cluster }) => cluster))) await assertTenantCluster(ports, tenant, id);
   for (const name of project.connections) await requireConnection(ports.store, tenant, name);
 }

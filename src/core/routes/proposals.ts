@@ -2,16 +2,16 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { defineHandlers, getCaller, getPathParam } from './handler.ts';
+import { defineHandlers } from './handler.ts';
 
 /**
  * Responds to execution requests with an error that explains the plan's state. Only the workflow executes plans, after
  * policy evaluation and approval.
  */
 export const proposalHandlers = defineHandlers('proposals', {
-  'run-proposal': async ({ store }, request) => {
-    const { tenant } = getCaller(request);
-    const name = getPathParam(request, 'proposal');
+  'run-proposal': async ({ store }, { user, params }) => {
+    const { tenant } = user;
+    const name = params.proposal;
     const [incident = '', id = ''] = name.split('.');
     const { value } = await requireItem(
       store,

@@ -1,13 +1,13 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import { type LlmJob, type Question, QuestionRequest } from '../../contracts/llm/reasoning.ts';
+import type { LlmJob, Question } from '../../contracts/llm/reasoning.ts';
 import { redactText } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { keys, llmPartition, prefixes } from '../store/keys.ts';
 import { loadItems, requireItem } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseBody } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /** The list of questions is not paginated, so its size is limited. */
 const maxQuestions = 100;
@@ -16,10 +16,10 @@ const maxPendingSeconds = 900;
 
 /** Handlers for follow-up questions. They only queue the question; `process-llm-job` answers it. */
 export const questionHandlers = defineHandlers('questions', {
-  'ask-question': async ({ store, clock, ids, llmJobs }, request) => {
-    const { tenant, id: by } = getCaller(request);
-    const incident = getPathParam(request, 'incident');
-    const { text } = parseBody(request, QuestionRequest);
+  'ask-question': async ({ store, clock, ids, llmJobs }, { user, params, body }) => {
+    const { tenant, id: by } = user;
+    const incident = params.incident;
+    const { text } = body;
     if ((await listQuestions(store, tenant, incident)).length >= maxQuestions)
       throw new MendgateError(
         'Unprocessable',
@@ -28,12 +28,12 @@ export const questionHandlers = defineHandlers('questions', {
       );
     const question: Question = { id: ids.next(), text: redactText(text), by, at: clock.now(), status: 'pending' };
     await store.write([createItem(schemas.question, keys.question(tenant, incident, question.id), question)]);
-    await recordChange({ store, clock }, getCaller(request), 'question_asked', question.id, { incident });
+    await recordChange({ store, clock }, user, 'question_asked', question.id, { incident });
     await llmJobs.send(JSON.stringify({ kind: 'question', tenant, incident, question: question.id } satisfies LlmJob));
     return { status: 202, body: question };
   },
-  'list-questions': async ({ store, clock }, request) => {
-    const questions = await listQuestions(store, getCaller(request).tenant, getPathParam(request, 'incident'));
+  'list-questions': async ({ store, clock }, { user, params }) => {
+    const questions = await listQuestions(store, user.tenant, params.incident);
     return ok({ items: questions.map((question) => failIfOverdue(question, clock.now())) });
   },
 });

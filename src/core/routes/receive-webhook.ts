@@ -12,7 +12,7 @@ import type { Ports } from '../ports.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { defineHandlers, getPathParam } from './handler.ts';
+import { defineHandlers } from './handler.ts';
 
 const describeUnsubscribe = (topic: string) =>
   `the subscription to topic ${topic} was removed, so its alerts are no longer received. If this was not intended, subscribe the webhook again.`;
@@ -51,17 +51,18 @@ async function handleSubscriptionChange(
  */
 export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
   'receive-webhook': async (ports, request) => {
-    const source = AlertSource.safeParse(getPathParam(request, 'source'));
-    const webhookId = getPathParam(request, 'webhook');
+    const source = AlertSource.safeParse(request.params.source);
+    const webhookId = request.params.webhook;
     const webhook = (await loadItem(ports.store, schemas.webhook, keys.webhook(webhookId)))?.value;
     if (!source.success || webhook === undefined || webhook.source !== source.data)
       throw request.tooLarge ?? unauthorizedError();
     const receivedAt = ports.clock.now();
-    const message = webhook.auth.kind === 'sns' ? parseSnsMessage(request, webhook.auth.topics, receivedAt) : undefined;
+    const sent = { headers: request.headers, query: request.query, body: request.bytes };
+    const message = webhook.auth.kind === 'sns' ? parseSnsMessage(sent, webhook.auth.topics, receivedAt) : undefined;
     const isAuthenticated =
       webhook.auth.kind === 'sns'
         ? message !== undefined && (await ports.sns.verify(message)) === 'valid'
-        : await verifyWebhookSecret(ports, webhook, request);
+        : await verifyWebhookSecret(ports, webhook, sent);
     if (!isAuthenticated) throw request.tooLarge ?? unauthorizedError();
 
     const contentType = request.headers['content-type'] ?? '';
@@ -74,15 +75,15 @@ export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
       ...(webhook.mapping && { mapping: webhook.mapping }),
       receivedAt,
       contentType,
-      bytes: Buffer.from(request.body).toString('base64'),
+      bytes: Buffer.from(request.bytes).toString('base64'),
     };
     if (message !== undefined && message.Type !== 'Notification')
       return { status: 202, body: await handleSubscriptionChange(ports, message, delivery) };
     try {
       await request.limitRate?.('webhook', webhook);
       if (request.tooLarge) throw request.tooLarge;
-      const bytes = await decompressBody(request.body, request.headers['content-encoding']);
-      if (bytes !== request.body) delivery.bytes = Buffer.from(bytes).toString('base64');
+      const bytes = await decompressBody(request.bytes, request.headers['content-encoding']);
+      if (bytes !== request.bytes) delivery.bytes = Buffer.from(bytes).toString('base64');
       const parsed = validateDelivery({ ...delivery, bytes });
       await ports.alerts.send(JSON.stringify(delivery));
       return { status: 202, body: { delivery: delivery.id, alerts: parsed.alerts.length, ignored: parsed.ignored } };

@@ -1,15 +1,12 @@
-import { ConnectRepositoryRequest } from '../../contracts/gitops/repository.ts';
 import { connectRepository, disconnectRepository, listRepositories } from '../gitops/repositories.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseBody } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for connecting Git repositories. */
 export const repositoryHandlers = defineHandlers('repositories', {
-  'list-repositories': async ({ store }, request) =>
-    ok({ items: await listRepositories(store, getCaller(request).tenant) }),
-  'connect-repository': async (ports, request) => {
-    const input = parseBody(request, ConnectRepositoryRequest);
-    return ok(await connectRepository(ports, getCaller(request), getPathParam(request, 'repository'), input));
+  'list-repositories': async ({ store }, { user }) => ok({ items: await listRepositories(store, user.tenant) }),
+  'connect-repository': async (ports, { user, params, body: input }) => {
+    return ok(await connectRepository(ports, user, params.repository, input));
   },
-  'disconnect-repository': async (ports, request) =>
-    ok(await disconnectRepository(ports, getCaller(request), getPathParam(request, 'repository'))),
+  'disconnect-repository': async (ports, { user, params }) =>
+    ok(await disconnectRepository(ports, user, params.repository)),
 });

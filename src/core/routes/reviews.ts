@@ -1,4 +1,4 @@
-import { ActionAnswer, CancelRequest, EditRequest, type PendingAction } from '../../contracts/api/reviews.ts';
+import type { ActionAnswer, PendingAction } from '../../contracts/api/reviews.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { assertReplaceable } from '../approvals/decisions.ts';
 import { checkEdit } from '../approvals/edits.ts';
@@ -10,45 +10,52 @@ import { buildCommand } from '../incidents/commands.ts';
 import { toRemediationView } from '../incidents/details.ts';
 import { listPendingActions } from '../incidents/pending-actions.ts';
 import { requireIncident } from '../incidents/transitions.ts';
-import { type ApiRequest, defineHandlers, getCaller, getPathParam, ok, parseBody, type RoutePorts } from './handler.ts';
+import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 import { changeIncident, reviewTriage } from './lifecycle.ts';
 
 /** Handlers for editing and canceling plans, and for an incident's pending actions. */
 export const reviewHandlers = defineHandlers('reviews', {
-  'edit-plan': async (ports, request) => {
+  'edit-plan': async (ports, { user, params, body, headers }) => {
     const input = {
-      user: getCaller(request),
-      request: parseBody(request, EditRequest),
-      name: getPathParam(request, 'approvalRequest'),
+      user,
+      request: body,
+      name: params.approvalRequest,
     };
-    return ok(await submitReplacement(ports, { ...input, key: request.headers['idempotency-key'] }));
+    return ok(await submitReplacement(ports, { ...input, key: headers['idempotency-key'] }));
   },
   'check-edit': async ({ store, clock }, request) => {
-    const { planHash, params } = parseBody(request, EditRequest);
-    const name = getPathParam(request, 'approvalRequest');
-    const approvalRequest = (await getApprovalRequest(store, getCaller(request).tenant, name)).value;
+    const { planHash, params } = request.body;
+    const name = request.params.approvalRequest;
+    const approvalRequest = (await getApprovalRequest(store, request.user.tenant, name)).value;
     const proposal = (await requireProposal(store, approvalRequest)).value;
     assertReplaceable({ approvalRequest, proposal, planHash, now: clock.now() });
     return ok({ issues: (await checkEdit(store, proposal, params)).issues });
   },
-  'cancel-execution': async (ports, request) => {
-    const { reason } = parseBody(request, CancelRequest);
-    const name = getPathParam(request, 'approvalRequest');
-    return ok(toRemediationView(await cancelExecution(ports, { user: getCaller(request), name, reason })));
+  'cancel-execution': async (ports, { user, params, body }) => {
+    const { reason } = body;
+    const name = params.approvalRequest;
+    return ok(toRemediationView(await cancelExecution(ports, { user, name, reason })));
   },
   'list-pending-actions': async (ports, request) => ok({ items: await loadActions(ports, request), cursor: null }),
   'answer-pending-action': async (ports, request) => {
-    await answerAction(ports, request, parseBody(request, ActionAnswer));
+    await answerAction(ports, request, request.body);
     return ok({ items: await loadActions(ports, request), cursor: null });
   },
 });
 
-async function loadActions({ store, clock }: RoutePorts<'reviews'>, request: ApiRequest): Promise<PendingAction[]> {
-  const scope = { tenant: getCaller(request).tenant, incident: getPathParam(request, 'incident') };
+async function loadActions(
+  { store, clock }: RoutePorts<'reviews'>,
+  request: UserRequest<'incident'>,
+): Promise<PendingAction[]> {
+  const scope = { tenant: request.user.tenant, incident: request.params.incident };
   return listPendingActions(store, (await requireIncident(store, scope)).value, clock.now());
 }
 
-async function answerAction(ports: RoutePorts<'reviews'>, request: ApiRequest, answer: ActionAnswer): Promise<unknown> {
+async function answerAction(
+  ports: RoutePorts<'reviews'>,
+  request: UserRequest<'incident'>,
+  answer: ActionAnswer,
+): Promise<unknown> {
   const pending = await loadActions(ports, request);
   const named = pending.filter(({ name }) => name === answer.name);
   if (named.length === 0)
@@ -69,7 +76,7 @@ async function answerAction(ports: RoutePorts<'reviews'>, request: ApiRequest, a
       `request ${name} is not pending in this incident`,
       'List the pending actions again.',
     );
-  const user = getCaller(request);
+  const user = request.user;
   await assertWithinWindows(ports, user.tenant, decision);
   return submitDecision(ports, { user, name, request: decision, key: undefined });
 }

@@ -1,7 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { ServiceFixRequest } from '../../contracts/probes/review.ts';
+import type { ServiceFixRequest } from '../../contracts/probes/review.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { buildPlannedIncident } from '../incidents/planned-incident.ts';
 import { buildEntry, combine, type Origin } from '../incidents/transitions.ts';
@@ -12,13 +12,12 @@ import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { defineHandlers, getCaller, parseBody } from './handler.ts';
+import { defineHandlers } from './handler.ts';
 
 /** The handler that hands a reviewed fix to the remediation workflow. */
 export const serviceFixHandlers = defineHandlers('service-fixes', {
-  'submit-service-fix': async (ports, request) => {
-    const { tenant, id: user } = getCaller(request);
-    const body = parseBody(request, ServiceFixRequest);
+  'submit-service-fix': async (ports, { user: caller, body }) => {
+    const { tenant, id: user } = caller;
     const now = ports.clock.now();
     const id = deriveIncidentId(body);
     const remediation = deriveId(tenant, id, 'remediation');

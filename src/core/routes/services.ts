@@ -1,4 +1,4 @@
-import { getManifestPath, ProbeRunQuery, SaveManifestRequest } from '../../contracts/api/services.ts';
+import { getManifestPath } from '../../contracts/api/services.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ProbeRunRecord } from '../../contracts/probes/schedule.ts';
 import {
@@ -11,46 +11,36 @@ import {
 import { describeRun, exportFile, listRuns, loadRun, readReport } from '../probes/services/reports.ts';
 import { requestEnhancement, requestRun } from '../probes/services/schedule.ts';
 import { recordChange } from '../store/audit/record-change.ts';
-import {
-  type ApiRequest,
-  defineHandlers,
-  getCaller,
-  getPathParam,
-  ok,
-  parseBody,
-  parseQuery,
-  type RoutePorts,
-} from './handler.ts';
+import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Handlers for stored service manifests. They contact no service: a worker does the probing. */
 export const serviceHandlers = defineHandlers('services', {
-  'list-manifests': async ({ store }, request) => {
-    const { tenant } = getCaller(request);
+  'list-manifests': async ({ store }, { user }) => {
+    const { tenant } = user;
     const manifests = await listManifests(store, tenant);
     return ok({ items: await Promise.all(manifests.map((stored) => describeManifest(store, tenant, stored))) });
   },
-  'save-manifest': async (ports, request) =>
-    ok(await saveManifest(ports, getCaller(request), parseBody(request, SaveManifestRequest))),
+  'save-manifest': async (ports, { user, body }) => ok(await saveManifest(ports, user, body)),
   'get-manifest': async (ports, request) => ok((await findManifest(ports, request)).stored),
   'delete-manifest': async (ports, request) => {
     const { ref, stored } = await findManifest(ports, request);
-    await deleteManifest(ports, getCaller(request), ref.manifest);
+    await deleteManifest(ports, request.user, ref.manifest);
     return ok(stored);
   },
   'start-probe-run': async (ports, request) => {
     const { ref } = await findManifest(ports, request);
-    const run = await requestRun(ports, ref, getCaller(request).id);
-    await recordChange(ports, getCaller(request), 'probe_run_requested', run.id, { manifest: run.manifest });
+    const run = await requestRun(ports, ref, request.user.id);
+    await recordChange(ports, request.user, 'probe_run_requested', run.id, { manifest: run.manifest });
     return accepted(run);
   },
   'enhance-probe-run': async (ports, request) => {
-    const { tenant, id } = getCaller(request);
+    const { tenant, id } = request.user;
     const run = await requestEnhancement(ports, tenant, await findRun(ports, request), id);
-    await recordChange(ports, getCaller(request), 'enhancement_requested', run.id, { manifest: run.manifest });
+    await recordChange(ports, request.user, 'enhancement_requested', run.id, { manifest: run.manifest });
     return accepted(run);
   },
   'list-probe-runs': async (ports, request) => {
-    const { limit, cursor } = parseQuery(request, ProbeRunQuery);
+    const { limit, cursor } = request.query;
     const { ref } = await findManifest(ports, request);
     const { runs, hasMore } = await listRuns(ports.store, ref, {
       limit,
@@ -62,11 +52,11 @@ export const serviceHandlers = defineHandlers('services', {
   },
   'get-probe-run': async (ports, request) => {
     const run = await findRun(ports, request);
-    return ok({ run, report: await readReport(ports, getCaller(request).tenant, run) });
+    return ok({ run, report: await readReport(ports, request.user.tenant, run) });
   },
   'get-probe-file': async (ports, request) => {
-    const name = getPathParam(request, 'file');
-    const bytes = await exportFile(ports, getCaller(request).tenant, await findRun(ports, request), name);
+    const name = request.params.file;
+    const bytes = await exportFile(ports, request.user.tenant, await findRun(ports, request), name);
     if (bytes === undefined)
       throw new MendgateError('NotFound', `file ${name} not found`, 'Use one of the files that the run lists.');
     // The content comes from the probed page, so a browser must not render it on this origin.
@@ -83,14 +73,17 @@ const accepted = (run: ProbeRunRecord) => ({
   headers: { location: getManifestPath(run.manifest, 'runs', run.id) },
 });
 
-async function findManifest({ store }: RoutePorts<'services'>, request: ApiRequest) {
-  const ref = { tenant: getCaller(request).tenant, manifest: getPathParam(request, 'manifest') };
+async function findManifest({ store }: RoutePorts<'services'>, request: UserRequest<'manifest'>) {
+  const ref = { tenant: request.user.tenant, manifest: request.params.manifest };
   return { ref, stored: (await requireManifest(store, ref)).value };
 }
 
-async function findRun(ports: RoutePorts<'services'>, request: ApiRequest): Promise<ProbeRunRecord> {
+async function findRun(
+  ports: RoutePorts<'services'>,
+  request: UserRequest<'manifest' | 'run'>,
+): Promise<ProbeRunRecord> {
   const { ref } = await findManifest(ports, request);
-  const run = getPathParam(request, 'run');
+  const run = request.params.run;
   const stored = await loadRun(ports.store, { ...ref, run });
   if (stored === undefined)
     throw new MendgateError('NotFound', `run ${run} not found`, 'It may have expired. List the runs of the manifest.');

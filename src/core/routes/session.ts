@@ -1,4 +1,3 @@
-import { SignInEmailRequest, SignInRequest, SsoCallbackRequest } from '../../contracts/api/auth.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sendSignInEmail } from '../access/auth/email-sign-in.ts';
 import { buildSessionCookie, parseSessionCookie } from '../access/auth/session-cookie.ts';
@@ -7,8 +6,9 @@ import { resolveSsoUser } from '../access/auth/single-sign-on.ts';
 import { hashSecret, revokeToken } from '../access/auth/tokens.ts';
 import { toCurrentUser } from '../access/auth/users.ts';
 import type { SingleSignOn } from '../ports.ts';
-import { type ApiRequest, defineHandlers, getCaller, ok, parseBody, type RoutePorts } from './handler.ts';
+import { type ApiRequest, defineHandlers, ok, type RoutePorts } from './handler.ts';
 
+type RequestHeaders = Pick<ApiRequest, 'headers'>;
 type SessionPorts = RoutePorts<'session'>;
 
 /** Binds a single sign-on attempt to the browser that started it, so that the server stores nothing until it succeeds. */
@@ -17,9 +17,9 @@ const ssoCookie = { name: 'mendgate_sso', seconds: 900 };
 /** Handlers for browser sign-in and sign-out in local mode. */
 export const sessionHandlers = defineHandlers('session', {
   'create-session': async (ports, request) =>
-    toSessionResponse(ports, request, await redeemSignInCode(ports, parseBody(request, SignInRequest).code)),
-  'request-sign-in-email': async (ports, request) => {
-    await sendSignInEmail(ports, parseBody(request, SignInEmailRequest).email);
+    toSessionResponse(ports, request, await redeemSignInCode(ports, request.body.code)),
+  'request-sign-in-email': async (ports, { body }) => {
+    await sendSignInEmail(ports, body.email);
     return { status: 202, body: { accepted: true } };
   },
   'start-sso': async (ports, request) => {
@@ -31,7 +31,7 @@ export const sessionHandlers = defineHandlers('session', {
     );
   },
   'complete-sso': async (ports, request) => {
-    const { query } = parseBody(request, SsoCallbackRequest);
+    const { query } = request.body;
     const sso = requireSso(ports);
     const secret = parseSessionCookie(request.headers.cookie, ssoCookie.name);
     if (secret === undefined)
@@ -44,7 +44,7 @@ export const sessionHandlers = defineHandlers('session', {
     const headers = { 'set-cookie': buildSessionCookie(undefined, { secure: isSecure(ports, request), seconds: 0 }) };
     if (token === undefined) return ok({ ended: false }, headers);
     try {
-      await revokeToken(ports, getCaller(request), hashSecret(token));
+      await revokeToken(ports, request.user, hashSecret(token));
       return ok({ ended: true }, headers);
     } catch (error) {
       // The session ended concurrently, which is the desired result.
@@ -54,7 +54,11 @@ export const sessionHandlers = defineHandlers('session', {
   },
 });
 
-function toSessionResponse(ports: SessionPorts, request: ApiRequest, { secret, user, seconds, expiresAt }: Session) {
+function toSessionResponse(
+  ports: SessionPorts,
+  request: RequestHeaders,
+  { secret, user, seconds, expiresAt }: Session,
+) {
   const cookie = buildSessionCookie(secret, { secure: isSecure(ports, request), seconds });
   return ok({ me: toCurrentUser(user), expiresAt }, { 'set-cookie': cookie });
 }
@@ -66,8 +70,8 @@ function requireSso({ site }: SessionPorts): SingleSignOn {
 }
 
 /** The runtime has checked that the Origin of a sign-in request is the server's own. */
-const getRedirectUri = ({ headers }: ApiRequest): string => `${headers.origin}/sign-in`;
+const getRedirectUri = ({ headers }: RequestHeaders): string => `${headers.origin}/sign-in`;
 
 /** Whether the request was sent to the configured public URL and that URL uses HTTPS. */
-const isSecure = ({ site }: SessionPorts, { headers }: ApiRequest): boolean =>
+const isSecure = ({ site }: SessionPorts, { headers }: RequestHeaders): boolean =>
   site.getConfig().url === `https://${(headers.host ?? '').toLowerCase()}`;

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { ReplayRequest, SimulationRequest } from '../../contracts/api/policy.ts';
 import { Setting } from '../../contracts/api/settings.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
@@ -16,12 +15,12 @@ import { commit } from '../store/commit.ts';
 import { hashJson } from '../store/hash.ts';
 import { keys, settingPartition } from '../store/keys.ts';
 import { createItem, parseItem, schemas } from '../store/schemas.ts';
-import { type ApiRequest, assertIfMatch, defineHandlers, getCaller, getPathParam, ok, parseBody } from './handler.ts';
+import { assertIfMatch, defineHandlers, ok, parseBody, type UserRequest } from './handler.ts';
 
 const Document = z.record(z.string(), Json);
 
-function getSettingName(request: ApiRequest): SettingName {
-  const name = SettingName.safeParse(getPathParam(request, 'name'));
+function getSettingName(request: UserRequest<'name'>): SettingName {
+  const name = SettingName.safeParse(request.params.name);
   if (!name.success)
     throw new MendgateError(
       'NotFound',
@@ -34,19 +33,17 @@ function getSettingName(request: ApiRequest): SettingName {
 /** Handlers for reading and replacing settings, and for trying out a policy. */
 export const settingHandlers = defineHandlers('settings', {
   'get-setting': async (ports, request) => {
-    const { value, stamp } = await ports.settings.read(getCaller(request).tenant, getSettingName(request));
+    const { value, stamp } = await ports.settings.read(request.user.tenant, getSettingName(request));
     const { version, sha256 } = stamp;
     // Parsing narrows the name and document to a matching pair for the compiler.
     const setting = Setting.parse({ name: stamp.document, version, sha256, document: value });
     return ok(setting, { etag: `"${version}"` });
   },
-  'simulate-policy': async (ports, request) =>
-    ok(await simulatePolicy(ports, getCaller(request).tenant, parseBody(request, SimulationRequest))),
-  'replay-policy': async (ports, request) =>
-    ok(await replayPolicy(ports, getCaller(request).tenant, parseBody(request, ReplayRequest))),
+  'simulate-policy': async (ports, { user, body }) => ok(await simulatePolicy(ports, user.tenant, body)),
+  'replay-policy': async (ports, { user, body }) => ok(await replayPolicy(ports, user.tenant, body)),
   /** Replaces the whole document if `If-Match` is the current version. */
   'put-setting': async ({ store, clock, settings }, request) => {
-    const user = getCaller(request);
+    const user = request.user;
     const { tenant } = user;
     const name = getSettingName(request);
     const document = parseBody(request, Document);

@@ -1,11 +1,10 @@
-import { SubmissionRequest } from '../../contracts/api/submissions.ts';
 import { submitProposals } from '../proposals/submissions/submit.ts';
-import { defineHandlers, getCaller, parseBody } from './handler.ts';
+import { defineHandlers } from './handler.ts';
 
 /** The handler that accepts plans from scripts and AI agents. It only reads their targets. */
 export const submissionHandlers = defineHandlers('submissions', {
-  'submit-proposals': async (ports, request) => ({
+  'submit-proposals': async (ports, { user, body }) => ({
     status: 202,
-    body: await submitProposals(ports, getCaller(request), parseBody(request, SubmissionRequest)),
+    body: await submitProposals(ports, user, body),
   }),
 });

@@ -1,4 +1,3 @@
-import { CreateTenantRequest, UpdateTenantRequest } from '../../contracts/api/tenancy.ts';
 import type { SignInLink } from '../../contracts/api/users.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
@@ -7,21 +6,12 @@ import { revokeFirstLink } from '../access/auth/first-link.ts';
 import { createSignInCode, sharedSignInCodeTtlSeconds } from '../access/auth/tokens.ts';
 import { addUser } from '../access/auth/users.ts';
 import { clusterNotFound } from '../access/tenancy/clusters.ts';
-import { assertPrimaryTenant, buildTenantWrite, loadTenants } from '../access/tenancy/tenants.ts';
+import { buildTenantWrite, loadTenants } from '../access/tenancy/tenants.ts';
 import type { Store, Write } from '../ports.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { buildLogWrites, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
-import {
-  type ApiRequest,
-  assertIfMatch,
-  defineHandlers,
-  getCaller,
-  getPathParam,
-  ok,
-  parseBody,
-  type RoutePorts,
-} from './handler.ts';
+import { assertIfMatch, defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 const creator = { kind: 'system', id: 'create-tenant' } as const;
 
@@ -29,15 +19,14 @@ const getEtag = (tenant: Tenant | undefined): string => `"${deriveId(JSON.string
 
 /** Handlers with which the primary tenant creates other tenants and assigns clusters to them. */
 export const tenantHandlers = defineHandlers('tenants', {
-  'list-tenants': async ({ store }, request) => ok({ items: await listManagedTenants(store, request) }),
+  'list-tenants': async ({ store }, { user }) => ok({ items: (await loadTenants(store, user.tenant)).items }),
   'get-tenant': async ({ store }, request) => {
     const tenant = await requireTenant(store, request);
     return ok(tenant, { etag: getEtag(tenant) });
   },
   'create-tenant': async (ports, request) => {
-    const primary = getCaller(request).tenant;
-    await assertPrimaryTenant(ports.store, primary, 'manage tenants');
-    const { owner, ...tenant } = parseBody(request, CreateTenantRequest);
+    const primary = request.user.tenant;
+    const { owner, ...tenant } = request.body;
     if (!ports.inventory.isMultiTenant)
       throw new MendgateError(
         'Conflict',
@@ -59,14 +48,14 @@ export const tenantHandlers = defineHandlers('tenants', {
   'replace-tenant-link': async (ports, request) => {
     const { id } = await requireTenant(ports.store, request);
     const user = await revokeFirstLink(ports, id);
-    await recordChange(ports, getCaller(request), 'sign_in_link_created', `${id}/${user}`);
+    await recordChange(ports, request.user, 'sign_in_link_created', `${id}/${user}`);
     return { status: 201, body: await createFirstLink(ports, request, id, user) };
   },
   'update-tenant': async (ports, request) => {
-    const input = parseBody(request, UpdateTenantRequest);
+    const input = request.body;
     const tenant = { ...(await requireTenant(ports.store, request)), ...input };
     const assertVersion = (current: Tenant | undefined) => assertIfMatch(request, getEtag(current), 'required');
-    await commit(ports.store, { tenant: getCaller(request).tenant, incident: tenantLogId }, async () => ({
+    await commit(ports.store, { tenant: request.user.tenant, incident: tenantLogId }, async () => ({
       output: null,
       writes: await buildWrites(ports, request, tenant, assertVersion),
     }));
@@ -76,7 +65,7 @@ export const tenantHandlers = defineHandlers('tenants', {
 
 async function createFirstLink(
   ports: RoutePorts<'tenants'>,
-  request: ApiRequest,
+  request: UserRequest,
   tenant: string,
   user: string,
 ): Promise<SignInLink> {
@@ -86,15 +75,9 @@ async function createFirstLink(
   return { link: `${url}/sign-in#${code}`, user, expiresAt };
 }
 
-async function listManagedTenants(store: Store, request: ApiRequest): Promise<Tenant[]> {
-  const { tenant } = getCaller(request);
-  await assertPrimaryTenant(store, tenant, 'manage tenants');
-  return (await loadTenants(store, tenant)).items;
-}
-
-async function requireTenant(store: Store, request: ApiRequest): Promise<Tenant> {
-  const name = getPathParam(request, 'tenant');
-  const tenant = (await listManagedTenants(store, request)).find(({ id }) => id === name);
+async function requireTenant(store: Store, request: UserRequest<'tenant'>): Promise<Tenant> {
+  const name = request.params.tenant;
+  const tenant = (await loadTenants(store, request.user.tenant)).items.find(({ id }) => id === name);
   if (tenant !== undefined) return tenant;
   throw new MendgateError('NotFound', `tenant ${name} not found`, 'Run `mendgate tenants list` to find its ID.');
 }
@@ -102,11 +85,11 @@ async function requireTenant(store: Store, request: ApiRequest): Promise<Tenant>
 /** Builds the change to a tenant, with its entry in the primary tenant's audit log. */
 async function buildWrites(
   { store, clock, inventory }: RoutePorts<'tenants'>,
-  request: ApiRequest,
+  request: UserRequest,
   next: Tenant,
   assertCurrent: (current: Tenant | undefined) => void,
 ): Promise<Write[]> {
-  const { tenant, id: user } = getCaller(request);
+  const { tenant, id: user } = request.user;
   const { id: subject, clusters } = next;
   const unknown = clusters.find((cluster) => !inventory.clusters.some(({ id }) => id === cluster));
   if (unknown !== undefined) throw clusterNotFound(unknown);

@@ -1,20 +1,16 @@
-import { ConfirmLoginRequest, CreateTokenRequest } from '../../contracts/api/auth.ts';
-import { PageQuery } from '../../contracts/api/common.ts';
 import { confirmLogin, createServiceToken, listTokens, revokeToken } from '../access/auth/tokens.ts';
-import { defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for service tokens, CLI logins and sessions. */
 export const tokenHandlers = defineHandlers('tokens', {
-  'list-tokens': async (ports, request) =>
-    ok(await listTokens(ports, getCaller(request), parseQuery(request, PageQuery))),
-  'create-token': async (ports, request) => ({
+  'list-tokens': async (ports, { user, query }) => ok(await listTokens(ports, user, query)),
+  'create-token': async (ports, { user, body }) => ({
     status: 201,
-    body: await createServiceToken(ports, getCaller(request), parseBody(request, CreateTokenRequest)),
+    body: await createServiceToken(ports, user, body),
   }),
-  'confirm-login': async (ports, request) => ({
+  'confirm-login': async (ports, { user, body }) => ({
     status: 201,
-    body: await confirmLogin(ports, getCaller(request), parseBody(request, ConfirmLoginRequest)),
+    body: await confirmLogin(ports, user, body),
   }),
-  'revoke-token': async (ports, request) =>
-    ok(await revokeToken(ports, getCaller(request), getPathParam(request, 'token'))),
+  'revoke-token': async (ports, { user, params }) => ok(await revokeToken(ports, user, params.token)),
 });

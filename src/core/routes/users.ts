@@ -1,5 +1,4 @@
-import { PageQuery } from '../../contracts/api/common.ts';
-import { CreateUserRequest, type SignInLink, UpdateUserRequest, UserId } from '../../contracts/api/users.ts';
+import { type SignInLink, UserId } from '../../contracts/api/users.ts';
 import { listCredentialHolders } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { requiresSso } from '../access/auth/email-sign-in.ts';
@@ -9,28 +8,18 @@ import { assertProjects } from '../access/tenancy/projects.ts';
 import { indexes, keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { parseItem, schemas } from '../store/schemas.ts';
-import {
-  type ApiRequest,
-  assertIfMatch,
-  defineHandlers,
-  getCaller,
-  getPathParam,
-  ok,
-  parseBody,
-  parseQuery,
-  type RoutePorts,
-} from './handler.ts';
+import { assertIfMatch, defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Serves the profile of the signed-in user. */
 export const currentUserHandlers = defineHandlers('me', {
-  'get-me': async (_ports, request) => ok(toCurrentUser(getCaller(request))),
+  'get-me': async (_ports, { user }) => ok(toCurrentUser(user)),
 });
 
 /** Handlers for managing users and their sign-in links. */
 export const userHandlers = defineHandlers('users', {
-  'list-users': async ({ store, clock, site }, request) => {
-    const { limit, cursor } = parseQuery(request, PageQuery);
-    const list = indexes.users(getCaller(request).tenant);
+  'list-users': async ({ store, clock, site }, { user, query }) => {
+    const { limit, cursor } = query;
+    const list = indexes.users(user.tenant);
     const page = await store.queryIndex({ list, limit, ...(cursor !== undefined && { cursor }) });
     const { kind } = site.getConfig().signIn;
     const now = clock.now();
@@ -39,12 +28,12 @@ export const userHandlers = defineHandlers('users', {
   },
   'get-user': async ({ store, clock, site }, request) => {
     const id = getUserIdParam(request);
-    const stored = await requireItem(store, schemas.user, keys.user(getCaller(request).tenant, id), `user ${id}`);
+    const stored = await requireItem(store, schemas.user, keys.user(request.user.tenant, id), `user ${id}`);
     return ok(toUserView(stored, site.getConfig().signIn.kind, clock.now()), { etag: getUserEtag(stored) });
   },
   'add-user': async (ports, request) => {
-    const caller = getCaller(request);
-    const input = parseBody(request, CreateUserRequest);
+    const caller = request.user;
+    const input = request.body;
     await assertProjects(ports.store, caller, input.projects);
     const user = await addUser(ports, { tenant: caller.tenant, by: { kind: 'user', id: caller.id }, caller, input });
     // A vote through this link would count as the caller's, so users who can sign in by themselves do not get one.
@@ -57,8 +46,8 @@ export const userHandlers = defineHandlers('users', {
     };
   },
   'update-user': async (ports, request) => {
-    const caller = getCaller(request);
-    const edit = parseBody(request, UpdateUserRequest);
+    const caller = request.user;
+    const edit = request.body;
     const id = getUserIdParam(request);
     const assertVersion = (etag: string) => assertIfMatch(request, etag, 'required');
     await assertProjects(ports.store, caller, edit.projects ?? []);
@@ -72,19 +61,19 @@ export const userHandlers = defineHandlers('users', {
 });
 
 /** Reports an invalid ID as `NotFound` without querying the store. */
-function getUserIdParam(request: ApiRequest): string {
-  const id = UserId.safeParse(getPathParam(request, 'user'));
+function getUserIdParam(request: UserRequest<'user'>): string {
+  const id = UserId.safeParse(request.params.user);
   if (!id.success) throw new MendgateError('NotFound', 'user not found', 'Run `mendgate users list` to find the ID.');
   return id.data;
 }
 
 /** Builds the link from the configured public URL, or from the request's Host header if there is none. */
-async function createSignInLink(ports: RoutePorts<'users'>, request: ApiRequest, user: string): Promise<SignInLink> {
-  const { tenant, id } = getCaller(request);
+async function createSignInLink(ports: RoutePorts<'users'>, request: UserRequest, user: string): Promise<SignInLink> {
+  const { tenant, id } = request.user;
   const stored = await requireItem(ports.store, schemas.user, keys.user(tenant, user), `user ${user}`);
   if (requiresSso(ports.site, stored.value))
     throw new MendgateError('Unprocessable', `${user} uses single sign-on`, 'They can sign in on the sign-in page.');
-  const holders = listCredentialHolders(getCaller(request));
+  const holders = listCredentialHolders(request.user);
   const seconds = user === id ? ownSignInCodeTtlSeconds : sharedSignInCodeTtlSeconds;
   const { code, expiresAt } = await createSignInCode(ports, {
     tenant,

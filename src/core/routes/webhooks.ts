@@ -1,5 +1,3 @@
-import { PageQuery } from '../../contracts/api/common.ts';
-import { CreateWebhookRequest, TestWebhookRequest, UpdateWebhookRequest } from '../../contracts/api/webhooks.ts';
 import {
   addWebhook,
   getWebhookEtag,
@@ -14,7 +12,7 @@ import { validateDelivery } from '../alerts/parse-delivery.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { indexes } from '../store/keys.ts';
 import { parseItem, schemas } from '../store/schemas.ts';
-import { assertIfMatch, defineHandlers, getCaller, getPathParam, ok, parseBody, parseQuery } from './handler.ts';
+import { assertIfMatch, defineHandlers, ok } from './handler.ts';
 
 /** The alert names its own namespace, so that the investigation cannot lead to a change of a real workload. */
 const buildTestAlert = (webhook: string, id: string): string =>
@@ -22,41 +20,39 @@ const buildTestAlert = (webhook: string, id: string): string =>
 
 /** Handlers for managing webhooks. */
 export const webhookHandlers = defineHandlers('webhooks', {
-  'list-webhooks': async ({ store }, request) => {
-    const { limit, cursor } = parseQuery(request, PageQuery);
-    const list = indexes.webhooks(getCaller(request).tenant);
+  'list-webhooks': async ({ store }, { user, query }) => {
+    const { limit, cursor } = query;
+    const list = indexes.webhooks(user.tenant);
     const page = await store.queryIndex({ list, limit, ...(cursor !== undefined && { cursor }) });
     return ok({
       items: page.items.map((item) => toWebhookView(parseItem(schemas.webhook, item).value)),
       cursor: page.cursor ?? null,
     });
   },
-  'get-webhook': async ({ store }, request) => {
-    const stored = await requireWebhook(store, getCaller(request).tenant, getPathParam(request, 'webhook'));
+  'get-webhook': async ({ store }, { user, params }) => {
+    const stored = await requireWebhook(store, user.tenant, params.webhook);
     return ok(toWebhookView(stored.value), { etag: getWebhookEtag(stored) });
   },
-  'add-webhook': async (ports, request) => {
-    const { tenant, id } = getCaller(request);
-    const input = parseBody(request, CreateWebhookRequest);
+  'add-webhook': async (ports, { user, body: input }) => {
+    const { tenant, id } = user;
     const added = await addWebhook(ports, { tenant, by: { kind: 'user', id }, input });
     return { status: 201, body: { ...added, webhook: await warnOfUnknownClusters(ports, added.webhook) } };
   },
   'update-webhook': async (ports, request) => {
-    const { tenant, id } = getCaller(request);
-    const input = parseBody(request, UpdateWebhookRequest);
+    const { tenant, id } = request.user;
+    const input = request.body;
     const stored = await updateWebhook(ports, {
       tenant,
       by: { kind: 'user', id },
-      id: getPathParam(request, 'webhook'),
+      id: request.params.webhook,
       input,
       assertVersion: (etag) => assertIfMatch(request, etag, 'optional'),
     });
     return ok(await warnOfUnknownClusters(ports, toWebhookView(stored.value)), { etag: getWebhookEtag(stored) });
   },
-  'test-webhook': async (ports, request) => {
-    const caller = getCaller(request);
-    const { payload } = parseBody(request, TestWebhookRequest);
-    const stored = await requireWebhook(ports.store, caller.tenant, getPathParam(request, 'webhook'));
+  'test-webhook': async (ports, { user: caller, params, body }) => {
+    const { payload } = body;
+    const stored = await requireWebhook(ports.store, caller.tenant, params.webhook);
     const { tenant, id: webhook, source, cluster, mapping } = stored.value;
     const id = ports.ids.next();
     const bytes = Buffer.from(payload ?? buildTestAlert(webhook, id));
@@ -75,9 +71,9 @@ export const webhookHandlers = defineHandlers('webhooks', {
     await ports.alerts.send(JSON.stringify(delivery));
     return { status: 202, body: { delivery: id, alerts: alerts.length, ignored } };
   },
-  'rotate-webhook-secret': async (ports, request) => {
-    const { tenant, id } = getCaller(request);
-    const webhookId = getPathParam(request, 'webhook');
+  'rotate-webhook-secret': async (ports, { user, params }) => {
+    const { tenant, id } = user;
+    const webhookId = params.webhook;
     return ok(await rotateWebhookSecret(ports, { tenant, by: { kind: 'user', id }, id: webhookId }));
   },
 });

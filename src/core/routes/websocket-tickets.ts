@@ -1,12 +1,12 @@
 import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { addSeconds } from '../../contracts/common/time.ts';
-import { SubscriptionQuery, webSocketLimits } from '../../contracts/incidents/event-stream.ts';
+import { webSocketLimits } from '../../contracts/incidents/event-stream.ts';
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { sha256Hex } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { createItem, schemas } from '../store/schemas.ts';
-import { defineHandlers, getCaller, ok, parseQuery } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 /**
  * Issues WebSocket tickets, because browsers cannot set headers on a WebSocket request.
@@ -15,11 +15,11 @@ import { defineHandlers, getCaller, ok, parseQuery } from './handler.ts';
  * stored.
  */
 export const webSocketTicketHandlers = defineHandlers('websocket-tickets', {
-  'create-websocket-ticket': async ({ clock, ids, store }, request) => {
-    const { tenant, id: user, credential } = getCaller(request);
-    const { incident } = parseQuery(request, SubscriptionQuery);
+  'create-websocket-ticket': async ({ clock, ids, store }, { user: caller, query }) => {
+    const { tenant, id: user, credential } = caller;
+    const { incident } = query;
     if (incident !== undefined) await requireIncident(store, { tenant, incident });
-    const projects = getProjectLimit(getCaller(request));
+    const projects = getProjectLimit(caller);
     const ticket = ids.secret();
     const sha256 = sha256Hex(utf8ToBytes(ticket));
     const expiresAt = addSeconds(clock.now(), webSocketLimits.ticketSeconds);
