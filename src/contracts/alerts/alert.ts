@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { alertSources } from './sources.ts';
 
@@ -9,6 +10,7 @@ export const maxDeliveryBytes = 10 * 1024 * 1024;
 /** Alert and incident severity, from lowest to highest. */
 export const Severity = z.enum(['low', 'medium', 'high', 'critical']);
 export type Severity = z.infer<typeof Severity>;
+nameSchema({ Severity }, 'The severity of an alert or incident.');
 
 /** Whether `a` is more severe than `b`. An unknown severity ranks lowest. */
 export const isMoreSevere = (a: Severity | undefined, b: Severity | undefined): boolean =>
@@ -17,6 +19,7 @@ export const isMoreSevere = (a: Severity | undefined, b: Severity | undefined): 
 /** The name of a monitoring system. */
 export const AlertSource = z.enum(Object.keys(alertSources) as (keyof typeof alertSources)[]);
 export type AlertSource = z.infer<typeof AlertSource>;
+nameSchema({ AlertSource }, 'A supported alert source.');
 
 /** Who can queue alerts: a monitoring system, or Mendgate's own scheduled probes. */
 export const DeliverySource = z.enum([...AlertSource.options, 'probe']);
@@ -79,6 +82,7 @@ export const Alert = z.strictObject({
   link: z.string().max(2048).optional(),
 });
 export type Alert = z.infer<typeof Alert>;
+nameSchema({ Alert }, 'A normalized alert. Fields that the source did not provide are omitted.');
 
 /** Whether the source reports the end of this alert. If not, recovery is decided by evidence alone. */
 export const sendsResolveEvent = (alert: Pick<Alert, 'source' | 'oneShot'>): boolean =>

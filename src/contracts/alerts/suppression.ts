@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant, WeeklyWindow } from '../common/time.ts';
 import { Alert } from './alert.ts';
 
@@ -37,7 +38,6 @@ export const SuppressionSettings = z.strictObject({
 });
 export type SuppressionSettings = z.infer<typeof SuppressionSettings>;
 
-/** Suppresses matching alerts for a period. */
 export const Silence = z.strictObject({
   id: z.string(),
   match: AlertMatcher,
@@ -47,6 +47,7 @@ export const Silence = z.strictObject({
   createdBy: z.string(),
 });
 export type Silence = z.infer<typeof Silence>;
+nameSchema({ Silence }, 'Suppresses matching alerts for a period.');
 
 /** The latest state of an alert that was kept from opening an incident. */
 export const SuppressedAlert = z.strictObject({

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Dataset, Episode } from '../learning/episode.ts';
 import { Strategy } from '../learning/strategy.ts';
@@ -26,6 +27,7 @@ export type EpisodeQuery = z.infer<typeof EpisodeQuery>;
 
 /** A page of episodes, newest first. */
 export const EpisodeList = pageSchema(Episode);
+nameSchema({ EpisodeList }, 'A page of attempted fixes.');
 
 /** Selects the strategies of one scope level. */
 export const StrategyQuery = PageQuery.extend({
@@ -37,9 +39,10 @@ export const StrategyQuery = PageQuery.extend({
 /** A strategy with its current estimated success rate. */
 export const StrategyView = Strategy.extend({ confidence: z.number(), medianSeconds: Metric });
 export type StrategyView = z.infer<typeof StrategyView>;
+nameSchema({ StrategyView }, 'A strategy with its confidence.');
 
-/** A page of strategies. */
 export const StrategyList = pageSchema(StrategyView);
+nameSchema({ StrategyList }, 'A page of strategies.');
 
 /** The parts of the time to recovery. `other` is the rest: earlier attempts, queueing and manual work. */
 export const Phase = z.enum(['diagnosis', 'approval', 'execution', 'verification', 'other']);
@@ -93,6 +96,7 @@ export const MetricsReport = PeriodMetrics.extend({
   series: z.array(PeriodMetrics.extend({ day: z.iso.date() })),
 });
 export type MetricsReport = z.infer<typeof MetricsReport>;
+nameSchema({ MetricsReport }, 'Outcome and learning metrics of a period.');
 
 const TestResult = z.strictObject({
   cause: z.string(),
@@ -154,6 +158,7 @@ export const PatternReport = z.strictObject({
   ),
 });
 export type PatternReport = z.infer<typeof PatternReport>;
+nameSchema({ PatternReport }, 'Significant patterns and strategy comparisons.');
 
 /** The seconds from the first alert to each milestone. Null if the incident has not reached it. */
 export const IncidentDurations = z.strictObject({
@@ -165,14 +170,17 @@ export const IncidentDurations = z.strictObject({
   recoverySeconds: Metric,
 });
 export type IncidentDurations = z.infer<typeof IncidentDurations>;
+nameSchema({ IncidentDurations }, 'The time from the first alert to each milestone.');
 
 /** A draft built from an incident's record. */
 export const Postmortem = z.strictObject({ incident: z.string(), markdown: z.string() });
 export type Postmortem = z.infer<typeof Postmortem>;
+nameSchema({ Postmortem }, 'A postmortem draft in Markdown.');
 
 /** How many generated episodes were added. */
 export const SampleHistoryResponse = z.strictObject({ added: z.int() });
 export type SampleHistoryResponse = z.infer<typeof SampleHistoryResponse>;
+nameSchema({ SampleHistoryResponse }, 'The number of generated episodes.');
 
 /** Routes that report on past incidents and on what was learned from them. */
 export const analyticsRoutes = defineRoutes('analytics', ['clock', 'store', 'settings', 'site'], {

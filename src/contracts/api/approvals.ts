@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Problem } from '../common/errors.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { parseInstant } from '../common/time.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
@@ -15,8 +16,8 @@ export const AnswerRequest = z.strictObject({
   message: z.string().trim().min(1, 'the answer must not be empty').max(2000),
 });
 export type AnswerRequest = z.infer<typeof AnswerRequest>;
+nameSchema({ AnswerRequest }, 'An answer to a question about a plan.');
 
-/** The state of an approval request after its question was answered. */
 export const AnswerResponse = z.strictObject({
   approvalRequest: z.string(),
   status: ApprovalStatus,
@@ -24,6 +25,7 @@ export const AnswerResponse = z.strictObject({
   by: z.string(),
 });
 export type AnswerResponse = z.infer<typeof AnswerResponse>;
+nameSchema({ AnswerResponse }, 'The state of an approval request after its question was answered.');
 
 /** The signed token after `/decide#` in an approval link. This schema does not verify the signature. */
 export const ApprovalLinkToken = z.string().min(1).max(2048);
@@ -64,8 +66,8 @@ export const DecisionRequest = z
     message: 'the question must not be empty',
   });
 export type DecisionRequest = z.infer<typeof DecisionRequest>;
+nameSchema({ DecisionRequest }, 'An approval, rejection or question for the plan with the given hash.');
 
-/** The state of an approval request after a decision. */
 export const DecisionResponse = z.strictObject({
   approvalRequest: z.string(),
   status: ApprovalStatus,
@@ -75,6 +77,7 @@ export const DecisionResponse = z.strictObject({
   by: z.string(),
 });
 export type DecisionResponse = z.infer<typeof DecisionResponse>;
+nameSchema({ DecisionResponse }, 'The state of an approval request after a decision.');
 
 /**
  * One decision for several plans of an incident. Each is listed with its hash, so that only reviewed plans are
@@ -93,6 +96,7 @@ export const BatchDecisionRequest = z.strictObject({
     ),
 });
 export type BatchDecisionRequest = z.infer<typeof BatchDecisionRequest>;
+nameSchema({ BatchDecisionRequest }, 'One decision for several plans, each identified by its hash.');
 
 /** Errors that skip one request in a batch without failing the others. */
 export const SkippableErrorCode = z.enum(['Conflict', 'PreconditionFailed', 'NotFound', 'Forbidden']);
@@ -103,6 +107,7 @@ export const BatchDecisionResponse = z.strictObject({
   skipped: z.array(z.strictObject({ approvalRequest: z.string(), code: SkippableErrorCode, reason: z.string() })),
 });
 export type BatchDecisionResponse = z.infer<typeof BatchDecisionResponse>;
+nameSchema({ BatchDecisionResponse }, 'The approval requests that a batch decided or skipped.');
 
 /** Selects an alternative to the plan with the given hash, or supplies the values that it asks for. */
 export const AlternativeRequest = z.strictObject({
@@ -112,10 +117,12 @@ export const AlternativeRequest = z.strictObject({
   inputs: z.record(z.string().max(100), z.string().max(4096)).optional(),
 });
 export type AlternativeRequest = z.infer<typeof AlternativeRequest>;
+nameSchema({ AlternativeRequest }, 'A request to plan an alternative fix.');
 
 /** Confirms that the approval request is closed. The plan for `action` gets a new one. */
 export const AlternativeResponse = z.strictObject({ approvalRequest: z.string(), action: z.string(), by: z.string() });
 export type AlternativeResponse = z.infer<typeof AlternativeResponse>;
+nameSchema({ AlternativeResponse }, 'The selected alternative, which gets a new approval request.');
 
 /**
  * An approval request with everything needed to review it. `name` (INCIDENT.APPROVAL) identifies it in URLs. `planHash`
@@ -136,6 +143,7 @@ export const ApprovalDetails = ApprovalRequestView.extend({
   policy: PolicyDecision.nullable(),
 });
 export type ApprovalDetails = z.infer<typeof ApprovalDetails>;
+nameSchema({ ApprovalDetails }, 'An approval request with its plan, dry run result and policy decision.');
 
 /** Whether a request can be decided in bulk. One that asks a question or needs a value cannot. */
 export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>
@@ -154,6 +162,7 @@ export const ApprovalQuery = z.strictObject({
 /** A page of pending requests: highest risk first, then by project, then oldest first. */
 export const ApprovalList = pageSchema(ApprovalDetails);
 export type ApprovalList = z.infer<typeof ApprovalList>;
+nameSchema({ ApprovalList }, 'All pending approval requests, highest risk first.');
 
 /** The route always returns an error, because approved plans run automatically. */
 export const RunProposalResponse = z.never();
@@ -169,6 +178,7 @@ export const ApprovalRequired = Problem.extend({
   incident_id: z.string(),
 });
 export type ApprovalRequired = z.infer<typeof ApprovalRequired>;
+nameSchema({ ApprovalRequired }, 'The error returned when a plan still needs approval.');
 
 /** Routes for reading approval requests. */
 export const approvalRoutes = defineRoutes('approvals', ['store', 'clock'], {

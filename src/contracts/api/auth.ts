@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { TokenScope } from '../auth/scopes.ts';
 import { Token } from '../auth/token.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { SubscriptionQuery } from '../incidents/event-stream.ts';
 import { ProjectIds } from '../tenancy/project.ts';
@@ -11,28 +12,35 @@ import { CreateUserRequest, CurrentUser } from './users.ts';
 /** A single-use ticket for connecting to `/live?ticket=…`. */
 export const WebSocketTicket = z.strictObject({ ticket: z.string(), expiresAt: Instant });
 export type WebSocketTicket = z.infer<typeof WebSocketTicket>;
+nameSchema({ WebSocketTicket }, 'A single-use WebSocket ticket, valid for one minute.');
 
 /** The code from the URL fragment of a sign-in link. */
 export const SignInRequest = z.strictObject({ code: z.string().min(1).max(128) });
 export type SignInRequest = z.infer<typeof SignInRequest>;
+nameSchema({ SignInRequest }, 'The code of a sign-in link.');
 
 /** The signed-in user and the session's expiry. The session itself is set as an HttpOnly cookie. */
 export const SignInResponse = z.strictObject({ me: CurrentUser, expiresAt: Instant });
 export type SignInResponse = z.infer<typeof SignInResponse>;
+nameSchema({ SignInResponse }, 'The signed-in user. The session is set as a cookie.');
 
 /** Reports whether a session was ended. */
 export const SignOutResponse = z.strictObject({ ended: z.boolean() });
 export type SignOutResponse = z.infer<typeof SignOutResponse>;
+nameSchema({ SignOutResponse }, 'Whether a session was ended.');
 
 /** A request for a sign-in link by email. */
 export const SignInEmailRequest = z.strictObject({ email: z.email().max(254) });
-/** The same whether or not the address belongs to a user. */
+nameSchema({ SignInEmailRequest }, 'The address to send a sign-in link to.');
 export const SignInEmailResponse = z.strictObject({ accepted: z.literal(true) });
+nameSchema({ SignInEmailResponse }, 'The same whether or not the address belongs to a user.');
 
 /** The page of the OIDC provider that the browser must open. */
 export const SsoRedirect = z.strictObject({ url: z.url({ protocol: /^https?$/ }) });
+nameSchema({ SsoRedirect }, 'The sign-in page of the OIDC provider.');
 /** The query string with which the OIDC provider returned the browser to `/sign-in`. */
 export const SsoCallbackRequest = z.strictObject({ query: z.string().startsWith('?').max(8192) });
+nameSchema({ SsoCallbackRequest }, 'The query string that the OIDC provider returned.');
 
 /** Confirms a `mendgate login`: the SHA-256 of its token, the code that it shows and the name of its host. */
 export const ConfirmLoginRequest = z.strictObject({
@@ -41,8 +49,8 @@ export const ConfirmLoginRequest = z.strictObject({
   name: CreateUserRequest.shape.name,
 });
 export type ConfirmLoginRequest = z.infer<typeof ConfirmLoginRequest>;
+nameSchema({ ConfirmLoginRequest }, 'The confirmation of a CLI login.');
 
-/** A request to create a service token. */
 export const CreateTokenRequest = z.strictObject({
   /** A label that describes the token's purpose. */
   name: CreateUserRequest.shape.name,
@@ -51,13 +59,15 @@ export const CreateTokenRequest = z.strictObject({
   days: z.int().min(1).max(366).default(90),
 });
 export type CreateTokenRequest = z.infer<typeof CreateTokenRequest>;
+nameSchema({ CreateTokenRequest }, 'A request to create a service token.');
 
 /** The metadata of a token or browser session. */
 export const TokenView = Token.omit({ sha256: true }).extend({ id: z.string() });
 export type TokenView = z.infer<typeof TokenView>;
-/** A page of tokens and sessions. */
+nameSchema({ TokenView }, 'The metadata of a token or session.');
 export const TokenList = pageSchema(TokenView);
 export type TokenList = z.infer<typeof TokenList>;
+nameSchema({ TokenList }, 'A page of tokens and sessions.');
 
 /** A new token. Its value is returned only once and is not stored. */
 export const CreateTokenResponse = z.strictObject({
@@ -68,10 +78,12 @@ export const CreateTokenResponse = z.strictObject({
   expiresAt: Instant,
 });
 export type CreateTokenResponse = z.infer<typeof CreateTokenResponse>;
+nameSchema({ CreateTokenResponse }, 'A new service token, which is returned only once.');
 
 /** Identifies a revoked token or session. */
 export const RevokeTokenResponse = z.strictObject({ id: z.string(), user: z.string() });
 export type RevokeTokenResponse = z.infer<typeof RevokeTokenResponse>;
+nameSchema({ RevokeTokenResponse }, 'A revoked token or session.');
 
 /** The route that authorizes a connection to the event stream. */
 export const webSocketTicketRoutes = defineRoutes('websocket-tickets', ['clock', 'ids', 'store'], {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { SampleHistoryResponse } from './analytics.ts';
 import { defineRoutes } from './routes/route.ts';
 
@@ -21,10 +22,12 @@ export const demoDescriptions: Readonly<Record<DemoScenario, string>> = {
 /** Selects the outage to start. */
 export const StartDemoRequest = z.strictObject({ scenario: DemoScenario });
 export type StartDemoRequest = z.infer<typeof StartDemoRequest>;
+nameSchema({ StartDemoRequest }, 'The outage to start in the demo cluster.');
 
 /** The outage that was started, and the namespace that it runs in. */
 export const StartDemoResponse = z.strictObject({ scenario: DemoScenario, namespace: z.string() });
 export type StartDemoResponse = z.infer<typeof StartDemoResponse>;
+nameSchema({ StartDemoResponse }, 'The outage that was started and its namespace.');
 
 /** Routes for demo outages and sample history. */
 export const demoRoutes = defineRoutes('demo', ['clock', 'store', 'settings', 'site'], {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { DiagnosisRequest, Report } from '../diagnosis/report.ts';
 import { PageQuery, pageSchema } from './common.ts';
@@ -12,8 +13,10 @@ export const ReportSummary = Report.omit({ diagnosis: true, omittedFindings: tru
   topFinding: z.string().optional(),
 });
 export type ReportSummary = z.infer<typeof ReportSummary>;
+nameSchema({ ReportSummary }, 'A summary of a stored diagnosis.');
 /** A page of stored diagnoses, newest first. */
 export const ReportList = pageSchema(ReportSummary);
+nameSchema({ ReportList }, 'A page of diagnoses, newest first.');
 
 /** The current status of a pod and its containers. */
 export const PodSummary = z.strictObject({
@@ -36,6 +39,7 @@ export const PodSummary = z.strictObject({
   ),
 });
 export type PodSummary = z.infer<typeof PodSummary>;
+nameSchema({ PodSummary }, 'The current status of a pod.');
 
 /** Routes for on-demand diagnoses. */
 export const diagnosisRoutes = defineRoutes(

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { ApprovalRequest, OperationRecord, type Remediation } from '../remediation/remediation.ts';
 import { RunbookName } from '../runbooks/definition.ts';
 import { ProjectId } from '../tenancy/project.ts';
@@ -22,10 +23,12 @@ export const StartExecutionRequest = z.strictObject({
   dryRun: z.boolean().optional(),
 });
 export type StartExecutionRequest = z.infer<typeof StartExecutionRequest>;
+nameSchema({ StartExecutionRequest }, 'The runbook to run and its parameters.');
 
 /** The incident that the runbook will run for. */
 export const StartExecutionResponse = z.strictObject({ incident: z.string() });
 export type StartExecutionResponse = z.infer<typeof StartExecutionResponse>;
+nameSchema({ StartExecutionResponse }, 'The incident that a runbook will run for.');
 
 /** Filters the list of executions. */
 export const ExecutionQuery = PageQuery.extend({ runbook: RunbookName.optional(), incident: IncidentId.optional() });
@@ -33,6 +36,7 @@ export const ExecutionQuery = PageQuery.extend({ runbook: RunbookName.optional()
 /** The remediations that run a runbook, newest first. */
 export const ExecutionList = pageSchema(RemediationView);
 export type ExecutionList = z.infer<typeof ExecutionList>;
+nameSchema({ ExecutionList }, 'A page of runbook executions, newest first.');
 
 /** A step or its rollback, with redacted output. */
 export const ExecutionStep = z.strictObject({
@@ -78,6 +82,7 @@ export const Execution = z.strictObject({
   steps: z.array(ExecutionStep),
 });
 export type Execution = z.infer<typeof Execution>;
+nameSchema({ Execution }, 'One run of a runbook, with the output of each step.');
 
 /** Returns an execution's status or, once it has ended, its outcome. */
 export const formatExecutionStatus = ({ status, outcome }: Remediation): string =>

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { AuditEntry } from '../incidents/audit-log.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
 import { IncidentState } from '../incidents/state.ts';
@@ -20,21 +21,23 @@ import { IncidentQuery } from './lifecycle.ts';
 import { defineRoutes } from './routes/route.ts';
 import { SubmissionStatus } from './submissions.ts';
 
-/** A page of incidents, newest first. */
 export const IncidentList = pageSchema(Incident);
 export type IncidentList = z.infer<typeof IncidentList>;
+nameSchema({ IncidentList }, 'A page of incidents, newest first.');
 
-/** An alert and the number of times it was received. */
 export const AlertView = AlertRecord.extend({ count: z.int().min(1) });
 export type AlertView = z.infer<typeof AlertView>;
+nameSchema({ AlertView }, 'An alert and the number of times it was received.');
 
 /** A remediation as the API returns it. Version 1 of the API has `finding`, which is `none` for other sources. */
 export const RemediationView = Remediation.extend({ finding: z.string() });
 export type RemediationView = z.infer<typeof RemediationView>;
+nameSchema({ Remediation: RemediationView }, 'The progress of fixing one finding.');
 
 /** An approval request without its task token, which the API never returns. */
 export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true });
 export type ApprovalRequestView = z.infer<typeof ApprovalRequestView>;
+nameSchema({ ApprovalRequestView }, 'An open or closed approval request.');
 
 const count = z.int().min(0);
 
@@ -61,6 +64,7 @@ export const ApprovalSummary = z.strictObject({
   ),
 });
 export type ApprovalSummary = z.infer<typeof ApprovalSummary>;
+nameSchema({ ApprovalSummary }, 'The approval status of an incident.');
 
 /** An incident with all related records. Secret values are redacted. */
 export const IncidentDetails = z.strictObject({
@@ -83,6 +87,7 @@ export const IncidentDetails = z.strictObject({
   draft: DraftResult.optional(),
 });
 export type IncidentDetails = z.infer<typeof IncidentDetails>;
+nameSchema({ IncidentDetails }, 'An incident with all related records.');
 
 /** Lists the approved requests whose plans have not started and can still be canceled. */
 export const listWaitingPlans = ({ approvalRequests, remediations }: IncidentDetails): ApprovalRequestView[] =>
@@ -107,6 +112,7 @@ export const CreateIncidentRequest = Alert.pick({ title: true, description: true
   project: ProjectId.optional(),
 });
 export type CreateIncidentRequest = z.infer<typeof CreateIncidentRequest>;
+nameSchema({ CreateIncidentRequest }, 'An alert to investigate.');
 
 /** How many seconds to wait for the result. The limit is below the timeout of API Gateway. */
 export const WaitQuery = z.strictObject({ wait: z.coerce.number().int().min(0).max(20).default(0) });
@@ -123,6 +129,7 @@ export const CreateIncidentResponse = z.strictObject({
     .optional(),
 });
 export type CreateIncidentResponse = z.infer<typeof CreateIncidentResponse>;
+nameSchema({ CreateIncidentResponse }, 'The incident that the alert opened or joined.');
 
 const sequenceNumber = z.coerce.number().int().min(0).max(9_999_999_999);
 /** Selects audit entries with a sequence number above `after`. `cursor` is an alias for generic pagination clients. */
@@ -136,6 +143,7 @@ export type AuditLogQuery = z.infer<typeof AuditLogQuery>;
 /** A page of audit entries, oldest first. `seq` is the last sequence number in the log at the time of the request. */
 export const AuditLogPage = pageSchema(AuditEntry).extend({ seq: z.int().min(1) });
 export type AuditLogPage = z.infer<typeof AuditLogPage>;
+nameSchema({ AuditLogPage }, 'A page of audit log entries, oldest first.');
 
 /** Routes for reading incidents, their audit logs and their alerts. */
 export const incidentRoutes = defineRoutes('incidents', ['store', 'objects'], {

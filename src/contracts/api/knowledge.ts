@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { DocumentType, KnowledgeDocument } from '../knowledge/document.ts';
 import { GraphQuery, KnowledgeGraph } from '../knowledge/graph.ts';
 import {
@@ -14,8 +15,8 @@ import { SearchRequest, SearchResult } from '../knowledge/search.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { defineRoutes } from './routes/route.ts';
 
-/** A stored part of a file. */
 export const UploadedPart = z.strictObject({ id: z.string() });
+nameSchema({ UploadedPart }, 'A stored part of a file.');
 
 /** The files to ingest. */
 export const CreateKnowledgeJobRequest = z.strictObject({
@@ -29,10 +30,12 @@ export const CreateKnowledgeJobRequest = z.strictObject({
       `must have at most ${maxPartsPerJob} parts in total`,
     ),
 });
+nameSchema({ CreateKnowledgeJobRequest }, 'The uploaded files to ingest.');
 
 /** A text file that fits in one request. */
 export const AddDocumentRequest = z.strictObject({ ...FileOptions.shape, text: z.string().min(1) });
 export type AddDocumentRequest = z.infer<typeof AddDocumentRequest>;
+nameSchema({ AddDocumentRequest }, 'A text document to ingest.');
 
 /** The filters of the document list. */
 export const DocumentQuery = PageQuery.extend({
@@ -44,13 +47,15 @@ export type DocumentQuery = z.infer<typeof DocumentQuery>;
 /** The query parameters of a document's chunks. */
 export const ChunkQuery = PageQuery.extend({ include: z.literal('embeddings').optional() });
 
-/** A page of documents. */
 export const DocumentList = pageSchema(KnowledgeDocument);
 export type DocumentList = z.infer<typeof DocumentList>;
+nameSchema({ DocumentList }, 'A page of documents.');
 /** A page of a document's chunks, in order. */
 export const ChunkList = pageSchema(DocumentChunk);
+nameSchema({ ChunkList }, 'A page of the chunks of a document.');
 /** A page of ingestion jobs. */
 export const KnowledgeJobList = pageSchema(KnowledgeJob);
+nameSchema({ KnowledgeJobList }, 'A page of ingestion jobs, newest first.');
 
 const uploadHint = 'Upload the file in parts of 900 KB to /api/v1/knowledge/uploads, or use `mendgate knowledge add`.';
 

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { Alert, Severity } from '../alerts/alert.ts';
 import { AlertMatcher, Silence, SuppressedAlert } from '../alerts/suppression.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Incident, IncidentStatus, TriageCorrection } from '../incidents/incident.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
@@ -37,6 +38,7 @@ export const IncidentCommand = z.discriminatedUnion('command', [
   z.strictObject({ command: z.literal('split'), alerts: z.array(Id).min(1).max(20) }),
 ]);
 export type IncidentCommand = z.infer<typeof IncidentCommand>;
+nameSchema({ IncidentCommand }, 'An operation on an incident.');
 
 /** Corrects an incident's triage. An empty `triage` confirms it. `band` overrides the policy band of the next plans. */
 export const TriageFeedback = z.strictObject({
@@ -45,6 +47,7 @@ export const TriageFeedback = z.strictObject({
   notes: Note.optional(),
 });
 export type TriageFeedback = z.infer<typeof TriageFeedback>;
+nameSchema({ TriageFeedback }, 'A correction or confirmation of the triage.');
 
 /** A new silence. It starts immediately unless `startsAt` is set, and lasts at most a year. */
 export const CreateSilenceRequest = z.strictObject({
@@ -54,14 +57,16 @@ export const CreateSilenceRequest = z.strictObject({
   durationSeconds: z.int().min(1).max(31_536_000),
 });
 export type CreateSilenceRequest = z.infer<typeof CreateSilenceRequest>;
+nameSchema({ CreateSilenceRequest }, 'A new silence.');
 
-/** The active and scheduled silences. */
 export const SilenceList = pageSchema(Silence);
 export type SilenceList = z.infer<typeof SilenceList>;
+nameSchema({ SilenceList }, 'The active and scheduled silences.');
 
 /** A page of suppressed alerts, in no particular order. */
 export const SuppressedAlertList = pageSchema(SuppressedAlert);
 export type SuppressedAlertList = z.infer<typeof SuppressedAlertList>;
+nameSchema({ SuppressedAlertList }, 'A page of suppressed alerts.');
 
 /** Routes for managing incidents and silences. */
 export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store', 'settings'], {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Finding } from '../diagnosis/diagnosis.ts';
 import { Incident } from '../incidents/incident.ts';
@@ -9,6 +10,7 @@ import { defineRoutes } from './routes/route.ts';
 /** The token from the link in an approval email. */
 export const OpenLinkRequest = z.strictObject({ link: ApprovalLinkToken });
 export type OpenLinkRequest = z.infer<typeof OpenLinkRequest>;
+nameSchema({ OpenLinkRequest }, 'The token from the URL fragment of an approval link.');
 
 const UserRef = z.strictObject({ id: z.string(), name: z.string() });
 
@@ -51,6 +53,7 @@ export const OpenLinkResponse = z.strictObject({
   remediation: Remediation.pick({ status: true, outcome: true, reason: true, attempt: true }),
 });
 export type OpenLinkResponse = z.infer<typeof OpenLinkResponse>;
+nameSchema({ OpenLinkResponse }, 'The plan and status of the approval request for an email link.');
 
 /** The route behind the link in an approval email. */
 export const linkRoutes = defineRoutes('links', ['clock', 'store', 'secrets'], {

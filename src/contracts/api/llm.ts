@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { LlmSettings } from '../config/llm.ts';
 import { LlmCall, LlmCounter, LlmTotals } from '../llm/call.ts';
 import { Question, QuestionList, QuestionRequest } from '../llm/reasoning.ts';
@@ -25,6 +26,7 @@ export const LlmCallQuery = z.object({
 /** An incident's calls, oldest first. `usage` covers all pages. */
 export const LlmCallList = pageSchema(LlmCall).extend({ usage: LlmUsage, budget: LlmSettings.shape.budget });
 export type LlmCallList = z.infer<typeof LlmCallList>;
+nameSchema({ LlmCallList }, 'A page of the LLM calls of an incident, with its usage.');
 
 /** The number of UTC days to report, ending today. */
 export const LlmUsageQuery = z.object({ days: z.coerce.number().int().min(1).max(90).default(7) });
@@ -39,6 +41,7 @@ export const LlmUsageReport = z.strictObject({
   incidents: z.array(z.strictObject({ incident: z.string(), usage: LlmUsage })),
 });
 export type LlmUsageReport = z.infer<typeof LlmUsageReport>;
+nameSchema({ LlmUsageReport }, 'LLM usage by day and by incident.');
 
 /** Routes for reading LLM calls and their cost. */
 export const llmUsageRoutes = defineRoutes('llm-usage', ['clock', 'store', 'settings'], {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Triage } from '../incidents/incident.ts';
 import { Risk } from '../remediation/plan.ts';
@@ -10,6 +11,7 @@ export const PolicyOutcome = PolicyDecision.pick({ band: true, matched: true, re
   verdict: z.enum(['allow', 'needs_approval', 'frozen', 'refuse']),
 });
 export type PolicyOutcome = z.infer<typeof PolicyOutcome>;
+nameSchema({ PolicyOutcome }, 'What a policy would do with a plan.');
 
 /** The name of each verdict in the console and the CLI. */
 export const verdictLabels: Readonly<Record<PolicyOutcome['verdict'], string>> = {
@@ -39,6 +41,7 @@ export const SimulationRequest = z.strictObject({
   policy: Policy.optional(),
 });
 export type SimulationRequest = z.infer<typeof SimulationRequest>;
+nameSchema({ PolicySimulationRequest: SimulationRequest }, 'An alert and assumptions about its plan.');
 
 /** The triage, and an outcome for each risk that the plan can have. An alert that is not actionable has none. */
 export const Simulation = z.strictObject({
@@ -49,6 +52,7 @@ export const Simulation = z.strictObject({
   ),
 });
 export type Simulation = z.infer<typeof Simulation>;
+nameSchema({ PolicySimulation: Simulation }, 'The triage of an alert and the outcomes of its assumed plan.');
 
 /** The most incidents that one request replays. */
 export const replayPageSize = 250;
@@ -60,6 +64,7 @@ export const ReplayRequest = z.strictObject({
   cursor: z.string().min(1).max(2048).optional(),
 });
 export type ReplayRequest = z.infer<typeof ReplayRequest>;
+nameSchema({ PolicyReplayRequest: ReplayRequest }, 'A draft policy and the page of incidents to evaluate it on.');
 
 /** How a draft differs from the saved policy on one page of incidents. */
 export const ReplayPage = z.strictObject({
@@ -82,3 +87,4 @@ export const ReplayPage = z.strictObject({
   cursor: z.string().nullable(),
 });
 export type ReplayPage = z.infer<typeof ReplayPage>;
+nameSchema({ PolicyReplayPage: ReplayPage }, 'How a draft policy differs from the saved one on a page of incidents.');

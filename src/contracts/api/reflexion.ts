@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Dataset, Episode, FailureMode, Reflection } from '../learning/episode.ts';
 import { Strategy, StrategyVersion } from '../learning/strategy.ts';
@@ -21,6 +22,7 @@ export const ProcessRequest = z.strictObject({
   thread: Token.optional(),
 });
 export type ProcessRequest = z.infer<typeof ProcessRequest>;
+nameSchema({ ProcessRequest }, 'A failing pod to fix.');
 
 /** The stages of an attempt, in order. */
 export const LoopStage = z.enum(['analyze', 'select', 'execute', 'observe', 'reflect', 'learn']);
@@ -52,6 +54,7 @@ export const LoopStatus = z.strictObject({
   }),
 });
 export type LoopStatus = z.infer<typeof LoopStatus>;
+nameSchema({ LoopStatus }, 'The progress and result of the attempts at an incident.');
 
 /** A hypothetical outcome to reflect on. */
 export const SimulateReflectionRequest = z.strictObject({
@@ -65,14 +68,17 @@ export const SimulateReflectionRequest = z.strictObject({
   dataset: Dataset.default('live'),
 });
 export type SimulateReflectionRequest = z.infer<typeof SimulateReflectionRequest>;
+nameSchema({ SimulateReflectionRequest }, 'A hypothetical outcome.');
 
 /** Selects one history. Without it, the list covers real targets and the demo cluster. */
 export const AutonomyQuery = z.object({ dataset: Dataset.optional() });
 /** The strategies for which autonomy is suggested, granted or revoked. */
 export const AutonomyList = pageSchema(Strategy);
 export type AutonomyList = z.infer<typeof AutonomyList>;
+nameSchema({ AutonomyList }, 'Strategies with suggested, granted or revoked autonomy.');
 /** Accepts a suggestion of autonomy, or revokes it. */
 export const AutonomyRequest = z.strictObject({ granted: z.boolean() });
+nameSchema({ AutonomyRequest }, 'Grants or revokes autonomy.');
 
 /** The cursor is the last version of the previous page. */
 export const StrategyVersionQuery = PageQuery.extend({
@@ -84,8 +90,10 @@ export const StrategyVersionQuery = PageQuery.extend({
 /** A page of a strategy's versions, newest first. */
 export const StrategyVersionList = pageSchema(StrategyVersion);
 export type StrategyVersionList = z.infer<typeof StrategyVersionList>;
+nameSchema({ StrategyVersionList }, 'A page of versions of a strategy.');
 /** The version to restore. 0 is the state before the first outcome. */
 export const StrategyRollbackRequest = z.strictObject({ version: z.int().min(0) });
+nameSchema({ StrategyRollbackRequest }, 'The version to restore.');
 
 /** Routes for the retry loop, strategy versions and earned autonomy. */
 export const reflexionRoutes = defineRoutes('reflexion', ['clock', 'store', 'settings'], {

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Triage } from '../incidents/incident.ts';
 import { Episode } from '../learning/episode.ts';
@@ -18,6 +19,7 @@ export const EditRequest = z.strictObject({
   notes: Note.optional(),
 });
 export type EditRequest = z.infer<typeof EditRequest>;
+nameSchema({ EditRequest }, 'Changes to the parameters of a plan.');
 
 /** A problem with an edit. `field` is a dotted path, or empty if the problem is with the edit as a whole. */
 export const EditIssue = z.strictObject({ field: z.string(), message: z.string() });
@@ -26,9 +28,11 @@ export type EditIssue = z.infer<typeof EditIssue>;
 /** The result of validating an edit. */
 export const EditCheck = z.strictObject({ issues: z.array(EditIssue) });
 export type EditCheck = z.infer<typeof EditCheck>;
+nameSchema({ EditCheck }, 'The problems with an edit, if any.');
 
 /** Cancels an approved plan that has not started. */
 export const CancelRequest = z.strictObject({ reason: Note.max(500).optional() });
+nameSchema({ CancelRequest }, 'The reason for canceling an approved plan.');
 
 /**
  * Something that an incident needs from a user. `review_resolution` is a plan approval, `approve_policy` one that timed
@@ -53,6 +57,7 @@ export type PendingAction = z.infer<typeof PendingAction>;
 /** An incident's pending actions. `cursor` is always null. */
 export const PendingActionList = pageSchema(PendingAction);
 export type PendingActionList = z.infer<typeof PendingActionList>;
+nameSchema({ PendingActionList }, 'What an incident needs from users.');
 
 /** The answer to the pending action with this name. `approvalRequest` is the name of the request that was reviewed. */
 export const ActionAnswer = z.discriminatedUnion('name', [
@@ -65,6 +70,7 @@ export const ActionAnswer = z.discriminatedUnion('name', [
   z.strictObject({ name: z.literal('escalation'), command: z.enum(['acknowledge', 'investigate', 'close']) }),
 ]);
 export type ActionAnswer = z.infer<typeof ActionAnswer>;
+nameSchema({ ActionAnswer }, 'The answer to a pending action.');
 
 /** Routes for editing and canceling plans, and for an incident's pending actions. */
 export const reviewRoutes = defineRoutes('reviews', ['clock', 'store', 'secrets', 'settings'], {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { RunbookName, RunbookProblem } from '../runbooks/definition.ts';
 import { DraftResult } from '../runbooks/drafting.ts';
 import { Runbook, RunbookVersion } from '../runbooks/runbook.ts';
@@ -9,6 +10,7 @@ const VersionParam = z.coerce.number().int().min(1).max(1_000_000);
 /** All of a tenant's runbooks, by name. */
 export const RunbookList = z.strictObject({ items: z.array(Runbook) });
 export type RunbookList = z.infer<typeof RunbookList>;
+nameSchema({ RunbookList }, 'All runbooks, by name.');
 
 /** Selects a version. The default is the latest. */
 export const RunbookQuery = z.strictObject({ version: VersionParam.optional() });
@@ -23,6 +25,7 @@ export const RunbookDetails = z.strictObject({
   markdown: z.string(),
 });
 export type RunbookDetails = z.infer<typeof RunbookDetails>;
+nameSchema({ RunbookDetails }, 'A version of a runbook, with its problems and history.');
 
 /** `to` defaults to the latest version, and `from` to the active one or else the parent. */
 export const RunbookDiffQuery = z.strictObject({ from: VersionParam.optional(), to: VersionParam.optional() });
@@ -30,12 +33,14 @@ export const RunbookDiffQuery = z.strictObject({ from: VersionParam.optional(), 
 /** A unified diff, which is empty if the versions are equal. */
 export const RunbookDiff = z.strictObject({ from: z.int(), to: z.int(), diff: z.string() });
 export type RunbookDiff = z.infer<typeof RunbookDiff>;
+nameSchema({ RunbookDiff }, 'The differences between two versions.');
 
-/** A runbook as YAML. */
 export const RunbookSource = z.strictObject({ source: z.string() });
+nameSchema({ RunbookSource }, 'A runbook as YAML.');
 
 /** The problems of a runbook's source. */
 export const RunbookValidation = z.strictObject({ problems: z.array(RunbookProblem) });
+nameSchema({ RunbookValidation }, 'The problems of a runbook.');
 
 /** Saves YAML as the next version of the runbook that it names. */
 export const SaveRunbookRequest = z.strictObject({
@@ -45,20 +50,25 @@ export const SaveRunbookRequest = z.strictObject({
   comment: z.string().max(500).optional(),
 });
 export type SaveRunbookRequest = z.infer<typeof SaveRunbookRequest>;
+nameSchema({ SaveRunbookRequest }, 'A new version of a runbook.');
 
 /** `changed` is false if the latest version already had this source. */
 export const SavedRunbook = z.strictObject({ name: z.string(), version: z.int(), changed: z.boolean() });
 export type SavedRunbook = z.infer<typeof SavedRunbook>;
+nameSchema({ SavedRunbook }, 'The version that has the saved source.');
 
 /** The version is required, so that one saved during the review is not activated unseen. */
 export const ActivateRunbookRequest = z.strictObject({ version: z.int().min(1) });
+nameSchema({ ActivateRunbookRequest }, 'The version to activate.');
 
 /** With a name, a new runbook is drafted even if a similar one exists. */
 export const DraftRunbookRequest = z.strictObject({ name: RunbookName.optional() });
+nameSchema({ DraftRunbookRequest }, 'Options for drafting a runbook.');
 
 /** An incident's latest drafting result, if there is one. */
 export const IncidentDraft = z.strictObject({ draft: DraftResult.nullable() });
 export type IncidentDraft = z.infer<typeof IncidentDraft>;
+nameSchema({ IncidentDraft }, 'The runbook that was found or drafted for an incident.');
 
 /** Routes for drafting, editing and activating runbooks. */
 export const runbookRoutes = defineRoutes('runbooks', ['clock', 'store', 'settings', 'llmJobs'], {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { ServiceName } from '../probes/manifest.ts';
 import { ProbeReport, ReportId } from '../probes/report.ts';
 import { ServiceFixRequest, ServiceFixResponse } from '../probes/review.ts';
@@ -13,6 +14,7 @@ export const SaveManifestRequest = z.strictObject({
   intervalMinutes: StoredManifest.shape.intervalMinutes.optional(),
 });
 export type SaveManifestRequest = z.infer<typeof SaveManifestRequest>;
+nameSchema({ SaveManifestRequest }, 'A service manifest in YAML or JSON, and how often to run it.');
 
 /** A stored manifest and the current state of its services. */
 export const ManifestStatus = StoredManifest.omit({ source: true, manifest: true }).extend({
@@ -27,6 +29,7 @@ export type ManifestStatus = z.infer<typeof ManifestStatus>;
 /** All stored manifests. */
 export const ManifestList = z.strictObject({ items: z.array(ManifestStatus) });
 export type ManifestList = z.infer<typeof ManifestList>;
+nameSchema({ ManifestList }, 'The service manifests with their latest results.');
 
 /** Selects a page of runs. */
 export const ProbeRunQuery = PageQuery.extend({ cursor: ReportId.optional() });
@@ -34,10 +37,12 @@ export const ProbeRunQuery = PageQuery.extend({ cursor: ReportId.optional() });
 /** Runs, newest first. */
 export const ProbeRunPage = pageSchema(ProbeRunRecord);
 export type ProbeRunPage = z.infer<typeof ProbeRunPage>;
+nameSchema({ ProbeRunPage }, 'A page of runs, newest first.');
 
 /** A run. `report` is absent until it has completed, and after its files have been deleted. */
 export const ProbeRunDetails = z.strictObject({ run: ProbeRunRecord, report: ProbeReport.optional() });
 export type ProbeRunDetails = z.infer<typeof ProbeRunDetails>;
+nameSchema({ ProbeRunDetails }, 'A run and its report.');
 
 /** Returns the API path of the manifests, or of something under them. */
 export const getManifestPath = (...segments: string[]): string =>

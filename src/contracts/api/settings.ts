@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { SettingName, settingSchemas } from '../config/settings.ts';
 import { KillSwitch, SettingVersion } from '../store/items.ts';
 import { ReplayPage, ReplayRequest, Simulation, SimulationRequest } from './policy.ts';
@@ -33,8 +34,8 @@ export const Setting = z.discriminatedUnion('name', [
   effectiveSetting('emails', settingSchemas.emails),
 ]);
 export type Setting = z.infer<typeof Setting>;
+nameSchema({ Setting }, 'The effective value and version of a setting.');
 
-/** The complete document of the setting named in the path. */
 export const SettingDocument = z.union([
   settingSchemas.policy,
   settingSchemas.workflow,
@@ -54,20 +55,23 @@ export const SettingDocument = z.union([
   settingSchemas.emails,
 ]);
 export type SettingDocument = z.infer<typeof SettingDocument>;
+nameSchema({ SettingDocument }, 'The complete document of the setting named in the path.');
 
-/** The version created by an update. */
 export const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true }).extend({
   name: SettingName,
 });
 export type UpdateSettingResponse = z.infer<typeof UpdateSettingResponse>;
+nameSchema({ UpdateSettingResponse }, 'The version created by an update.');
 
 /** Turns the kill switch on or off. */
 export const KillSwitchRequest = z.strictObject({ stopped: z.boolean() });
 export type KillSwitchRequest = z.infer<typeof KillSwitchRequest>;
+nameSchema({ KillSwitchRequest }, 'The desired state of the kill switch.');
 
 /** The state of the kill switch. `by` and `at` are omitted if it has never been changed. */
 export const KillSwitchState = KillSwitch.partial({ by: true, at: true });
 export type KillSwitchState = z.infer<typeof KillSwitchState>;
+nameSchema({ KillSwitchState }, 'The state of the kill switch and its last change.');
 
 /** Routes for reading and replacing settings, and for trying out a policy. */
 export const settingRoutes = defineRoutes('settings', ['clock', 'store', 'settings'], {

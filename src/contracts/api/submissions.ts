@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Risk } from '../remediation/plan.ts';
 import { RemediationOutcome } from '../remediation/remediation.ts';
 import { ProposedAction } from '../remediation/submission.ts';
@@ -15,6 +16,7 @@ export const SubmissionRequest = z.strictObject({
   proposals: z.array(ProposedAction).min(1).max(10),
 });
 export type SubmissionRequest = z.infer<typeof SubmissionRequest>;
+nameSchema({ SubmissionRequest }, 'Plans that a script or an AI agent submits for approval.');
 
 /** The progress of one plan. */
 export const ProposalProgress = z.strictObject({
@@ -45,6 +47,7 @@ export const SubmissionStatus = z.strictObject({
   proposals: z.array(ProposalProgress),
 });
 export type SubmissionStatus = z.infer<typeof SubmissionStatus>;
+nameSchema({ SubmissionStatus }, "The progress of an incident's plans.");
 
 /** The route for submitting plans. */
 export const submissionRoutes = defineRoutes(

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { defineRoutes } from './routes/route.ts';
 
 /** The parts of an OpenAPI 3.1 document that Mendgate itself reads. */
@@ -9,10 +10,12 @@ export const OpenApi = z.looseObject({
   components: z.looseObject({ schemas: z.record(z.string(), z.looseObject({})) }),
 });
 export type OpenApi = z.infer<typeof OpenApi>;
+nameSchema({ OpenApi }, 'This document.');
 
 /** The response of the liveness check. */
 export const Liveness = z.strictObject({ ok: z.literal(true) });
 export type Liveness = z.infer<typeof Liveness>;
+nameSchema({ Liveness }, 'The result of a liveness check.');
 
 /** The response of the readiness check: `ok` or an error message for each dependency. */
 export const Readiness = z.strictObject({
@@ -26,6 +29,7 @@ export const Readiness = z.strictObject({
   }),
 });
 export type Readiness = z.infer<typeof Readiness>;
+nameSchema({ Readiness }, 'The status of each dependency.');
 
 /** `oidc`: the browser holds the issuer's tokens. `link`: the server starts sessions from links, and by email or SSO if set. */
 export const SignInMethod = z.discriminatedUnion('kind', [
@@ -33,6 +37,7 @@ export const SignInMethod = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('link'), email: z.boolean().optional(), sso: z.boolean().optional() }),
 ]);
 export type SignInMethod = z.infer<typeof SignInMethod>;
+nameSchema({ SignInMethod }, 'How users sign in.');
 
 /** The public configuration that the console loads before sign-in. */
 export const SiteConfig = z.strictObject({
@@ -48,6 +53,7 @@ export const SiteConfig = z.strictObject({
   webSocketPath: z.string().startsWith('/'),
 });
 export type SiteConfig = z.infer<typeof SiteConfig>;
+nameSchema({ SiteConfig }, 'The public configuration of the console.');
 
 /** The route that configures the console. */
 export const configRoutes = defineRoutes('config', ['site'], {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { ClusterInfo, clusterIdentities } from '../deployment/clusters.ts';
 import { IncidentStatus } from '../incidents/incident.ts';
 import { ApprovalStatus, Proposal } from '../remediation/remediation.ts';
@@ -7,38 +8,44 @@ import { Tenant } from '../tenancy/tenant.ts';
 import { defineRoutes } from './routes/route.ts';
 import { CreateUserRequest, SignInLink } from './users.ts';
 
-/** A new project. */
 export const CreateProjectRequest = z.strictObject(Project.shape);
+nameSchema({ CreateProjectRequest }, 'A new project.');
 /** Replaces what a project owns. */
 export const UpdateProjectRequest = Project.omit({ id: true });
-/** The projects that the caller can access. */
+nameSchema({ UpdateProjectRequest }, 'What a project owns.');
 export const ProjectList = z.strictObject({ items: z.array(Project) });
 export type ProjectList = z.infer<typeof ProjectList>;
+nameSchema({ ProjectList }, 'The projects that the caller can access.');
 
-/** A new tenant and its first owner. */
 export const CreateTenantRequest = Tenant.extend({
   owner: z.strictObject(CreateUserRequest.shape).pick({ id: true, email: true, subject: true }),
 });
+nameSchema({ CreateTenantRequest }, 'A new tenant and its first owner.');
 /** A created tenant. `signIn` is absent if its owner signs in with OIDC. */
 export const CreatedTenant = z.strictObject({ tenant: Tenant, signIn: SignInLink.optional() });
 export type CreatedTenant = z.infer<typeof CreatedTenant>;
+nameSchema({ CreatedTenant }, 'A tenant and the sign-in link of its owner.');
 /** Replaces a tenant's clusters. */
 export const UpdateTenantRequest = Tenant.omit({ id: true });
-/** The tenants other than the primary one. */
+nameSchema({ UpdateTenantRequest }, 'The clusters of a tenant.');
 export const TenantList = z.strictObject({ items: z.array(Tenant) });
 export type TenantList = z.infer<typeof TenantList>;
+nameSchema({ TenantList }, 'The tenants other than the primary one.');
 
 /** The caller's clusters, each with the projects that own it or some of its namespaces. */
 export const ClusterList = z.strictObject({ items: z.array(ClusterInfo.extend({ projects: z.array(z.string()) })) });
 export type ClusterList = z.infer<typeof ClusterList>;
+nameSchema({ ClusterList }, 'The clusters that the caller can access.');
 /** Selects the namespace that a connection test reads. */
 export const TestClusterRequest = z.strictObject({ namespace: NamespaceName.optional() });
+nameSchema({ TestClusterRequest }, 'The namespace to read.');
 /** The result of reading from a cluster with each identity. */
 export const ClusterTest = z.strictObject({
   ok: z.boolean(),
   checks: z.array(z.strictObject({ identity: z.enum(clusterIdentities), ok: z.boolean(), message: z.string() })),
 });
 export type ClusterTest = z.infer<typeof ClusterTest>;
+nameSchema({ ClusterTest }, 'The result for each identity.');
 
 /** A namespace to investigate. The cluster can be omitted if the project or the tenant has only one. */
 export const InvestigateNamespaceRequest = z.strictObject({
@@ -47,6 +54,7 @@ export const InvestigateNamespaceRequest = z.strictObject({
   namespace: NamespaceName,
 });
 export type InvestigateNamespaceRequest = z.infer<typeof InvestigateNamespaceRequest>;
+nameSchema({ InvestigateNamespaceRequest }, 'A namespace to investigate.');
 
 /** What an incident's investigation has found so far. */
 export const InvestigationSummary = z.strictObject({
@@ -60,6 +68,7 @@ export const InvestigationSummary = z.strictObject({
   approvalStatus: ApprovalStatus.nullable(),
 });
 export type InvestigationSummary = z.infer<typeof InvestigationSummary>;
+nameSchema({ InvestigationSummary }, 'What an investigation has found so far.');
 
 /** Routes for managing projects. */
 export const projectRoutes = defineRoutes('projects', ['clock', 'store', 'inventory'], {

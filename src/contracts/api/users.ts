@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { CallerCredential } from '../auth/principal.ts';
 import { Role, User } from '../auth/user.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { sanitizeLine } from '../common/text.ts';
 import { Instant } from '../common/time.ts';
 import { ProjectIds } from '../tenancy/project.ts';
@@ -49,6 +50,7 @@ export const CreateUserRequest = z
     message: 'subject is required when issuer is set',
   });
 export type CreateUserRequest = z.infer<typeof CreateUserRequest>;
+nameSchema({ CreateUserRequest }, 'A request to create a user.');
 
 /** A partial update of a user. An empty `roles` list removes the user and revokes their tokens and sessions. */
 export const UpdateUserRequest = z
@@ -64,6 +66,7 @@ export const UpdateUserRequest = z
   })
   .refine((edit) => Object.values(edit).some((value) => value !== undefined), 'must change at least one field');
 export type UpdateUserRequest = z.infer<typeof UpdateUserRequest>;
+nameSchema({ UpdateUserRequest }, 'A partial update of a user.');
 
 /**
  * Whether and how a user can sign in:
@@ -84,19 +87,20 @@ export const UserView = User.omit({ tokensValidAfter: true, accessChanges: true 
   version: z.int().min(1),
 });
 export type UserView = z.infer<typeof UserView>;
-/** A page of users. */
+nameSchema({ UserView }, 'A user, with the version to send in `If-Match`.');
 export const UserList = pageSchema(UserView);
 export type UserList = z.infer<typeof UserList>;
+nameSchema({ UserList }, 'A page of users.');
 
 /** A single-use link that signs in as the user. It is returned only once and is not stored. */
 export const SignInLink = z.strictObject({ link: z.url(), user: z.string(), expiresAt: Instant });
 export type SignInLink = z.infer<typeof SignInLink>;
+nameSchema({ SignInLink }, 'A single-use sign-in link, which is returned only once.');
 
-/** The new user, with a sign-in link if the server uses them. */
 export const CreateUserResponse = z.strictObject({ user: UserView, signIn: SignInLink.optional() });
 export type CreateUserResponse = z.infer<typeof CreateUserResponse>;
+nameSchema({ CreateUserResponse }, 'The new user, with a sign-in link if the server uses them.');
 
-/** The signed-in user. */
 export const CurrentUser = User.pick({
   id: true,
   name: true,
@@ -106,6 +110,7 @@ export const CurrentUser = User.pick({
   projects: true,
 }).extend({ credential: CallerCredential.optional() });
 export type CurrentUser = z.infer<typeof CurrentUser>;
+nameSchema({ CurrentUser }, 'The signed-in user.');
 
 /** The route that describes the caller. */
 export const currentUserRoutes = defineRoutes('me', ['store'], {

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { maxDeliveryBytes, ParsedDelivery } from '../alerts/alert.ts';
 import { alertSources } from '../alerts/sources.ts';
 import { Webhook } from '../alerts/webhook.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { DeadLetter } from '../store/items.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { defineRoutes } from './routes/route.ts';
@@ -13,18 +14,21 @@ export const DeliveryResponse = z.strictObject({
   ignored: ParsedDelivery.shape.ignored,
 });
 export type DeliveryResponse = z.infer<typeof DeliveryResponse>;
+nameSchema({ DeliveryResponse }, 'A queued webhook delivery.');
 
-/** A page of dead letters, newest first. */
 export const DeadLetterList = pageSchema(DeadLetter);
 export type DeadLetterList = z.infer<typeof DeadLetterList>;
+nameSchema({ DeadLetterList }, 'A page of dead letters, newest first.');
 
 /** A dead letter with its payload as text. `text` is null if the payload is no longer stored. */
 export const DeadLetterDetails = DeadLetter.extend({ text: z.string().nullable() });
 export type DeadLetterDetails = z.infer<typeof DeadLetterDetails>;
+nameSchema({ DeadLetterDetails }, 'A dead letter with its payload as text.');
 
 /** The new delivery created by replaying a dead letter. */
 export const ReplayResponse = DeliveryResponse.pick({ delivery: true, alerts: true });
 export type ReplayResponse = z.infer<typeof ReplayResponse>;
+nameSchema({ ReplayResponse }, 'The delivery created by replaying a dead letter.');
 
 /** Replaces the settings of a webhook. The secret changes only if one is given. */
 export const UpdateWebhookRequest = Webhook.pick({ clusters: true, mapping: true }).extend({
@@ -36,6 +40,7 @@ export const UpdateWebhookRequest = Webhook.pick({ clusters: true, mapping: true
     .optional(),
 });
 export type UpdateWebhookRequest = z.infer<typeof UpdateWebhookRequest>;
+nameSchema({ UpdateWebhookRequest }, 'The new settings of a webhook.');
 
 /** A request to create a webhook. The server generates the secret unless one is given. */
 export const CreateWebhookRequest = Webhook.pick({ id: true, source: true, auth: true })
@@ -53,6 +58,7 @@ export const CreateWebhookRequest = Webhook.pick({ id: true, source: true, auth:
       addIssue('user', 'must be at most 64 printable ASCII characters, without spaces or colons');
   });
 export type CreateWebhookRequest = z.infer<typeof CreateWebhookRequest>;
+nameSchema({ CreateWebhookRequest }, 'A request to create a webhook.');
 
 /** A webhook's path and authentication method, without its secret. */
 export const WebhookView = Webhook.omit({ secret: true }).extend({
@@ -61,9 +67,10 @@ export const WebhookView = Webhook.omit({ secret: true }).extend({
   warning: z.string().optional(),
 });
 export type WebhookView = z.infer<typeof WebhookView>;
-/** A page of webhooks. */
+nameSchema({ WebhookView }, 'A webhook, without its secret.');
 export const WebhookList = pageSchema(WebhookView);
 export type WebhookList = z.infer<typeof WebhookList>;
+nameSchema({ WebhookList }, 'A page of webhooks.');
 
 /**
  * A new secret and the headers to send it in, returned only once. The previous secret stays valid. SNS webhooks have
@@ -75,9 +82,11 @@ export const WebhookCredentials = z.strictObject({
   headers: z.record(z.string(), z.string()),
 });
 export type WebhookCredentials = z.infer<typeof WebhookCredentials>;
+nameSchema({ WebhookCredentials }, 'A webhook and its new secret, which is returned only once.');
 
 /** A payload in the format of the webhook's source. Without one, Mendgate sends its own test alert. */
 export const TestWebhookRequest = z.strictObject({ payload: z.string().min(1).max(50_000).optional() });
+nameSchema({ TestWebhookRequest }, 'An optional payload to test a webhook with.');
 
 /** The route that monitoring systems send alerts to. */
 export const receiveWebhookRoutes = defineRoutes(

@@ -1,10 +1,12 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { ProjectIds } from '../tenancy/project.ts';
 
 /** In order of privilege: viewers read, approvers also decide on plans, and owners also administer the tenant. */
 export const Role = z.enum(['viewer', 'approver', 'owner']);
 export type Role = z.infer<typeof Role>;
+nameSchema({ Role }, 'A user role.');
 /** A user of a tenant. A user without roles is removed: the record remains for the audit log but grants no access. */
 export const User = z.strictObject({
   id: z.string(),

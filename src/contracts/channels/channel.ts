@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Severity } from '../alerts/alert.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { IncidentEmailEvent } from '../config/email-templates.ts';
 import { type CredentialType, Name } from '../connectors/credential.ts';
@@ -40,7 +41,6 @@ const common = {
   ]),
 };
 
-/** Where notifications go, and which ones. */
 export const ChannelSpec = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('slack'),
@@ -57,13 +57,14 @@ export const ChannelSpec = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('webhook'), ...common, url: Endpoint }),
 ]);
 export type ChannelSpec = z.infer<typeof ChannelSpec>;
+nameSchema({ ChannelSpec }, 'Where notifications go, and which ones.');
 
 /** Returns the type of credential that a type of channel needs. */
 export const getCredentialType = (type: ChannelType): CredentialType => (type === 'slack' ? 'slack' : 'token');
 
-/** A named destination for notifications. */
 export const Channel = z.strictObject({ tenant: z.string(), name: Name, spec: ChannelSpec });
 export type Channel = z.infer<typeof Channel>;
+nameSchema({ Channel }, 'A named destination for notifications.');
 
 /** The recent results of sending to a channel. */
 export const ChannelHealth = z.strictObject({
@@ -88,6 +89,7 @@ export type ChannelStatus = z.infer<typeof ChannelStatus>;
 
 export const ChannelList = z.strictObject({ items: z.array(ChannelStatus) });
 export type ChannelList = z.infer<typeof ChannelList>;
+nameSchema({ ChannelList }, 'All channels with their delivery status.');
 
 /** Formats where a channel leads, without secrets. */
 export function formatDestination(spec: ChannelSpec): string {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 
 /** A Slack app, identified by the credential that holds its tokens. Several channels can share one. */
@@ -55,12 +56,14 @@ export const SlackAccount = z.strictObject({
 export type SlackAccount = z.infer<typeof SlackAccount>;
 
 export const LinkSlackRequest = z.strictObject({ code: z.string().trim().min(1).max(200) });
+nameSchema({ LinkSlackRequest }, 'The code that Slack showed to the caller.');
 
-/** The Slack account that is linked to the caller. */
 export const SlackLink = z.strictObject({ account: z.string().nullable() });
 export type SlackLink = z.infer<typeof SlackLink>;
+nameSchema({ SlackLink }, 'The Slack account that is linked to the caller.');
 
 export const SlackAcknowledgement = z.strictObject({});
+nameSchema({ SlackAcknowledgement }, 'Confirms that an interaction was received.');
 
 /**
  * Builds the manifest from which Slack creates the app.

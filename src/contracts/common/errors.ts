@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from './schema-names.ts';
 
 /**
  * Maps each error code to its HTTP status, whether a retry can succeed, and the CLI exit code (1 negative result, 2
@@ -52,6 +53,7 @@ export const Problem = z.looseObject({
   hint: z.string(),
 });
 export type Problem = z.infer<typeof Problem>;
+nameSchema({ Problem }, 'An error (RFC 9457). `title` is the error code and `hint` suggests what to do.');
 
 /** Converts an error to a problem document. Fields of `extra` never replace the standard members. */
 export function toProblem(error: MendgateError): Problem {

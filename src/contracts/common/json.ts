@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from './schema-names.ts';
 
 /** Return this from a `ChildMapper` to remove the field. */
 export const omitField: unique symbol = Symbol('omit field');
@@ -54,6 +55,7 @@ function copyWith(fields: Record<string, unknown>, changes: ReadonlyMap<string, 
 /** Any JSON value. */
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 export const Json: z.ZodType<Json> = z.json() as z.ZodType<Json>;
+nameSchema({ Json }, 'Any JSON value.');
 
 /** Parses JSON text, or returns undefined if it is not JSON. It sets no limit on size or depth. */
 export function tryParseJson(text: string): unknown {
@@ -72,3 +74,4 @@ export const PatchOp = z.discriminatedUnion('op', [
   z.strictObject({ op: z.literal('remove'), path: z.string() }),
 ]);
 export type PatchOp = z.infer<typeof PatchOp>;
+nameSchema({ PatchOp }, 'One operation of a JSON Patch (RFC 6902).');

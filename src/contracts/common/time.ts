@@ -1,10 +1,12 @@
 import * as z from 'zod';
+import { nameSchema } from './schema-names.ts';
 
 /** A UTC timestamp in the fixed-width form `YYYY-MM-DDTHH:mm:ss.sssZ`, so that string order is chronological order. */
 export const Instant = z
   .string()
   .regex(/^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}\.\d{3}Z$/, 'must be a UTC timestamp with milliseconds');
 export type Instant = z.infer<typeof Instant>;
+nameSchema({ Instant }, 'A UTC timestamp with millisecond precision.');
 
 /** Converts a timestamp to epoch milliseconds. */
 export const toMillis = (instant: Instant): number => Date.parse(instant);

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 
 /** The `{variables}` available in each template. Values are sanitized when the email is rendered. */
 const templateVariables = {
@@ -130,3 +131,4 @@ export const EmailTemplates = z.strictObject({
   }),
 });
 export type EmailTemplates = z.infer<typeof EmailTemplates>;
+nameSchema({ EmailTemplates }, 'Email templates with variables in braces.');

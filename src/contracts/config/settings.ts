@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { SuppressionSettings } from '../alerts/suppression.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { WeeklyWindow } from '../common/time.ts';
 import { KnowledgeSettings } from '../knowledge/settings.ts';
 import { AutonomySettings, LearningSettings } from '../learning/settings.ts';
@@ -50,6 +51,7 @@ export const WorkflowSettings = z.strictObject({
   windows: z.array(WeeklyWindow),
 });
 export type WorkflowSettings = z.infer<typeof WorkflowSettings>;
+nameSchema({ WorkflowSettings }, 'Workflow timeouts, limits and maintenance windows.');
 
 /**
  * Settings for verifying recovery. The stability window is the larger of `stabilityWindowSeconds` and `gapFactor` times
@@ -65,8 +67,8 @@ export const RecoverySettings = z.strictObject({
   alertResolveSeconds: z.int().min(0).max(86400).optional(),
 });
 export type RecoverySettings = z.infer<typeof RecoverySettings>;
+nameSchema({ RecoverySettings }, 'Settings for verifying recovery.');
 
-/** Limits for evidence collection. */
 export const DiagnosisSettings = z.strictObject({
   /** Annotations with these key prefixes are removed before objects are analyzed or stored. */
   ignoredAnnotations: z.array(z.string()),
@@ -83,8 +85,8 @@ export const DiagnosisSettings = z.strictObject({
     .optional(),
 });
 export type DiagnosisSettings = z.infer<typeof DiagnosisSettings>;
+nameSchema({ DiagnosisSettings }, 'Limits for evidence collection.');
 
-/** Limits on what an action may change. */
 export const Guardrails = z.strictObject({
   memoryFactor: z.number().min(1).max(16),
   /** A Kubernetes quantity, such as `8Gi`. */
@@ -111,8 +113,8 @@ export const Guardrails = z.strictObject({
   }),
 });
 export type Guardrails = z.infer<typeof Guardrails>;
+nameSchema({ Guardrails }, 'Limits on what an action may change.');
 
-/** Keywords and length limits for triage. */
 export const TriageSettings = z.strictObject({
   /** Keywords in an alert's title or labels that select a category, checked in order. */
   categories: z.array(z.strictObject({ category: z.string(), keywords: z.array(z.string()).min(1) })),
@@ -126,6 +128,7 @@ export const TriageSettings = z.strictObject({
   review: z.strictObject({ required: z.boolean(), timeoutSeconds: z.int().min(0).max(604800) }).optional(),
 });
 export type TriageSettings = z.infer<typeof TriageSettings>;
+nameSchema({ TriageSettings }, 'Keywords and length limits for triage.');
 
 /** The schema of each setting. Defaults are in `layers/default-config/`, and edits are stored as versioned items. */
 export const settingSchemas = {
@@ -152,3 +155,4 @@ export type SettingValue<N extends SettingName> = z.infer<(typeof settingSchemas
 /** The parsed defaults of all settings. */
 export type DefaultConfig = { [N in SettingName]: SettingValue<N> };
 export const SettingName = z.enum(Object.keys(settingSchemas) as [SettingName, ...SettingName[]]);
+nameSchema({ SettingName }, 'The name of a setting.');

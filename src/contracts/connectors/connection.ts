@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { AwsRegion } from '../aws/resources.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { type CredentialType, Name } from './credential.ts';
 import type { ConnectionType } from './request.ts';
 
@@ -34,7 +35,6 @@ const api = {
 };
 const cloudApi = { ...api, url: BaseUrl.startsWith('https://') };
 
-/** How to reach a target system. */
 export const ConnectionSpec = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('ssh'),
@@ -100,19 +100,22 @@ export const ConnectionSpec = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('gcp'), ...cloudApi }),
 ]);
 export type ConnectionSpec = z.infer<typeof ConnectionSpec>;
+nameSchema({ ConnectionSpec }, 'How to reach a target system.');
 /** The settings of the given connection types. */
 export type SpecOf<T extends ConnectionType> = Extract<ConnectionSpec, { type: T }>;
 
-/** A target system that runbooks refer to by name. */
 export const NamedConnection = z.strictObject({ name: Name, spec: ConnectionSpec });
 export type NamedConnection = z.infer<typeof NamedConnection>;
+nameSchema({ NamedConnection }, 'A target system that runbooks refer to by name.');
 
 export const ConnectionList = z.strictObject({ items: z.array(NamedConnection) });
 export type ConnectionList = z.infer<typeof ConnectionList>;
+nameSchema({ ConnectionList }, 'All connections of the tenant.');
 
 /** The result of connecting, signing in and sending a request that changes nothing. */
 export const ConnectionTest = z.strictObject({ ok: z.boolean(), message: z.string() });
 export type ConnectionTest = z.infer<typeof ConnectionTest>;
+nameSchema({ ConnectionTest }, 'The result of a connection test.');
 
 /** The credentials that each type of connection accepts. */
 export const credentialTypes: Readonly<Record<ConnectionType, readonly CredentialType[]>> = {

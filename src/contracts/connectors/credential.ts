@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { formatIssues, MendgateError } from '../common/errors.ts';
 import { tryParseJson } from '../common/json.ts';
+import { nameSchema } from '../common/schema-names.ts';
 
 /** The name of a connection or credential. */
 export const Name = z.string().regex(/^[a-z0-9][a-z0-9_-]{0,62}$/, 'must be 1 to 63 lowercase letters, digits, - or _');
@@ -60,6 +61,7 @@ export const Credential = z.strictObject({
   deleting: z.literal(true).optional(),
 });
 export type Credential = z.infer<typeof Credential>;
+nameSchema({ Credential }, 'A named reference to a secret, without its value.');
 
 /** Creates or replaces a credential. */
 export const PutCredentialRequest = z
@@ -73,9 +75,11 @@ export const PutCredentialRequest = z
     error: 'is required for an external store, and not allowed for "mendgate"',
   });
 export type PutCredentialRequest = z.infer<typeof PutCredentialRequest>;
+nameSchema({ PutCredentialRequest }, 'A secret value, or its path in an external store.');
 
 export const CredentialList = z.strictObject({ items: z.array(Credential) });
 export type CredentialList = z.infer<typeof CredentialList>;
+nameSchema({ CredentialList }, 'All credentials of the tenant.');
 
 /** A value in the local store. */
 export const EncryptedValue = z.strictObject({ ciphertext: z.string() });

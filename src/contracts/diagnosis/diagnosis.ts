@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { ActionCall, Origin, Risk, Target } from '../remediation/plan.ts';
 import { EvidenceLine } from './evidence.ts';
@@ -14,10 +15,15 @@ export const SuggestedAction = z.strictObject({
   refusal: z.string().optional(),
 });
 export type SuggestedAction = z.infer<typeof SuggestedAction>;
+nameSchema({ SuggestedAction }, 'A suggested fix, either executable after approval or manual.');
 
 /** Correct findings of a cause on the incidents that the rules were developed on. It overstates real accuracy. */
 export const MeasuredPrecision = z.strictObject({ correct: z.int().min(0), total: z.int().min(1) });
 export type MeasuredPrecision = z.infer<typeof MeasuredPrecision>;
+nameSchema(
+  { MeasuredPrecision },
+  'Correct findings of a cause on the incidents that the rules were developed on. It overstates real accuracy.',
+);
 
 const resolutionLine = z.string().max(400);
 /** An LLM's instructions for fixing a finding manually. They are not verified, and Mendgate never runs the commands. */
@@ -58,6 +64,7 @@ export const Finding = z.strictObject({
   resolution: Resolution.optional(),
 });
 export type Finding = z.infer<typeof Finding>;
+nameSchema({ Finding }, 'A cause, the object to change and the affected workloads.');
 
 /** Evidence that could not be collected or analyzed, and the reason. */
 export const EvidenceGap = z.strictObject({
@@ -67,6 +74,7 @@ export const EvidenceGap = z.strictObject({
   observations: z.array(z.strictObject({ from: z.string(), message: z.string() })).optional(),
 });
 export type EvidenceGap = z.infer<typeof EvidenceGap>;
+nameSchema({ EvidenceGap }, 'Evidence that could not be collected, and the reason.');
 
 /** A workload whose unready pods are all within a grace period, so that it is too early for a finding. */
 export const StartingWorkload = z.strictObject({
@@ -88,6 +96,7 @@ export const Diagnosis = z.strictObject({
   starting: z.array(StartingWorkload).optional(),
 });
 export type Diagnosis = z.infer<typeof Diagnosis>;
+nameSchema({ Diagnosis }, 'The findings and evidence gaps of a diagnosis.');
 
 /** Computes the `healthy` field of a diagnosis. */
 export const isHealthyResult = ({
@@ -120,6 +129,7 @@ export const AnalysisResult = z.strictObject({
   failureStats: z.strictObject({ restarts: z.int(), longestGapSeconds: z.number(), since: Instant.optional() }),
 });
 export type AnalysisResult = z.infer<typeof AnalysisResult>;
+nameSchema({ AnalysisResult }, 'The result of an analyzer for an unhealthy object.');
 
 /** The overall result of a diagnosis. `unknown` means that evidence is missing and must not be treated as healthy. */
 export const HealthStatus = z.enum(['healthy', 'unhealthy', 'unknown']);

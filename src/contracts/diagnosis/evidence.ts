@@ -1,8 +1,10 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 
 /** A numbered piece of evidence. `from` is the object, event or log it was read from. */
 export const EvidenceLine = z.strictObject({ id: z.string(), from: z.string(), message: z.string() });
 export type EvidenceLine = z.infer<typeof EvidenceLine>;
+nameSchema({ EvidenceLine }, 'An observation and its source.');
 
 /**
  * Parses the `from` of evidence: `TYPE/[NAMESPACE/]NAME`, such as `event/shop/cart.17`, or

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Kind } from '../kubernetes/core.ts';
 import { Diagnosis } from './diagnosis.ts';
@@ -12,6 +13,7 @@ export const DiagnosisRequest = z.strictObject({
   object: z.strictObject({ kind: Kind, name }).optional(),
 });
 export type DiagnosisRequest = z.infer<typeof DiagnosisRequest>;
+nameSchema({ DiagnosisRequest }, 'The cluster, namespace or object to diagnose.');
 
 /** A saved on-demand diagnosis. It does not open an incident or change the cluster. */
 export const Report = z.strictObject({
@@ -24,6 +26,7 @@ export const Report = z.strictObject({
   omittedFindings: z.int().min(0),
 });
 export type Report = z.infer<typeof Report>;
+nameSchema({ Report }, 'A stored on-demand diagnosis.');
 
 /** A report as persisted in the store. */
 export const StoredReport = z.strictObject({ tenant: z.string(), project: z.string().optional(), ...Report.shape });

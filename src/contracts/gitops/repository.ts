@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { isLocalhost } from '../common/hosts.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 
 /** The prefix of the secrets that hold repository tokens. */
@@ -48,14 +49,16 @@ export const ConnectRepositoryRequest = RepositorySettings.extend({
   token: z.string().regex(/^[\x21-\x7e]{8,2000}$/, 'must be 8 to 2000 visible ASCII characters'),
 });
 export type ConnectRepositoryRequest = z.infer<typeof ConnectRepositoryRequest>;
+nameSchema({ ConnectRepositoryRequest }, 'A repository and its access token.');
 
-/** A Git repository in which Mendgate may open pull requests. */
 export const Repository = RepositorySettings.extend({ id: RepositoryId, tenant: z.string(), connectedAt: Instant });
 export type Repository = z.infer<typeof Repository>;
+nameSchema({ Repository }, 'A Git repository in which Mendgate may open pull requests.');
 
 /** All connected repositories. */
 export const RepositoryList = z.strictObject({ items: z.array(Repository) });
 export type RepositoryList = z.infer<typeof RepositoryList>;
+nameSchema({ RepositoryList }, 'The connected repositories.');
 
 /** Reads the host and project path of an HTTPS, SSH or scp-style Git URL. Credentials and ports are dropped. */
 export function parseGitUrl(text: string): { host: string; project: string } | undefined {

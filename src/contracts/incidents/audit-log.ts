@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 
 /** The event names used by the audit log and the event stream. */
@@ -123,6 +124,7 @@ export const EventName = z.enum([
   'dead_letter_replayed',
 ]);
 export type EventName = z.infer<typeof EventName>;
+nameSchema({ EventName }, 'The name of an audit log event.');
 
 /** Used in place of an incident ID for the log of tenant-wide events, such as changes to settings and users. */
 export const tenantLogId = 'tenant';
@@ -135,6 +137,7 @@ export const Actor = z.strictObject({
   via: z.string().exactOptional(),
 });
 export type Actor = z.infer<typeof Actor>;
+nameSchema({ Actor }, 'The system step, user or webhook that caused an event.');
 
 /** An audit entry before `commit` assigns its sequence number and hashes. */
 export const AuditEntryDraft = z.strictObject({
@@ -158,3 +161,4 @@ export const AuditEntry = AuditEntryDraft.extend({
   hash: z.string(),
 });
 export type AuditEntry = z.infer<typeof AuditEntry>;
+nameSchema({ AuditEntry }, 'An audit log entry. Its hash covers its content and the previous hash.');

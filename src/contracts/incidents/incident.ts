@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { Alert, Severity } from '../alerts/alert.ts';
 import { Resource } from '../common/resource.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { AnalysisResult, Diagnosis, Finding, HealthStatus } from '../diagnosis/diagnosis.ts';
 import { DependencyGraph, MetricChart } from '../diagnosis/impact.ts';
@@ -10,6 +11,7 @@ import { RunbookRef } from '../runbooks/definition.ts';
 /** The lifecycle status of an incident. `waiting` means that an approval or a triage review is pending. */
 export const IncidentStatus = z.enum(['open', 'waiting', 'running', 'recovered', 'escalated', 'closed']);
 export type IncidentStatus = z.infer<typeof IncidentStatus>;
+nameSchema({ IncidentStatus }, 'The lifecycle status of an incident.');
 
 /** The area that triage assigns an incident to. */
 export const IncidentCategory = z.enum(['database', 'network', 'application', 'infrastructure', 'security', 'other']);
@@ -29,6 +31,7 @@ export const Triage = z.strictObject({
   reasons: z.array(z.string()),
 });
 export type Triage = z.infer<typeof Triage>;
+nameSchema({ Triage }, 'The severity and category of an incident, and whether it is actionable.');
 
 const TextList = z.array(z.string().min(1).max(300)).max(20);
 
@@ -118,6 +121,7 @@ export const Incident = z.strictObject({
   remediations: z.array(z.string()),
 });
 export type Incident = z.infer<typeof Incident>;
+nameSchema({ Incident }, 'The main record of an incident.');
 
 /** A stored alert with a reference to the original request body. */
 export const AlertRecord = z.strictObject({
@@ -142,6 +146,7 @@ export const EvidenceRecord = z.strictObject({
   bytes: z.int(),
 });
 export type EvidenceRecord = z.infer<typeof EvidenceRecord>;
+nameSchema({ EvidenceRecord }, 'The source, time and content hash of collected evidence.');
 
 /** A stored finding: the analysis that revalidation repeats, and the actions that could fix it. */
 export const FindingRecord = z.strictObject({
@@ -157,3 +162,4 @@ export const FindingRecord = z.strictObject({
   refusal: z.string().optional(),
 });
 export type FindingRecord = z.infer<typeof FindingRecord>;
+nameSchema({ FindingRecord }, 'A stored finding and its analysis.');

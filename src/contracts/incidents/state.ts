@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
 import { IncidentStatus } from './incident.ts';
@@ -55,3 +56,4 @@ export const IncidentState = z.strictObject({
   error: z.string().nullable(),
 });
 export type IncidentState = z.infer<typeof IncidentState>;
+nameSchema({ IncidentState }, 'The current step and progress of an incident.');

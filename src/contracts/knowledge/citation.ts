@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { DocumentRef } from './document.ts';
 
 /** A retrieved passage. It is a copy, so it stays readable after the document is changed or removed. */
@@ -14,6 +15,7 @@ export const Citation = z.strictObject({
   score: z.number(),
 });
 export type Citation = z.infer<typeof Citation>;
+nameSchema({ Citation }, 'A passage retrieved from the knowledge base.');
 
 /** Formats a citation as one line, without the passage. */
 export const formatCitation = ({ id, document }: Citation): string =>

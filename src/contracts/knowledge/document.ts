@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { ProjectId } from '../tenancy/project.ts';
 
@@ -53,6 +54,7 @@ export const KnowledgeDocument = z.strictObject({
   updatedAt: Instant,
 });
 export type KnowledgeDocument = z.infer<typeof KnowledgeDocument>;
+nameSchema({ KnowledgeDocument }, 'A document in the knowledge base.');
 
 /** A redacted passage of a document. It is the unit of search and citation. */
 export const Chunk = z.strictObject({

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Dataset } from '../learning/episode.ts';
 import { StrategyUse } from '../learning/strategy.ts';
 
@@ -27,3 +28,4 @@ export const GraphQuery = z.object({
 /** The fixes that have been applied, ordered by cause and then by success rate. */
 export const KnowledgeGraph = z.strictObject({ solutions: z.array(Solution) });
 export type KnowledgeGraph = z.infer<typeof KnowledgeGraph>;
+nameSchema({ KnowledgeGraph }, 'The applied fixes of each cause, with their outcomes.');

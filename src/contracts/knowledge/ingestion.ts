@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Chunk, DocumentRef, KnowledgeDocument } from './document.ts';
 import { FileFormat } from './format.ts';
@@ -75,6 +76,7 @@ export const KnowledgeJob = z.strictObject({
   updatedAt: Instant,
 });
 export type KnowledgeJob = z.infer<typeof KnowledgeJob>;
+nameSchema({ KnowledgeJob }, 'The progress of an ingestion job and its result for each file.');
 
 /** Whether a job has ended. */
 export const isJobFinished = ({ status }: KnowledgeJob): boolean => status === 'completed' || status === 'failed';
@@ -117,6 +119,7 @@ export const EmbeddingStatus = z.strictObject({
   error: z.string().optional(),
 });
 export type EmbeddingStatus = z.infer<typeof EmbeddingStatus>;
+nameSchema({ EmbeddingStatus }, 'The progress of computing missing vectors.');
 
 /** The latest embedding run. Messages of earlier runs are dropped. */
 export const EmbeddingRun = z.strictObject({ ...EmbeddingStatus.shape, run: Count, cursor: z.string().optional() });

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Chunk, DocumentMetadata, DocumentType } from './document.ts';
 
 /** Restricts a search to documents that match every given field. */
@@ -12,7 +13,6 @@ export type SearchFilter = z.infer<typeof SearchFilter>;
 /** A filter that can also limit a search to shared documents and those of some projects. */
 export type IndexFilter = SearchFilter & { projects?: readonly string[] };
 
-/** A query of the knowledge base. */
 export const SearchRequest = z.strictObject({
   text: z.string().trim().min(1).max(8000),
   /** Selects the retrieval settings. Defaults to `search`. */
@@ -21,6 +21,7 @@ export const SearchRequest = z.strictObject({
   filter: SearchFilter.optional(),
 });
 export type SearchRequest = z.infer<typeof SearchRequest>;
+nameSchema({ SearchRequest }, 'A query of the knowledge base.');
 
 /** A chunk and its relevance, from 0 to 1. */
 export const SearchHit = z.strictObject({ ...Chunk.shape, score: z.number() });
@@ -35,3 +36,4 @@ export const SearchResult = z.strictObject({
   warnings: z.array(z.string()),
 });
 export type SearchResult = z.infer<typeof SearchResult>;
+nameSchema({ SearchResult }, 'The relevant chunks, best match first.');

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 
 /**
  * Schemas for the Kubernetes fields that Mendgate reads. Unknown fields are preserved, and every field that an API
@@ -105,6 +106,7 @@ export const highVolumeKinds: ReadonlySet<Kind> = new Set(['Pod', 'ReplicaSet', 
 /** Identifies an object. `namespace` is omitted for cluster-scoped kinds. */
 export const ObjectRef = z.strictObject({ kind: Kind, namespace: optionalString, name: text });
 export type ObjectRef = z.infer<typeof ObjectRef>;
+nameSchema({ ObjectRef }, 'A reference to a Kubernetes object.');
 /** Formats a reference as `kind/namespace/name`, or `kind/name` for a cluster-scoped object. */
 export const formatObjectRef = (ref: Omit<ObjectRef, 'kind'> & { kind: string }): string =>
   `${ref.kind.toLowerCase()}/${ref.namespace === undefined ? '' : `${ref.namespace}/`}${ref.name}`;

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { ActionCall } from '../remediation/plan.ts';
 
@@ -63,6 +64,7 @@ export const Reflection = z.strictObject({
   note: z.string().optional(),
 });
 export type Reflection = z.infer<typeof Reflection>;
+nameSchema({ Reflection }, 'Conclusions from an attempt.');
 
 /** One attempt at a problem: the plan, the human decision and the outcome. */
 export const Episode = Problem.extend({

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { formatResource, Resource } from '../common/resource.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Dataset, Fix, Problem } from './episode.ts';
 
@@ -58,7 +59,6 @@ export const StrategyUse = z.strictObject({
 });
 export type StrategyUse = z.infer<typeof StrategyUse>;
 
-/** An action or runbook, and its record for one cause in one scope. */
 export const Strategy = z.strictObject({
   id: z.string(),
   tenant: z.string(),
@@ -95,6 +95,7 @@ export const Strategy = z.strictObject({
   updatedAt: Instant,
 });
 export type Strategy = z.infer<typeof Strategy>;
+nameSchema({ Strategy }, 'An action or runbook, and its record for one cause in one scope.');
 
 /** Weights that are added to a fix and to each scope of its problem. */
 export const WeightChange = z.strictObject({ problem: Problem, fix: z.string(), weights: Weights });

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { EvidenceLine } from '../diagnosis/evidence.ts';
 import { Triage } from '../incidents/incident.ts';
@@ -34,8 +35,8 @@ export type LlmTriageResult = z.infer<typeof LlmTriageResult>;
 /** Text that a model wrote, with the evidence and passages that it cited. */
 export const CitedText = z.strictObject({ text: z.string(), sources: z.array(EvidenceLine), model: z.string() });
 export type CitedText = z.infer<typeof CitedText>;
+nameSchema({ CitedText }, 'Text written by an LLM, with its sources.');
 
-/** What the knowledge base and the LLM added to an incident. */
 export const Reasoning = z.strictObject({
   /** The passages that were retrieved for triage. */
   citations: z.array(Citation),
@@ -50,11 +51,12 @@ export const Reasoning = z.strictObject({
   notes: z.array(ReasoningNote),
 });
 export type Reasoning = z.infer<typeof Reasoning>;
+nameSchema({ Reasoning }, 'What the knowledge base and the LLM added to an incident.');
 
-/** A follow-up question about an incident. */
 export const QuestionRequest = z.strictObject({
   text: z.string().trim().min(1, 'the question must not be empty').max(2000),
 });
+nameSchema({ QuestionRequest }, 'A follow-up question about an incident.');
 
 /** A follow-up question. It has an `answer` if its status is `answered`, and a `failure` if it is `failed`. */
 export const Question = z.strictObject({
@@ -67,10 +69,11 @@ export const Question = z.strictObject({
   failure: z.string().optional(),
 });
 export type Question = z.infer<typeof Question>;
+nameSchema({ Question }, 'A follow-up question and its answer.');
 
-/** The questions about an incident, oldest first. */
 export const QuestionList = z.strictObject({ items: z.array(Question) });
 export type QuestionList = z.infer<typeof QuestionList>;
+nameSchema({ QuestionList }, 'The questions about an incident, oldest first.');
 
 const jobScope = { tenant: z.string(), incident: z.string() };
 /** A message on the `llmJobs` queue. */

@@ -1,7 +1,7 @@
 import { Bytes } from '../api/common.ts';
 import type { Route } from '../api/routes/registry.ts';
-import { pathParameters } from './components.ts';
 import { buildErrorResponses, findErrorResponse } from './errors.ts';
+import { describePathParameter } from './path-parameters.ts';
 import { type JsonSchema, toJsonSchema } from './schemas.ts';
 import { getSecurityRequirements } from './security.ts';
 
@@ -27,9 +27,8 @@ export function toOpenApiOperation(route: Route): { operationId: string; [field:
 
 function buildPathParameters(route: Route): object[] {
   return [...route.path.matchAll(/:(\w+)/g)].map(([, name = '']) => {
-    const parameter = pathParameters[name];
-    const schema = parameter === undefined ? { type: 'string' } : toJsonSchema(parameter.schema);
-    return { name, in: 'path', required: true, schema, ...(parameter && { description: parameter.description }) };
+    const { schema, description } = describePathParameter(name);
+    return { name, in: 'path', required: true, schema: toJsonSchema(schema), description };
   });
 }
 

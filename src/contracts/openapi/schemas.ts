@@ -1,13 +1,12 @@
 import * as z from 'zod';
-import { namedSchemas } from './components.ts';
+import { namedSchemas } from '../common/schema-names.ts';
 
 /** A JSON Schema (draft 2020-12). */
 export type JsonSchema = { [key: string]: unknown };
 
 const toSchemaRef = (name: string): string => `#/components/schemas/${name}`;
-const names = new Map<z.ZodType, string>(Object.entries(namedSchemas).map(([name, [schema]]) => [schema, name]));
 /** Returns the component name of a schema, or undefined if it is inlined. */
-export const getSchemaName = (schema: z.ZodType): string | undefined => names.get(schema);
+export const getSchemaName = (schema: z.ZodType): string | undefined => namedSchemas.get(schema)?.name;
 
 /** Returns a `$ref` for a named schema and an inline JSON Schema otherwise. */
 export function toJsonSchema(schema: z.ZodType): JsonSchema {
@@ -30,16 +29,18 @@ export function buildComponentSchemas(bodies: readonly z.ZodType[]): Record<stri
     bodies.map(getSchemaName).filter((name) => name !== undefined),
   );
   return Object.fromEntries(
-    Object.entries(namedSchemas).map(([name, [, description]]) => {
-      const schema = requestNames.has(name) ? requests[name] : allowAdditionalProperties(responses[name]);
-      return [name, { description, ...(schema as JsonSchema) }];
-    }),
+    [...namedSchemas.values()]
+      .sort((a, b) => (a.name < b.name ? -1 : 1))
+      .map(({ name, description }) => {
+        const schema = requestNames.has(name) ? requests[name] : allowAdditionalProperties(responses[name]);
+        return [name, { description, ...(schema as JsonSchema) }];
+      }),
   );
 }
 
 function generateSchemas(io: 'input' | 'output'): Record<string, JsonSchema> {
   const registry = z.registry<{ id: string }>();
-  for (const [schema, name] of names) registry.add(schema, { id: name });
+  for (const [schema, { name }] of namedSchemas) registry.add(schema, { id: name });
   const { schemas } = z.toJSONSchema(registry, { io, uri: toSchemaRef });
   return Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, stripRedundantKeywords(schema)]));
 }

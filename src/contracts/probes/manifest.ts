@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Severity } from '../alerts/alert.ts';
+import { nameSchema } from '../common/schema-names.ts';
 
 /** The name of a manifest or service. It is safe to use in a file name. */
 export const ServiceName = z
@@ -82,6 +83,7 @@ export const Probe = z.discriminatedUnion('type', [
   }),
 ]);
 export type Probe = z.infer<typeof Probe>;
+nameSchema({ Probe }, 'One check of a service.');
 /** The probe of one type. */
 export type ProbeOf<T extends Probe['type']> = Extract<Probe, { type: T }>;
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Probe } from './manifest.ts';
 import { Fix, Issue, type ProbeReport, ReportId } from './report.ts';
@@ -39,6 +40,7 @@ export type ApprovedManifest = z.infer<typeof ApprovedManifest>;
 /** Asks for a plan for one action of an approved manifest. `manifestHash` is the SHA-256 of that file. */
 export const ServiceFixRequest = ApprovedAction.extend({ report: ReportId, manifestHash: z.hash('sha256') });
 export type ServiceFixRequest = z.infer<typeof ServiceFixRequest>;
+nameSchema({ ServiceFixRequest }, 'A reviewed fix from a probe report.');
 
 /** Where a fix runs. `opened` is false if the fix had been submitted before. */
 export const ServiceFixResponse = z.strictObject({
@@ -47,6 +49,7 @@ export const ServiceFixResponse = z.strictObject({
   opened: z.boolean(),
 });
 export type ServiceFixResponse = z.infer<typeof ServiceFixResponse>;
+nameSchema({ ServiceFixResponse }, 'The incident in which a fix runs.');
 
 /** Lists the issues to review: those without a decision, then the deferred ones. */
 export const listOpenIssues = ({ issues }: ProbeReport, review: Review): Issue[] => [

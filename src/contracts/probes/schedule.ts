@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { ServiceManifest, ServiceName } from './manifest.ts';
 import { Issue, ProbeReport, ProbeStatus, ReportId } from './report.ts';
@@ -12,6 +13,7 @@ export const StoredManifest = z.strictObject({
   updatedBy: z.string(),
 });
 export type StoredManifest = z.infer<typeof StoredManifest>;
+nameSchema({ StoredManifest }, 'A service manifest and its schedule.');
 
 /** How badly a service fails, least first. Each level has its own alert, so a warning cannot hide an outage. */
 export const FailureLevel = z.enum(['warning', 'degraded', 'failed']);
@@ -64,6 +66,7 @@ export const ProbeRunRecord = z.strictObject({
   files: z.array(z.string()),
 });
 export type ProbeRunRecord = z.infer<typeof ProbeRunRecord>;
+nameSchema({ ProbeRunRecord }, 'One run of a service manifest.');
 
 /** What an LLM adds to a report. It is stored apart, so that code with LLM access cannot change a probe result. */
 export const Enhancement = z.discriminatedUnion('status', [

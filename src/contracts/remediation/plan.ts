@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { Resource } from '../common/resource.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { ConnectionInfo } from '../connectors/request.ts';
 import { EvidenceLine } from '../diagnosis/evidence.ts';
@@ -11,6 +12,7 @@ import { describeStep, PlanStep } from './step.ts';
 /** The risk level of an action, from lowest to highest. */
 export const Risk = z.enum(['low', 'medium', 'high', 'critical']);
 export type Risk = z.infer<typeof Risk>;
+nameSchema({ Risk }, 'The risk level of an action.');
 /** Returns a sortable number for a risk level: 0 for low to 3 for critical. */
 export const getRiskRank = (risk: Risk): number => Risk.options.indexOf(risk);
 
@@ -22,9 +24,9 @@ export const llmAnalyzerId = 'llm';
 /** Returns the origin of an analysis result or a precondition. */
 export const getOrigin = ({ analyzer }: { analyzer: string }): Origin => (analyzer === llmAnalyzerId ? 'llm' : 'rules');
 
-/** The object to change, such as the workload that owns a failing pod. */
 export const Target = Resource;
 export type Target = z.infer<typeof Target>;
+nameSchema({ Target }, 'The object to change, such as the workload that owns a failing pod.');
 
 /** An action parameter that only a human can supply. */
 export const PlanInput = z.strictObject({
@@ -63,6 +65,7 @@ export const ActionCall = z.strictObject({
   inputs: z.array(PlanInput).min(1).optional(),
 });
 export type ActionCall = z.infer<typeof ActionCall>;
+nameSchema({ ActionCall }, 'An action from the catalog and its parameters.');
 
 /**
  * A finding that must still be true at execution time. It is revalidated by running the same analyzer on fresh
@@ -77,6 +80,7 @@ export const Precondition = z.strictObject({
   facts: z.record(z.string(), Json),
 });
 export type Precondition = z.infer<typeof Precondition>;
+nameSchema({ Precondition }, 'A finding that is revalidated before a plan is executed.');
 
 const VerificationBase = z.strictObject({
   /** The longest observed interval between failures. The stability window must exceed it. */
@@ -133,7 +137,6 @@ export const VerificationSpec = z.discriminatedUnion('type', [
 ]);
 export type VerificationSpec = z.infer<typeof VerificationSpec>;
 
-/** The result of dry-running a plan and its rollback. */
 export const DryRunResult = z.strictObject({
   at: Instant,
   ok: z.boolean(),
@@ -144,10 +147,12 @@ export const DryRunResult = z.strictObject({
   limitations: z.array(z.string()),
 });
 export type DryRunResult = z.infer<typeof DryRunResult>;
+nameSchema({ DryRunResult }, 'The result of dry-running a plan and its rollback.');
 
 /** The resources that a plan affects. Shown to the approver and used by policy conditions. */
 export const BlastRadius = z.strictObject({ workloads: z.int(), replicas: z.int(), services: z.array(z.string()) });
 export type BlastRadius = z.infer<typeof BlastRadius>;
+nameSchema({ BlastRadius }, 'The workloads, replicas and services that a plan affects.');
 
 /** The strategy that a plan uses, and why it was selected. `remembered` repeats a fix from an earlier incident. */
 export const StrategyChoice = z.strictObject({
@@ -188,6 +193,7 @@ export const Plan = z.strictObject({
   blastRadius: BlastRadius,
 });
 export type Plan = z.infer<typeof Plan>;
+nameSchema({ Plan }, 'A remediation plan: cause, evidence, changes and rollback.');
 
 /** Whether a human must commit part of the plan. Its `preview` is the strategic merge patch. */
 export const needsManualCommit = ({ steps }: Plan): boolean =>

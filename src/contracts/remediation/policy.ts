@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant, WeeklyWindow } from '../common/time.ts';
 import { isTimeZone } from '../common/time-zone.ts';
 import { Risk } from './plan.ts';
@@ -14,6 +15,7 @@ export const BandFlags = z.strictObject({
   rollback_required: z.boolean(),
 });
 export type BandFlags = z.infer<typeof BandFlags>;
+nameSchema({ BandFlags }, 'The behavior of a policy band.');
 
 const Name = z.string().min(1).max(100);
 const Condition = z.string(`must be a CEL expression, such as "plan.risk == 'low'"`).min(1).max(4096);
@@ -21,6 +23,7 @@ const Condition = z.string(`must be a CEL expression, such as "plan.risk == 'low
 /** Selects a band for plans for which the CEL expression `when` is true. */
 export const PolicyCondition = z.strictObject({ id: Name, band: Name, when: Condition });
 export type PolicyCondition = z.infer<typeof PolicyCondition>;
+nameSchema({ PolicyCondition }, 'Selects a band for plans that match a CEL expression.');
 
 const LocalTime = z
   .string()
@@ -106,10 +109,12 @@ export const Policy = z
       addIssue(['defaultBand'], `unknown band ${policy.defaultBand}`);
   });
 export type Policy = z.infer<typeof Policy>;
+nameSchema({ Policy }, 'The policy bands and the conditions that select them.');
 
 /** Identifies the exact version of a setting that a decision used. */
 export const SettingRef = z.strictObject({ document: z.string(), version: z.int(), sha256: z.string() });
 export type SettingRef = z.infer<typeof SettingRef>;
+nameSchema({ SettingRef }, 'The version of a setting that a decision used.');
 
 /** The result of evaluating the policy for a plan, including the matched condition and the policy version. */
 export const PolicyDecision = z.strictObject({
@@ -125,3 +130,4 @@ export const PolicyDecision = z.strictObject({
   warning: z.string().exactOptional(),
 });
 export type PolicyDecision = z.infer<typeof PolicyDecision>;
+nameSchema({ PolicyDecision }, 'The result of evaluating the policy, and the policy version used.');

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { FailureMode, UsageChange } from '../learning/episode.ts';
@@ -25,6 +26,7 @@ export const RemediationOutcome = z.enum([
   'stopped',
 ]);
 export type RemediationOutcome = z.infer<typeof RemediationOutcome>;
+nameSchema({ RemediationOutcome }, 'The result of a remediation.');
 
 /** Where a remediation's plans come from. It decides how the next plan is built, but not how a plan is checked or run. */
 export const PlanSource = z.discriminatedUnion('type', [
@@ -65,6 +67,7 @@ export const Alternative = z.strictObject({
   confidence: z.number().min(0).max(1),
 });
 export type Alternative = z.infer<typeof Alternative>;
+nameSchema({ Alternative }, 'Another fix for the same finding.');
 
 const ConfirmationChoice = z.strictObject({
   label: z.string(),
@@ -147,6 +150,7 @@ export const Proposal = z.strictObject({
   confirmation: Confirmation.optional(),
 });
 export type Proposal = z.infer<typeof Proposal>;
+nameSchema({ Proposal }, 'One attempt to fix a finding.');
 
 /** The status of an approval request. `pending` and `info_needed` are open; the others are final. */
 export const ApprovalStatus = z.enum([
@@ -159,6 +163,7 @@ export const ApprovalStatus = z.enum([
   'withdrawn',
 ]);
 export type ApprovalStatus = z.infer<typeof ApprovalStatus>;
+nameSchema({ ApprovalStatus }, 'The status of an approval request.');
 
 /**
  * A request for a human decision on a plan. The workflow's task token is stored encrypted and is only ever sent back to
@@ -221,6 +226,7 @@ export const Decision = z.strictObject({
   at: Instant,
 });
 export type Decision = z.infer<typeof Decision>;
+nameSchema({ Decision }, 'A decision by one user on an approval request.');
 
 /** The intent (stored before the write) and result (stored after it) of an operation. Crash recovery relies on both. */
 export const OperationRecord = z.strictObject({
@@ -249,6 +255,7 @@ export const OperationRecord = z.strictObject({
   output: StepOutput,
 });
 export type OperationRecord = z.infer<typeof OperationRecord>;
+nameSchema({ OperationRecord }, 'The result of an operation.');
 
 /** Sorts a plan's operations in the order that they run: steps first to last, then rollbacks last to first. */
 export function compareOperations(a: OperationRecord, b: OperationRecord): number {

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { AwsChange } from '../aws/changes.ts';
 import { Json, PatchOp } from '../common/json.ts';
 import { Resource } from '../common/resource.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { ConnectionInfo } from '../connectors/request.ts';
 import { PlannedPullRequest, SourceChange } from '../gitops/source.ts';
 import { ObjectRef } from '../kubernetes/core.ts';
@@ -24,9 +25,9 @@ const StepBase = z.strictObject({
   rollBackLast: z.boolean().optional(),
 });
 
-/** The old and new value of a field. An omitted value means that the field does not exist. */
 export const FieldChange = z.strictObject({ path: z.string(), before: Json.optional(), after: Json.optional() });
 export type FieldChange = z.infer<typeof FieldChange>;
+nameSchema({ FieldChange }, 'The old and new value of a field. An omitted value means that the field does not exist.');
 
 /** Patches an object. `patch` tests the UID and each changed field, so it never overwrites a concurrent edit. */
 export const PatchStep = StepBase.extend({
@@ -124,6 +125,7 @@ export const PlanStep = z.discriminatedUnion('type', [
   RunbookPlanStep,
 ]);
 export type PlanStep = z.infer<typeof PlanStep>;
+nameSchema({ PlanStep }, 'One step of a plan. Secret values are redacted.');
 
 /** Small values that a step records, such as the URL of a pull request. They are shown to users. */
 export const StepOutput = z.record(z.string(), Json);

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { RunbookDefinition, RunbookMatch } from './definition.ts';
@@ -37,6 +38,7 @@ export const Runbook = z.strictObject({
   active: z.strictObject({ version: z.int(), by: z.string(), at: Instant, match: RunbookMatch.optional() }).optional(),
 });
 export type Runbook = z.infer<typeof Runbook>;
+nameSchema({ Runbook }, 'The latest and the active version of a runbook.');
 
 /** One immutable version of a runbook. */
 export const RunbookVersion = z.strictObject({

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { DeliverySource } from '../alerts/alert.ts';
 import { Json } from '../common/json.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { IncidentEmailEvent } from '../config/email-templates.ts';
 import { Subscription } from '../incidents/event-stream.ts';
@@ -238,6 +239,7 @@ export const DeadLetter = z.strictObject({
   replayedAt: Instant.optional(),
 });
 export type DeadLetter = z.infer<typeof DeadLetter>;
+nameSchema({ DeadLetter }, 'A webhook delivery that could not be parsed.');
 
 /**
  * A WebSocket connection in one of the user's connection slots. It expires at `until` even if the socket is still open.

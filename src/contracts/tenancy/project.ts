@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Name } from '../connectors/credential.ts';
 
 /** The name of a project, such as `FINANCE`. It is case-sensitive. */
@@ -28,6 +29,7 @@ export const Project = z.strictObject({
   connections: z.array(Name).max(200).default([]),
 });
 export type Project = z.infer<typeof Project>;
+nameSchema({ Project }, 'The part of a tenant that belongs to one team.');
 
 /** A tenant's projects. They are one item, so that two projects cannot take the same scope concurrently. */
 export const Projects = z.strictObject({ items: z.array(Project) });

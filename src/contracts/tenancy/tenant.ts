@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 
 /** A tenant's ID. It is part of store keys, secret names and IAM role names. */
 export const TenantId = z
@@ -11,6 +12,7 @@ export const Tenant = z.strictObject({
   clusters: z.array(z.string().min(1).max(200)).max(100).default([]),
 });
 export type Tenant = z.infer<typeof Tenant>;
+nameSchema({ Tenant }, 'An organization and its clusters.');
 
 /**
  * All tenants, stored once a second one exists. The `primary` tenant runs Mendgate: it creates the others, and owns

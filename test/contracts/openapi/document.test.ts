@@ -4,7 +4,7 @@ import { Bytes } from '../../../src/contracts/api/common.ts';
 import type { Route } from '../../../src/contracts/api/routes/registry.ts';
 import { routes } from '../../../src/contracts/api/routes/registry.ts';
 import type { OpenApi } from '../../../src/contracts/api/system.ts';
-import { namedSchemas, pathParameters } from '../../../src/contracts/openapi/components.ts';
+import { namedSchemas } from '../../../src/contracts/common/schema-names.ts';
 import { buildOpenApiDocument } from '../../../src/contracts/openapi/document.ts';
 import { getSchemaName } from '../../../src/contracts/openapi/schemas.ts';
 import { readText } from '../../architecture/source-files.ts';
@@ -94,22 +94,22 @@ describe('operations match their route definitions', () => {
     expect(operation?.security.length === 0).toBe(route.auth === 'none' || route.auth === 'link');
   });
 
-  test.for(table.map((route) => [route.id, route] as const))(
-    '%s: uses named schemas and documented parameters',
-    ([, route]) => {
-      for (const schema of [route.response, route.body, ...Object.values(route.errorSchemas ?? {})])
-        if (schema !== undefined && schema !== Bytes && !(schema instanceof z.ZodNever))
-          expect(getSchemaName(schema), 'add it to namedSchemas').toBeDefined();
-      for (const [, name = ''] of route.path.matchAll(/:(\w+)/g))
-        expect(Object.keys(pathParameters), 'add it to pathParameters').toContain(name);
-    },
-  );
+  test.for(table.map((route) => [route.id, route] as const))('%s: uses named schemas', ([, route]) => {
+    for (const schema of [route.response, route.body, ...Object.values(route.errorSchemas ?? {})])
+      if (schema !== undefined && schema !== Bytes && !(schema instanceof z.ZodNever))
+        expect(getSchemaName(schema), 'call nameSchema for it').toBeDefined();
+  });
 });
 
 describe('component schemas', () => {
   test('are valid JSON Schema', () => {
     const getSchema = createSchemaLookup(document);
-    for (const name of Object.keys(namedSchemas)) expect(() => getSchema(name).safeParse({}), name).not.toThrow();
+    for (const { name } of namedSchemas.values()) expect(() => getSchema(name).safeParse({}), name).not.toThrow();
+  });
+
+  test('have distinct names', () => {
+    const names = [...namedSchemas.values()].map(({ name }) => name);
+    expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
   });
 
   test('allow unknown fields in responses but not in requests', () => {
