@@ -160,7 +160,7 @@ interface BaseRequest<Params> extends Pick<ApiRequest, 'headers' | 'tooLarge' | 
 /** The request of a signed-in user, with the named path parameters. */
 export type UserRequest<Param extends string = never> = BaseRequest<Record<Param, string>> & { user: Principal };
 /** A validated request. It has `user` and `body` only if the route declares them. Without a schema, `query` is as sent. */
-type RouteRequest<Id extends RouteId, R = RoutesById[Id]> = BaseRequest<RouteParams<Id>> &
+type HandlerRequest<Id extends RouteId, R = RoutesById[Id]> = BaseRequest<RouteParams<Id>> &
   (R extends { auth: 'user' } ? { user: Principal } : unknown) &
   (R extends { query: infer Query } ? { query: z.output<Query> } : Pick<ApiRequest, 'query'>) &
   (R extends { body: infer Body; handlerParsesBody?: never } ? { body: z.output<Body> } : unknown);
@@ -168,7 +168,7 @@ type RouteRequest<Id extends RouteId, R = RoutesById[Id]> = BaseRequest<RoutePar
 /** The ports available to a route group. */
 export type RoutePorts<G extends RouteGroup> = Pick<Ports, (typeof routeWiring)[G][number]>;
 /** A route handler. The types of its request, response and statuses come from the route table. */
-export type Handler<G extends RouteGroup, Id extends RouteId, Request = RouteRequest<Id>> = (
+export type Handler<G extends RouteGroup, Id extends RouteId, Request = HandlerRequest<Id>> = (
   ports: RoutePorts<G>,
   request: Request,
 ) => Promise<ApiResponse<RouteResponse<Id>, RouteStatus<Id>>>;
