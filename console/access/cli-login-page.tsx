@@ -8,8 +8,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useLocationProperty } from 'wouter/use-browser-location';
-import { TokenView } from '../../src/contracts/api/auth.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { useCurrentUser } from '../app/session.ts';
 import { ErrorAlert } from '../components/section.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -29,7 +28,7 @@ function Confirmation({ id, name }: { id: string; name: string }): ReactNode {
   const me = useCurrentUser();
   const [code, setCode] = useState('');
   const login = useMutation({
-    mutationFn: () => fetchJson(TokenView, '/api/v1/logins', { method: 'POST', body: { id, name, code } }),
+    mutationFn: () => api.call('confirm-login', { body: { id, name, code } }),
   });
   if (login.isSuccess) return <Alert type="success">The CLI is signed in. You can close this tab.</Alert>;
   return (

@@ -4,11 +4,11 @@ import FormField from '@cloudscape-design/components/form-field';
 import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
-import { CreateTokenResponse, TokenList, type TokenView } from '../../src/contracts/api/auth.ts';
+import type { TokenView } from '../../src/contracts/api/auth.ts';
 import { describeCredential } from '../../src/contracts/auth/principal.ts';
 import { scopeDescriptions, TokenScope } from '../../src/contracts/auth/scopes.ts';
 import { toCallerCredential } from '../../src/contracts/auth/token.ts';
-import { EmptyResponse, fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { useFullList } from '../api/full-list.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { FilteredTable } from '../components/filtered-table.tsx';
@@ -23,7 +23,7 @@ const describe = (token: TokenView): string => describeCredential(toCallerCreden
 /** Lists service tokens, CLI logins and sessions. Only owners see those of other users. */
 export function TokensPage(): ReactNode {
   const me = useCurrentUser();
-  const tokens = useFullList(TokenList, '/api/v1/tokens');
+  const tokens = useFullList('list-tokens');
   const [dialog, open] = useState<'create' | TokenView>();
   const [secret, setSecret] = useState<NewSecret>();
   const close = () => {
@@ -89,11 +89,11 @@ const fields: Field[] = [
 
 function CreateDialog({ onCreated, onClose }: { onCreated(secret: NewSecret): void; onClose(): void }): ReactNode {
   const [scopes, setScopes] = useState<TokenScope[]>(['read']);
-  const submit = async ({ name, days, projects }: FormValues) => {
+  const submit = async ({ name = '', days, projects }: FormValues) => {
     const body = { name, scopes, days: Number(days), projects: parseProjects(projects) };
-    const { value } = await fetchJson(CreateTokenResponse, '/api/v1/tokens', { method: 'POST', body });
+    const { token } = await api.call('create-token', { body });
     const note = 'Set it as MENDGATE_TOKEN, or send it as a bearer token.';
-    onCreated({ title: `Service token ${name}`, note, values: { Token: value.token } });
+    onCreated({ title: `Service token ${name}`, note, values: { Token: token } });
   };
   return (
     <FormDialog title="Create token" fields={fields} submit={submit} onClose={onClose}>
@@ -117,7 +117,7 @@ function CreateDialog({ onCreated, onClose }: { onCreated(secret: NewSecret): vo
 }
 
 function RevokeDialog({ token, onClose }: { token: TokenView; onClose(): void }): ReactNode {
-  const submit = () => fetchJson(EmptyResponse, `/api/v1/tokens/${token.id}`, { method: 'DELETE' });
+  const submit = () => api.call('revoke-token', { params: { token: token.id } });
   return (
     <FormDialog title="Revoke token" fields={[]} submit={submit} onClose={onClose}>
       <span>

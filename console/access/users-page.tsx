@@ -3,17 +3,11 @@ import ButtonDropdown from '@cloudscape-design/components/button-dropdown';
 import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
-import {
-  CreateUserResponse,
-  SignInLink,
-  type SignInState,
-  UserId,
-  UserList,
-  UserView,
-} from '../../src/contracts/api/users.ts';
+import type { RequestBody } from '../../src/contracts/api/client.ts';
+import { type SignInLink, type SignInState, UserId, type UserView } from '../../src/contracts/api/users.ts';
 import { Role } from '../../src/contracts/auth/user.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { useFullList } from '../api/full-list.ts';
 import { useSiteConfig } from '../app/session.ts';
 import { FilteredTable } from '../components/filtered-table.tsx';
@@ -41,7 +35,7 @@ const linkNote = 'For plans that need several approvers, an approval through thi
 
 /** Lets owners add, edit and remove users. */
 export function UsersPage(): ReactNode {
-  const users = useFullList(UserList, '/api/v1/users');
+  const users = useFullList('list-users');
   const { signIn } = useSiteConfig();
   const [dialog, open] = useState<'add' | { action: Action; user: UserView }>();
   const [secret, setSecret] = useState<NewSecret>();
@@ -129,17 +123,16 @@ function AddDialog({ onLink, onClose }: DialogProps): ReactNode {
   const validate = (value: string) => UserId.safeParse(value).error?.issues[0]?.message;
   const submit = async ({ role, projects, ...values }: FormValues) => {
     const body = { ...values, roles: [role], projects: parseProjects(projects) };
-    const { value } = await fetchJson(CreateUserResponse, '/api/v1/users', { method: 'POST', body });
-    if (value.signIn) onLink(value.signIn);
+    const { signIn } = await api.call('add-user', { body: body as RequestBody<'add-user'> });
+    if (signIn) onLink(signIn);
   };
   const fields = [{ name: 'id', label: 'User ID', required: true, validate }, ...listFields()];
   return <FormDialog title="Add user" fields={fields} submit={submit} onClose={onClose} />;
 }
 
 function ActionDialog({ action, user, onLink, onClose }: DialogProps & { action: Action; user: UserView }): ReactNode {
-  const path = `/api/v1/users/${encodeURIComponent(user.id)}`;
-  const update = (body: object) =>
-    fetchJson(UserView, path, { method: 'PUT', body, headers: { 'if-match': `"${user.version}"` } });
+  const update = (body: RequestBody<'update-user'>) =>
+    api.call('update-user', { params: { user: user.id }, body, ifMatch: `"${user.version}"` });
   const { text, submit } = {
     edit: {
       text: `Changes apply to ${user.id} immediately. A new email address can end their sessions and tokens.`,
@@ -147,7 +140,7 @@ function ActionDialog({ action, user, onLink, onClose }: DialogProps & { action:
         update({
           name,
           email: email || null,
-          ...(role !== getRole(user) && { roles: [role] }),
+          ...(role !== getRole(user) && { roles: [role as Role] }),
           ...(projects !== (user.projects?.join(', ') ?? '') && {
             projects: projects ? parseProjects(projects) : null,
           }),
@@ -155,7 +148,7 @@ function ActionDialog({ action, user, onLink, onClose }: DialogProps & { action:
     },
     link: {
       text: `Whoever opens the link first is signed in as ${user.id}. ${linkNote}`,
-      submit: async () => onLink((await fetchJson(SignInLink, `${path}/sign-in-link`, { method: 'POST' })).value),
+      submit: async () => onLink(await api.call('create-sign-in-link', { params: { user: user.id } })),
     },
     signOut: {
       text: `This revokes all sessions, CLI logins and service tokens of ${user.id}.`,

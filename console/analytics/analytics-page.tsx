@@ -7,11 +7,10 @@ import Tabs from '@cloudscape-design/components/tabs';
 import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useLocation, useParams, useSearchParams } from 'wouter';
-import { SampleHistoryResponse } from '../../src/contracts/api/analytics.ts';
 import { Dataset } from '../../src/contracts/learning/episode.ts';
 import { datasetNotices } from '../../src/contracts/learning/format.ts';
 import { useRefreshReports } from '../api/analytics.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { canApprove, useCurrentUser, useSiteConfig } from '../app/session.ts';
 import { AutonomyTab } from './autonomy-tab.tsx';
@@ -90,7 +89,7 @@ function LoadSampleButton({ onLoaded }: { onLoaded(): void }): ReactNode {
   const refresh = useRefreshReports();
   const { notifyError } = useNotifications();
   const load = useMutation({
-    mutationFn: () => fetchJson(SampleHistoryResponse, '/api/v1/demo/history', { method: 'POST' }),
+    mutationFn: () => api.call('load-sample-history'),
     onSuccess: () => refresh().then(onLoaded),
     onError: (error) => notifyError('Failed to load the sample history', error),
   });

@@ -1,11 +1,10 @@
 import Button from '@cloudscape-design/components/button';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { type ReactNode, useState } from 'react';
-import { AutonomyList } from '../../src/contracts/api/reflexion.ts';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
 import { formatScope, type Strategy } from '../../src/contracts/learning/strategy.ts';
 import { useRefreshReports, useReport } from '../api/analytics.ts';
-import { EmptyResponse, fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
 import { FormDialog } from '../components/form-dialog.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -31,7 +30,7 @@ const isSuggested = ({ autonomy }: Strategy): boolean => autonomy?.status === 's
 export function AutonomyTab({ dataset }: { dataset: Dataset }): ReactNode {
   const canDecide = isOwner(useCurrentUser());
   const [selected, select] = useState<Strategy>();
-  const query = useReport(AutonomyList, 'autonomy', { dataset });
+  const query = useReport('list-autonomy', { query: { dataset } });
   const renderAction = (strategy: Strategy) =>
     strategy.autonomy?.status !== 'revoked' && (
       <Button wrapText={false} onClick={() => select(strategy)}>
@@ -74,10 +73,7 @@ const renderStatus = ({ autonomy }: Strategy): ReactNode =>
 function DecisionDialog({ strategy, onClose }: { strategy: Strategy; onClose(): void }): ReactNode {
   const refresh = useRefreshReports();
   const granted = isSuggested(strategy);
-  const submit = () =>
-    fetchJson(EmptyResponse, `/api/v1/strategies/${strategy.id}/autonomy`, { method: 'POST', body: { granted } }).then(
-      refresh,
-    );
+  const submit = () => api.call('set-autonomy', { params: { strategy: strategy.id }, body: { granted } }).then(refresh);
   return (
     <FormDialog
       title={granted ? 'Grant auto-approval' : 'Revoke auto-approval'}

@@ -4,7 +4,6 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import TextFilter from '@cloudscape-design/components/text-filter';
 import { type ReactNode, useState } from 'react';
-import { EpisodeList } from '../../src/contracts/api/analytics.ts';
 import type { Dataset, Episode } from '../../src/contracts/learning/episode.ts';
 import { formatRate } from '../../src/contracts/learning/format.ts';
 import { usePagedReport } from '../api/analytics.ts';
@@ -32,7 +31,9 @@ export function EpisodesTab({ dataset }: { dataset: Dataset }): ReactNode {
   const [filters, setFilters] = useState({ cause: '', namespace: '', outcome: '' });
   const update = (changes: Partial<typeof filters>) => setFilters((current) => ({ ...current, ...changes }));
   const activeFilters = Object.entries(filters).filter(([, value]) => value !== '');
-  const query = usePagedReport(EpisodeList, 'episodes', { dataset, limit: '20', ...Object.fromEntries(activeFilters) });
+  const query = usePagedReport('list-episodes', {
+    query: { dataset, limit: '20', ...Object.fromEntries(activeFilters) },
+  });
   return (
     <SpaceBetween size="m">
       <SpaceBetween direction="horizontal" size="s">

@@ -5,7 +5,7 @@ import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import LineChart from '@cloudscape-design/components/line-chart';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
-import { MetricsReport, Phase } from '../../src/contracts/api/analytics.ts';
+import { type MetricsReport, Phase } from '../../src/contracts/api/analytics.ts';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
 import { formatRate, formatSeconds, listKeyMetrics } from '../../src/contracts/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
@@ -33,7 +33,7 @@ const chartDefaults = {
 
 /** Shows the headline metrics and their charts. */
 export function OverviewTab({ dataset, days }: { dataset: Dataset; days: string }): ReactNode {
-  const query = useReport(MetricsReport, 'analytics/metrics', { dataset, days });
+  const query = useReport('get-learning-metrics', { query: { dataset, days } });
   return (
     <QueryContent query={query} label="Metrics" lines={8}>
       {(report) =>

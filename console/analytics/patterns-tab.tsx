@@ -2,7 +2,7 @@ import Box from '@cloudscape-design/components/box';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import { type Pattern, PatternReport, type StrategyResult } from '../../src/contracts/api/analytics.ts';
+import type { Pattern, PatternReport, StrategyResult } from '../../src/contracts/api/analytics.ts';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
 import { formatPValue, formatRate, formatRecord, formatSeconds } from '../../src/contracts/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
@@ -13,7 +13,7 @@ import { IncidentLink, ReportTable } from './report-table.tsx';
 
 /** Shows significant patterns, strategy comparisons and the best fix for each cause. */
 export function PatternsTab({ dataset, days }: { dataset: Dataset; days: string }): ReactNode {
-  const query = useReport(PatternReport, 'analytics/patterns', { dataset, days });
+  const query = useReport('get-patterns', { query: { dataset, days } });
   return (
     <QueryContent query={query} label="Patterns" lines={8}>
       {(report) => (

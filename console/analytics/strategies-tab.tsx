@@ -5,13 +5,13 @@ import ProgressBar from '@cloudscape-design/components/progress-bar';
 import SegmentedControl from '@cloudscape-design/components/segmented-control';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
-import { StrategyList, type StrategyView } from '../../src/contracts/api/analytics.ts';
-import { StrategyVersionList } from '../../src/contracts/api/reflexion.ts';
+import type { StrategyView } from '../../src/contracts/api/analytics.ts';
+import type { RequestQuery } from '../../src/contracts/api/client.ts';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
 import { formatRate, formatRecord, formatSeconds } from '../../src/contracts/learning/format.ts';
 import { formatScope, type StrategyVersion } from '../../src/contracts/learning/strategy.ts';
 import { usePagedReport, useRefreshReports } from '../api/analytics.ts';
-import { EmptyResponse, fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { listItems } from '../api/queries.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
 import { FormDialog } from '../components/form-dialog.tsx';
@@ -20,13 +20,14 @@ import { Time } from '../components/time.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 import { ReportTable } from './report-table.tsx';
 
+type Level = NonNullable<RequestQuery<'list-strategies'>['level']>;
 const levels = ['cause', 'namespace', 'resource'].map((id) => ({ id, text: `By ${id}` }));
 
 /** Lists strategies with their records and versions. */
 export function StrategiesTab({ dataset }: { dataset: Dataset }): ReactNode {
-  const [level, setLevel] = useState('cause');
+  const [level, setLevel] = useState<Level>('cause');
   const [selected, select] = useState<StrategyView>();
-  const query = usePagedReport(StrategyList, 'strategies', { dataset, level });
+  const query = usePagedReport('list-strategies', { query: { dataset, level } });
   const renderVersion = (strategy: StrategyView) => (
     <Button variant="inline-link" wrapText={false} onClick={() => select(strategy)}>
       Version {strategy.version}
@@ -38,7 +39,7 @@ export function StrategiesTab({ dataset }: { dataset: Dataset }): ReactNode {
         label="Scope"
         options={levels}
         selectedId={level}
-        onChange={({ detail }) => setLevel(detail.selectedId)}
+        onChange={({ detail }) => setLevel(detail.selectedId as Level)}
       />
       <QueryContent query={query} label="Strategies" lines={8}>
         {(data) => (
@@ -75,14 +76,11 @@ function VersionsDialog({ strategy, onClose }: { strategy: StrategyView; onClose
   const canRollBack = isOwner(useCurrentUser());
   const refresh = useRefreshReports();
   const [target, setTarget] = useState<number>();
-  const query = usePagedReport(StrategyVersionList, `strategies/${strategy.id}/versions`);
+  const query = usePagedReport('list-strategy-versions', { params: { strategy: strategy.id } });
   const versions = listItems(query.data);
   const title = toDisplayLine(`${strategy.name} for ${strategy.cause}`);
-  const rollBack = () =>
-    fetchJson(EmptyResponse, `/api/v1/strategies/${strategy.id}/rollback`, {
-      method: 'POST',
-      body: { version: target },
-    }).then(refresh);
+  const rollBack = (version: number) =>
+    api.call('roll-back-strategy', { params: { strategy: strategy.id }, body: { version } }).then(refresh);
   const renderAction = (item: StrategyVersion) =>
     item === versions[0] ? (
       'Current'
@@ -96,7 +94,7 @@ function VersionsDialog({ strategy, onClose }: { strategy: StrategyView; onClose
       <FormDialog
         title={`Roll back to version ${target}`}
         fields={[]}
-        submit={rollBack}
+        submit={() => rollBack(target)}
         onClose={() => setTarget(undefined)}
       >
         <p>Later outcomes will no longer affect the confidence of {title}. Their episodes are kept.</p>

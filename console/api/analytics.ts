@@ -1,28 +1,20 @@
 import { useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query';
-import type * as z from 'zod';
-import { fetchJson } from './client.ts';
+import type { PagedRouteId, RouteRequest } from '../../src/contracts/api/client.ts';
+import type { RouteId } from '../../src/contracts/api/routes/registry.ts';
+import { api } from './client.ts';
 import { buildPagedQuery } from './queries.ts';
-
-type Params = Record<string, string>;
 
 const rootKey = 'analytics';
 /** Reports change with every outcome and have no events of their own, so they are fetched whenever they are opened. */
-const getOptions = (path: string, params: Params) => ({ queryKey: [rootKey, path, params], staleTime: 0 });
+const getOptions = (id: RouteId, request: object) => ({ queryKey: [rootKey, id, request], staleTime: 0 });
 
-/** Queries a report. `path` is relative to `/api/v1/`. */
-export const useReport = <T>(schema: z.ZodType<T>, path: string, params: Params = {}) =>
-  useQuery({
-    ...getOptions(path, params),
-    queryFn: async ({ signal }) =>
-      (await fetchJson(schema, `/api/v1/${path}?${new URLSearchParams(params)}`, { signal })).value,
-  });
+/** Queries a report. */
+export const useReport = <Id extends RouteId>(id: Id, request: RouteRequest<Id>) =>
+  useQuery({ ...getOptions(id, request), queryFn: ({ signal }) => api.call(id, { ...request, signal }) });
 
-/** Queries a paginated list. `path` is relative to `/api/v1/`. */
-export const usePagedReport = <Page extends { items: unknown[]; cursor?: string | null }>(
-  schema: z.ZodType<Page>,
-  path: string,
-  params: Params = {},
-) => useInfiniteQuery({ ...getOptions(path, params), ...buildPagedQuery(schema, `/api/v1/${path}`, params) });
+/** Queries a paginated list. */
+export const usePagedReport = <Id extends PagedRouteId>(id: Id, request: RouteRequest<Id>) =>
+  useInfiniteQuery({ ...getOptions(id, request), ...buildPagedQuery(id, request) });
 
 /** Returns a function that fetches all reports again. */
 export function useRefreshReports(): () => Promise<void> {

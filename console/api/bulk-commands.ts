@@ -1,9 +1,8 @@
 import { useMutation, useMutationState, useQueryClient } from '@tanstack/react-query';
 import { useMemo } from 'react';
 import type { IncidentCommand } from '../../src/contracts/api/lifecycle.ts';
-import { Incident } from '../../src/contracts/incidents/incident.ts';
 import type { IncidentRow } from '../view-models/incident-rows.ts';
-import { fetchJson } from './client.ts';
+import { api } from './client.ts';
 import { cacheIncident } from './incident-list.ts';
 
 interface RowCommand {
@@ -19,9 +18,7 @@ let lastRequest: Promise<unknown> = Promise.resolve();
 
 /** Sends commands one at a time. A React Query `scope` would do so too, but it pauses while the tab is hidden. */
 function sendInOrder({ id, body }: RowCommand) {
-  const request = lastRequest.then(() =>
-    fetchJson(Incident, `/api/v1/incidents/${id}/commands`, { method: 'POST', body }),
-  );
+  const request = lastRequest.then(() => api.call('run-incident-command', { params: { incident: id }, body }));
   lastRequest = request.catch(() => undefined);
   return request;
 }
@@ -32,7 +29,7 @@ export function useRowCommand(onError: (error: Error, command: RowCommand) => vo
   return useMutation({
     mutationKey,
     mutationFn: sendInOrder,
-    onSuccess: ({ value }) => cacheIncident(client, value),
+    onSuccess: (incident) => cacheIncident(client, incident),
     onError,
   }).mutate;
 }

@@ -1,4 +1,5 @@
-import * as z from 'zod';
+import { createClient, type HttpRequest, type HttpResult } from '../../src/contracts/api/client.ts';
+import { Bytes } from '../../src/contracts/api/common.ts';
 import { Problem } from '../../src/contracts/common/errors.ts';
 import { logFailedRequest } from './error-log.ts';
 
@@ -17,22 +18,6 @@ export class ApiError extends Error {
   }
 }
 
-/** Options for an API request. A body that is not a string or blob is sent as JSON. */
-export interface RequestOptions {
-  method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  body?: unknown;
-  headers?: Readonly<Record<string, string>>;
-  signal?: AbortSignal;
-}
-/** A validated response body and its ETag. */
-export interface ApiResponse<T> {
-  value: T;
-  etag: string | undefined;
-}
-
-/** Schema for responses whose body is ignored. */
-export const EmptyResponse = z.unknown();
-
 /** Undefined in local mode, which uses a session cookie. */
 let tokenProvider: (() => Promise<string | undefined>) | undefined;
 /** Sets the function that supplies the OIDC bearer token for each request. */
@@ -40,40 +25,23 @@ export function setTokenProvider(provider: (() => Promise<string | undefined>) |
   tokenProvider = provider;
 }
 
-/**
- * Sends a same-origin request and validates the JSON response.
- *
- * @throws ApiError if the request fails or the response does not match the schema.
- */
-export async function fetchJson<T>(
-  schema: z.ZodType<T>,
-  path: string,
-  options: RequestOptions = {},
-): Promise<ApiResponse<T>> {
-  const response = await send(path, options);
-  const body: unknown = response.status === 204 ? null : await response.json().catch(() => undefined);
-  if (!response.ok) throw parseApiError(response.status, body);
-  const parsed = schema.safeParse(body);
-  const isCompatible = parsed.success || parsed.error.issues.every(({ code }) => code === 'unrecognized_keys');
-  if (!isCompatible)
-    throw new ApiError(
-      response.status,
-      `Unexpected response from ${path.split('?')[0]}`,
-      'The console and server versions may differ. Reload the page.',
-    );
-  // Tolerate unknown fields, which a newer server may send to a page opened before an upgrade.
-  return { value: parsed.success ? parsed.data : (body as T), etag: response.headers.get('etag') ?? undefined };
-}
+/** The API of this origin. A call throws `ApiError` if it fails or the response does not match the route's schema. */
+export const api = createClient(async (request) => readResponse(request, await send(request)));
 
-/**
- * Fetches a raw response body.
- *
- * @throws ApiError if the request fails.
- */
-export async function fetchBlob(path: string, signal?: AbortSignal): Promise<Blob> {
-  const response = await send(path, signal === undefined ? {} : { signal });
-  if (!response.ok) throw parseApiError(response.status, await response.json().catch(() => undefined));
-  return response.blob();
+async function readResponse({ route, path }: HttpRequest, response: Response): Promise<HttpResult> {
+  const etag = response.headers.get('etag') ?? undefined;
+  if (response.ok && route.response === Bytes) return { body: await response.blob(), etag };
+  const body: unknown = await response.json().catch(() => undefined);
+  if (!response.ok) throw parseApiError(response.status, body);
+  const parsed = route.response.safeParse(body);
+  if (parsed.success) return { body: parsed.data, etag };
+  // Tolerate unknown fields, which a newer server may send to a page opened before an upgrade.
+  if (parsed.error.issues.every(({ code }) => code === 'unrecognized_keys')) return { body, etag };
+  throw new ApiError(
+    response.status,
+    `Unexpected response from ${path.split('?')[0]}`,
+    'The console and server versions may differ. Reload the page.',
+  );
 }
 
 /** Returns the headers that authenticate a same-origin request as the signed-in user. */
@@ -86,24 +54,16 @@ export async function getSessionHeaders(): Promise<Record<string, string>> {
   };
 }
 
-async function send(path: string, { method = 'GET', body, headers, signal }: RequestOptions): Promise<Response> {
-  const sessionHeaders = await getSessionHeaders();
+async function send({ path, init }: HttpRequest): Promise<Response> {
+  const { method, signal } = init;
+  const headers = { accept: 'application/json', ...(await getSessionHeaders()), ...init.headers };
   try {
     const response = await fetch(path, {
-      method,
+      ...init,
+      headers,
       credentials: 'same-origin',
       cache: 'no-store',
       redirect: 'error',
-      headers: {
-        accept: 'application/json',
-        ...(body !== undefined && { 'content-type': 'application/json' }),
-        ...sessionHeaders,
-        ...headers,
-      },
-      ...(body !== undefined && {
-        body: typeof body === 'string' || body instanceof Blob ? body : JSON.stringify(body),
-      }),
-      ...(signal !== undefined && { signal }),
     });
     if (!response.ok) logFailedRequest(method, path, response);
     return response;

@@ -1,8 +1,8 @@
 import { type QueryClient, useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useCallback, useRef } from 'react';
-import { IncidentDetails, IncidentList } from '../../src/contracts/api/incidents.ts';
+import type { IncidentDetails, IncidentList } from '../../src/contracts/api/incidents.ts';
 import { emptyIncidentList, type LoadedIncidents, mergePage, toIncidentRow } from '../view-models/incident-rows.ts';
-import { fetchJson } from './client.ts';
+import { api } from './client.ts';
 import { buildPagedQuery, queryKeys } from './queries.ts';
 
 const pageSize = 100;
@@ -12,9 +12,8 @@ const getCachedList = (client: QueryClient): LoadedIncidents =>
   client.getQueryData<LoadedIncidents>(queryKeys.incidents) ?? emptyIncidentList;
 
 async function fetchPage(cursor: string | undefined, signal?: AbortSignal) {
-  const query = new URLSearchParams({ limit: String(pageSize), ...(cursor !== undefined && { cursor }) });
-  const { value } = await fetchJson(IncidentList, `/api/v1/incidents?${query}`, signal === undefined ? {} : { signal });
-  return { rows: value.items.map(toIncidentRow), cursor: value.cursor };
+  const page = await api.call('list-incidents', { query: { limit: pageSize, cursor }, signal });
+  return { rows: page.items.map(toIncidentRow), cursor: page.cursor };
 }
 
 /** Fetches the newest incidents and merges them into the cache, keeping previously loaded rows. */
@@ -28,8 +27,8 @@ export async function refreshFirstPage(client: QueryClient, signal?: AbortSignal
 
 /** Fetches one incident and updates its cached row. */
 export async function refreshIncident(client: QueryClient, id: string): Promise<void> {
-  const { value } = await fetchJson(IncidentDetails, `/api/v1/incidents/${encodeURIComponent(id)}`);
-  cacheIncident(client, value.incident);
+  const { incident } = await api.call('get-incident', { params: { incident: id } });
+  cacheIncident(client, incident);
 }
 
 /** Updates the cached row of an incident. */
@@ -82,7 +81,7 @@ export function useIncidentList(pollIntervalMs: number): IncidentListQuery {
 /** Searches on the server and adds the matches to the loaded rows, where events keep them current. */
 export function useIncidentSearch(filters: Record<string, string>) {
   const client = useQueryClient();
-  const paged = buildPagedQuery(IncidentList, '/api/v1/incidents', { ...filters, limit: '200' });
+  const paged = buildPagedQuery('list-incidents', { query: { ...filters, limit: '200' } });
   return useInfiniteQuery({
     ...paged,
     queryKey: queryKeys.incidentSearch(filters),

@@ -1,22 +1,16 @@
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
-import { ChunkList, DocumentList, KnowledgeJobList } from '../../src/contracts/api/knowledge.ts';
-import { type DocumentType, KnowledgeDocument } from '../../src/contracts/knowledge/document.ts';
-import { KnowledgeGraph } from '../../src/contracts/knowledge/graph.ts';
-import { EmbeddingStatus, isJobFinished } from '../../src/contracts/knowledge/ingestion.ts';
-import { type SearchRequest, SearchResult } from '../../src/contracts/knowledge/search.ts';
-import { fetchJson } from './client.ts';
+import type { DocumentType, KnowledgeDocument } from '../../src/contracts/knowledge/document.ts';
+import { isJobFinished } from '../../src/contracts/knowledge/ingestion.ts';
+import type { SearchRequest } from '../../src/contracts/knowledge/search.ts';
+import { api } from './client.ts';
 import { buildPagedQuery, listItems, queryKeys } from './queries.ts';
 
-const base = '/api/v1/knowledge';
 const progressIntervalMs = 1000;
-
-/** Returns the API path of a document. */
-export const getDocumentPath = (id: string): string => `${base}/documents/${encodeURIComponent(id)}`;
 
 /** Lists documents. Polls while one whose removal is queued is still listed. */
 export const useDocuments = (type: DocumentType | undefined, isRemoving: (document: KnowledgeDocument) => boolean) =>
   useInfiniteQuery({
-    ...buildPagedQuery(DocumentList, `${base}/documents`, { limit: '100', ...(type && { type }) }),
+    ...buildPagedQuery('list-knowledge-documents', { query: { limit: '100', ...(type && { type }) } }),
     queryKey: queryKeys.knowledge('documents', type),
     staleTime: 0,
     refetchInterval: ({ state }) => listItems(state.data).some(isRemoving) && progressIntervalMs,
@@ -26,13 +20,13 @@ export const useDocuments = (type: DocumentType | undefined, isRemoving: (docume
 export const useDocument = (id: string) =>
   useQuery({
     queryKey: queryKeys.knowledge('document', id),
-    queryFn: async ({ signal }) => (await fetchJson(KnowledgeDocument, getDocumentPath(id), { signal })).value,
+    queryFn: ({ signal }) => api.call('get-knowledge-document', { params: { document: id }, signal }),
   });
 
 /** Lists a document's chunks in order. */
 export const useChunks = ({ id, hash }: KnowledgeDocument) =>
   useInfiniteQuery({
-    ...buildPagedQuery(ChunkList, `${getDocumentPath(id)}/chunks`, { limit: '100' }),
+    ...buildPagedQuery('list-knowledge-chunks', { params: { document: id }, query: { limit: '100' } }),
     queryKey: queryKeys.knowledge('chunks', id, hash),
     ...withoutBackgroundRefetch,
   });
@@ -44,8 +38,7 @@ const withoutBackgroundRefetch = { refetchOnWindowFocus: false, refetchOnReconne
 export const useKnowledgeSearch = (body: SearchRequest) =>
   useQuery({
     queryKey: queryKeys.knowledge('search', body),
-    queryFn: async ({ signal }) =>
-      (await fetchJson(SearchResult, `${base}/search`, { method: 'POST', body, signal })).value,
+    queryFn: ({ signal }) => api.call('search-knowledge', { body, signal }),
     enabled: body.text !== '',
     ...withoutBackgroundRefetch,
   });
@@ -53,7 +46,7 @@ export const useKnowledgeSearch = (body: SearchRequest) =>
 /** Lists ingestion jobs, newest first. Polls until the expected jobs are listed and all jobs have finished. */
 export const useKnowledgeJobs = (expected: readonly string[]) =>
   useInfiniteQuery({
-    ...buildPagedQuery(KnowledgeJobList, `${base}/jobs`, { limit: '10' }),
+    ...buildPagedQuery('list-knowledge-jobs', { query: { limit: '10' } }),
     queryKey: queryKeys.knowledge('jobs'),
     refetchInterval: ({ state }) => {
       const jobs = listItems(state.data);
@@ -67,7 +60,7 @@ export const useKnowledgeJobs = (expected: readonly string[]) =>
 export const useEmbeddingStatus = () =>
   useQuery({
     queryKey: queryKeys.knowledge('embeddings'),
-    queryFn: async ({ signal }) => (await fetchJson(EmbeddingStatus, `${base}/embeddings`, { signal })).value,
+    queryFn: ({ signal }) => api.call('get-knowledge-embeddings', { signal }),
     refetchInterval: 5000,
   });
 
@@ -75,5 +68,5 @@ export const useEmbeddingStatus = () =>
 export const useKnowledgeGraph = () =>
   useQuery({
     queryKey: queryKeys.knowledge('graph'),
-    queryFn: async ({ signal }) => (await fetchJson(KnowledgeGraph, `${base}/graph`, { signal })).value,
+    queryFn: ({ signal }) => api.call('get-knowledge-graph', { signal }),
   });

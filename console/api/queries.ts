@@ -1,11 +1,8 @@
 import { type QueryClient, useQuery, useQueryClient } from '@tanstack/react-query';
-import type * as z from 'zod';
-import { ApprovalList } from '../../src/contracts/api/approvals.ts';
-import { AuditLogPage, IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import { KillSwitchState, Setting } from '../../src/contracts/api/settings.ts';
-import { DeadLetterDetails, DeadLetterList } from '../../src/contracts/api/webhooks.ts';
+import type { Page, PagedRouteId, RequestQuery, RouteRequest } from '../../src/contracts/api/client.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
-import { fetchJson } from './client.ts';
+import { api } from './client.ts';
 
 /** React Query cache keys. */
 export const queryKeys = {
@@ -34,19 +31,15 @@ export const queryKeys = {
 } as const;
 
 /** Returns the `useInfiniteQuery` options for a paginated list. Empty pages, which a filter can cause, are skipped. */
-export const buildPagedQuery = <Page extends { items: unknown[]; cursor?: string | null }>(
-  schema: z.ZodType<Page>,
-  path: string,
-  params: Record<string, string> = {},
-) => ({
+export const buildPagedQuery = <Id extends PagedRouteId>(id: Id, request: RouteRequest<Id>) => ({
   initialPageParam: '',
-  getNextPageParam: (page: Page) => page.cursor,
-  async queryFn({ pageParam, signal }: { pageParam: string; signal: AbortSignal }): Promise<Page> {
-    for (let cursor = pageParam; ; ) {
-      const query = new URLSearchParams({ ...params, ...(cursor !== '' && { cursor }) });
-      const { value } = await fetchJson(schema, `${path}?${query}`, { signal });
-      if (value.items.length > 0 || !value.cursor) return value;
-      cursor = value.cursor;
+  getNextPageParam: (page: Page<Id>) => page.cursor,
+  async queryFn({ pageParam, signal }: { pageParam: string; signal: AbortSignal }): Promise<Page<Id>> {
+    const query: unknown = { ...request.query, cursor: pageParam || undefined };
+    const pages = api.iteratePages(id, { ...request, query: query as RequestQuery<Id>, signal });
+    for (;;) {
+      const page = (await pages.next()).value as Page<Id>;
+      if (page.items.length > 0 || !page.cursor) return page;
     }
   },
 });
@@ -59,8 +52,7 @@ export const listItems = <T>(data: { pages: { items: T[] }[] } | undefined): T[]
 export const useIncident = (id: string, pollIntervalMs: number) =>
   useQuery({
     queryKey: queryKeys.incident(id),
-    queryFn: async ({ signal }) =>
-      (await fetchJson(IncidentDetails, `/api/v1/incidents/${encodeURIComponent(id)}`, { signal })).value,
+    queryFn: ({ signal }) => api.call('get-incident', { params: { incident: id }, signal }),
     refetchInterval: ({ state }) => (isSummaryExpected(state.data) ? 3000 : pollIntervalMs),
   });
 
@@ -85,14 +77,14 @@ async function fetchLog(client: QueryClient, id: string, signal: AbortSignal): P
   const entries = [...(client.getQueryData<AuditEntry[]>(queryKeys.log(id)) ?? [])];
   for (;;) {
     const lastSeq = entries.at(-1)?.seq ?? 0;
-    const { value } = await fetchJson(
-      AuditLogPage,
-      `/api/v1/incidents/${encodeURIComponent(id)}/log?after=${lastSeq}&limit=200`,
-      { signal },
-    );
-    const newEntries = value.items.filter((entry) => entry.seq > lastSeq);
+    const page = await api.call('get-incident-log', {
+      params: { incident: id },
+      query: { after: lastSeq, limit: 200 },
+      signal,
+    });
+    const newEntries = page.items.filter((entry) => entry.seq > lastSeq);
     entries.push(...newEntries);
-    if (value.cursor === null || newEntries.length === 0) return entries;
+    if (page.cursor === null || newEntries.length === 0) return entries;
   }
 }
 
@@ -104,7 +96,7 @@ export const useApprovalRequests = (pollIntervalMs: number) =>
   useQuery({
     queryKey: queryKeys.approvals,
     queryFn: async ({ signal }) =>
-      (await fetchJson(ApprovalList, `/api/v1/approvals?limit=${maxPolledApprovals}`, { signal })).value.items,
+      (await api.call('list-approvals', { query: { limit: maxPolledApprovals }, signal })).items,
     refetchIntervalInBackground: true,
     refetchInterval: pollIntervalMs,
   });
@@ -113,7 +105,7 @@ export const useApprovalRequests = (pollIntervalMs: number) =>
 export const useKillSwitch = (pollIntervalMs: number) =>
   useQuery({
     queryKey: queryKeys.killSwitch,
-    queryFn: async ({ signal }) => (await fetchJson(KillSwitchState, '/api/v1/kill-switch', { signal })).value,
+    queryFn: ({ signal }) => api.call('get-kill-switch', { signal }),
     refetchInterval: pollIntervalMs,
   });
 
@@ -121,7 +113,7 @@ export const useKillSwitch = (pollIntervalMs: number) =>
 export const useSetting = (name: string) =>
   useQuery({
     queryKey: queryKeys.setting(name),
-    queryFn: ({ signal }) => fetchJson(Setting, `/api/v1/settings/${encodeURIComponent(name)}`, { signal }),
+    queryFn: ({ signal }) => api.callWithEtag('get-setting', { params: { name }, signal }),
     // Do not replace the document while it is being edited.
     refetchOnWindowFocus: false,
   });
@@ -130,8 +122,7 @@ export const useSetting = (name: string) =>
 export const useDeadLetters = (pollIntervalMs: number) =>
   useQuery({
     queryKey: queryKeys.deadLetters,
-    queryFn: async ({ signal }) =>
-      (await fetchJson(DeadLetterList, '/api/v1/dead-letters?limit=200', { signal })).value,
+    queryFn: ({ signal }) => api.call('list-dead-letters', { query: { limit: 200 }, signal }),
     refetchInterval: pollIntervalMs,
   });
 
@@ -139,6 +130,5 @@ export const useDeadLetters = (pollIntervalMs: number) =>
 export const useDeadLetter = (id: string) =>
   useQuery({
     queryKey: queryKeys.deadLetter(id),
-    queryFn: async ({ signal }) =>
-      (await fetchJson(DeadLetterDetails, `/api/v1/dead-letters/${encodeURIComponent(id)}`, { signal })).value,
+    queryFn: ({ signal }) => api.call('get-dead-letter', { params: { deadLetter: id }, signal }),
   });

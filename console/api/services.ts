@@ -1,6 +1,6 @@
 import { useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query';
-import { getManifestPath, ManifestList, ProbeRunDetails, ProbeRunPage } from '../../src/contracts/api/services.ts';
-import { fetchJson } from './client.ts';
+import { api } from './client.ts';
+import { buildPagedQuery } from './queries.ts';
 
 const key = 'services';
 // Runs are not audit events, so the event stream does not announce them.
@@ -10,7 +10,7 @@ const pollIntervalMs = { idle: 15_000, running: 1000 };
 export const useManifests = () =>
   useQuery({
     queryKey: [key],
-    queryFn: async ({ signal }) => (await fetchJson(ManifestList, getManifestPath(), { signal })).value.items,
+    queryFn: async ({ signal }) => (await api.call('list-manifests', { signal })).items,
     refetchInterval: ({ state }) => pollIntervalMs[state.data?.some(({ isRunning }) => isRunning) ? 'running' : 'idle'],
   });
 
@@ -18,12 +18,7 @@ export const useManifests = () =>
 export const useRuns = (manifest: string) =>
   useInfiniteQuery({
     queryKey: [key, manifest],
-    initialPageParam: '',
-    queryFn: async ({ signal, pageParam }) => {
-      const path = `${getManifestPath(manifest, 'runs')}?${new URLSearchParams(pageParam ? { cursor: pageParam } : {})}`;
-      return (await fetchJson(ProbeRunPage, path, { signal })).value;
-    },
-    getNextPageParam: ({ cursor }) => cursor,
+    ...buildPagedQuery('list-probe-runs', { params: { manifest } }),
     select: ({ pages }) => pages.flatMap(({ items }) => items),
     staleTime: 0,
     refetchInterval: pollIntervalMs.idle,
@@ -33,8 +28,7 @@ export const useRuns = (manifest: string) =>
 export const useRun = (manifest: string, run: string) =>
   useQuery({
     queryKey: [key, manifest, run],
-    queryFn: async ({ signal }) =>
-      (await fetchJson(ProbeRunDetails, getManifestPath(manifest, 'runs', run), { signal })).value,
+    queryFn: ({ signal }) => api.call('get-probe-run', { params: { manifest, run }, signal }),
     refetchInterval: ({ state }) => state.data?.run.status === 'pending' && pollIntervalMs.running,
   });
 

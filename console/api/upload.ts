@@ -1,14 +1,12 @@
 import pRetry from 'p-retry';
-import type * as z from 'zod';
-import { UploadedPart } from '../../src/contracts/api/knowledge.ts';
 import {
-  KnowledgeJob,
+  type KnowledgeJob,
   maxFilesPerJob,
   maxPartsPerJob,
   type UploadedFile,
   uploadPartBytes,
 } from '../../src/contracts/knowledge/ingestion.ts';
-import { fetchJson, toApiError } from './client.ts';
+import { api, toApiError } from './client.ts';
 
 /** Receives the progress and results of an upload. */
 export interface UploadListener {
@@ -41,7 +39,7 @@ export async function uploadFiles(
     for (let start = 0; start < file.size; start += uploadPartBytes) {
       listener.onProgress(file.name, sentBytes / totalBytes);
       const part = file.slice(start, start + uploadPartBytes);
-      parts.push((await post(UploadedPart, 'uploads', part, { 'content-type': 'application/octet-stream' })).id);
+      parts.push((await retry(() => api.call('upload-knowledge-part', { body: part }))).id);
       sentBytes += part.size;
     }
     return { ...options, path: file.name, parts };
@@ -49,7 +47,8 @@ export async function uploadFiles(
   for (const batch of splitIntoJobs(usable)) {
     const uploaded: UploadedFile[] = [];
     for (const file of batch) uploaded.push(await uploadFile(file));
-    listener.onJob(await post(KnowledgeJob, 'jobs', { files: uploaded }, { 'idempotency-key': crypto.randomUUID() }));
+    const request = { body: { files: uploaded }, idempotencyKey: crypto.randomUUID() };
+    listener.onJob(await retry(() => api.call('create-knowledge-job', request)));
   }
 }
 
@@ -78,8 +77,8 @@ function splitIntoJobs(files: readonly File[]): File[][] {
 }
 
 /** Retries transient errors, so that one of them does not end an upload of hundreds of parts. */
-const post = <T>(schema: z.ZodType<T>, path: string, body: unknown, headers: Record<string, string>): Promise<T> =>
-  pRetry(async () => (await fetchJson(schema, `/api/v1/knowledge/${path}`, { method: 'POST', body, headers })).value, {
+const retry = <T>(call: () => Promise<T>): Promise<T> =>
+  pRetry(call, {
     retries: 3,
     shouldRetry: ({ error }) => {
       const { status } = toApiError(error);

@@ -1,16 +1,15 @@
 import type { TopNavigationProps } from '@cloudscape-design/components/top-navigation';
 import { useMutation } from '@tanstack/react-query';
-import { demoDescriptions, StartDemoResponse } from '../../src/contracts/api/demo.ts';
-import { fetchJson } from '../api/client.ts';
+import { type DemoScenario, demoDescriptions } from '../../src/contracts/api/demo.ts';
+import { api } from '../api/client.ts';
 import { useNotifications } from './notifications.tsx';
 
 /** Returns the top bar menu that starts an outage in the demo cluster. */
 export function useDemoMenu(): TopNavigationProps.MenuDropdownUtility {
   const { notify, notifyError } = useNotifications();
   const start = useMutation({
-    mutationFn: (scenario: string) =>
-      fetchJson(StartDemoResponse, '/api/v1/demo/outages', { method: 'POST', body: { scenario } }),
-    onSuccess: ({ value }) => notify({ type: 'success', header: `Outage started in namespace ${value.namespace}` }),
+    mutationFn: (scenario: DemoScenario) => api.call('start-demo', { body: { scenario } }),
+    onSuccess: ({ namespace }) => notify({ type: 'success', header: `Outage started in namespace ${namespace}` }),
     onError: (error) => notifyError('Failed to start the outage', error),
   });
   return {
@@ -19,6 +18,6 @@ export function useDemoMenu(): TopNavigationProps.MenuDropdownUtility {
     text: 'Simulate outage',
     ariaLabel: 'Simulate outage',
     items: Object.entries(demoDescriptions).map(([id, text]) => ({ id, text })),
-    onItemClick: ({ detail }) => start.mutate(detail.id),
+    onItemClick: ({ detail }) => start.mutate(detail.id as DemoScenario),
   };
 }

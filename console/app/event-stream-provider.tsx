@@ -1,9 +1,8 @@
 import { useQueryClient } from '@tanstack/react-query';
 import { createContext, type ReactNode, useContext, useEffect, useState } from 'react';
-import { WebSocketTicket } from '../../src/contracts/api/auth.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { StreamEvent } from '../../src/contracts/incidents/event-stream.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { type ConnectionState, connectEventStream } from '../api/event-stream.ts';
 import { applyEvents, refreshAfterReconnect } from '../api/invalidation.ts';
 
@@ -21,9 +20,9 @@ export function EventStreamProvider({ site, children }: { site: SiteConfig; chil
     const stream = connectEventStream(
       {
         getUrl: async () => {
-          const { value } = await fetchJson(WebSocketTicket, '/api/v1/live/tickets', { method: 'POST' });
+          const { ticket } = await api.call('create-websocket-ticket');
           const url = new URL(site.webSocketPath, location.origin.replace(/^http/, 'ws'));
-          url.searchParams.set('ticket', value.ticket);
+          url.searchParams.set('ticket', ticket);
           return url.href;
         },
         open: (address) => new WebSocket(address),

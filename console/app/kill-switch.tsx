@@ -5,8 +5,7 @@ import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { KillSwitchState } from '../../src/contracts/api/settings.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { queryKeys, useKillSwitch } from '../api/queries.ts';
 import { Time } from '../components/time.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -18,10 +17,10 @@ export function KillSwitchDialog({ stopped, onClose }: { stopped: boolean; onClo
   const client = useQueryClient();
   const { notify, notifyError } = useNotifications();
   const toggle = useMutation({
-    mutationFn: () => fetchJson(KillSwitchState, '/api/v1/kill-switch', { method: 'PUT', body: { stopped: !stopped } }),
-    onSuccess: ({ value }) => {
-      client.setQueryData(queryKeys.killSwitch, value);
-      if (!value.stopped) notify({ type: 'success', header: 'Execution resumed' });
+    mutationFn: () => api.call('put-kill-switch', { body: { stopped: !stopped } }),
+    onSuccess: (state) => {
+      client.setQueryData(queryKeys.killSwitch, state);
+      if (!state.stopped) notify({ type: 'success', header: 'Execution resumed' });
       onClose();
     },
     onError: (error) => {

@@ -1,8 +1,8 @@
 import { type QueryClient, useQuery, useQueryClient } from '@tanstack/react-query';
 import { createContext, useCallback, useContext } from 'react';
-import { SiteConfig } from '../../src/contracts/api/system.ts';
-import { CurrentUser } from '../../src/contracts/api/users.ts';
-import { EmptyResponse, fetchJson, toApiError } from '../api/client.ts';
+import type { SiteConfig } from '../../src/contracts/api/system.ts';
+import type { CurrentUser } from '../../src/contracts/api/users.ts';
+import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 
 export const UserContext = createContext<CurrentUser | undefined>(undefined);
@@ -27,13 +27,13 @@ export const useSiteConfigQuery = () =>
 
 /** Loads the deployment's configuration and starts the OIDC client if it uses one. */
 export async function fetchSiteConfig({ signal }: { signal?: AbortSignal } = {}): Promise<SiteConfig> {
-  const { value } = await fetchJson(SiteConfig, '/config.json', signal && { signal });
+  const site = await api.call('get-config', { signal });
   // Load the OIDC library on demand, because local mode does not use it.
-  if (value.signIn.kind === 'oidc') {
+  if (site.signIn.kind === 'oidc') {
     const { startOidc } = await import('../sign-in/oidc.ts');
-    startOidc(value.signIn);
+    startOidc(site.signIn);
   }
-  return value;
+  return site;
 }
 
 /** Queries the signed-in user. The data is null when signed out. */
@@ -49,7 +49,7 @@ export function useCurrentUserQuery(site: SiteConfig | undefined) {
 
 async function fetchCurrentUser({ signal }: { signal: AbortSignal }): Promise<CurrentUser | null> {
   try {
-    return (await fetchJson(CurrentUser, '/api/v1/me', { signal })).value;
+    return await api.call('get-me', { signal });
   } catch (error) {
     if (toApiError(error).status === 401) return null;
     throw error;
@@ -71,7 +71,7 @@ export function useSignOut(site: SiteConfig | undefined): () => Promise<void> {
     if (site?.signIn.kind === 'oidc') {
       const { signOutOidc } = await import('../sign-in/oidc.ts');
       await signOutOidc();
-    } else await fetchJson(EmptyResponse, '/api/v1/session', { method: 'DELETE' });
+    } else await api.call('delete-session');
     clearSession(client);
   }, [client, site]);
 }

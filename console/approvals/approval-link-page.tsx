@@ -3,8 +3,7 @@ import Flashbar from '@cloudscape-design/components/flashbar';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useSyncExternalStore } from 'react';
-import { OpenLinkResponse } from '../../src/contracts/api/links.ts';
-import { fetchJson, toApiError } from '../api/client.ts';
+import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { useCurrentUserQuery, useSiteConfigQuery } from '../app/session.ts';
@@ -31,8 +30,7 @@ export function ApprovalLinkPage(): ReactNode {
   const me = useCurrentUserQuery(site.data);
   const query = useQuery({
     queryKey: queryKeys.link(link),
-    queryFn: async ({ signal }) =>
-      (await fetchJson(OpenLinkResponse, '/api/v1/links/open', { method: 'POST', body: { link }, signal })).value,
+    queryFn: ({ signal }) => api.call('open-link', { body: { link }, signal }),
     enabled: link !== '' && site.data !== undefined,
     refetchInterval: ({ state }) => (state.status === 'error' ? false : refetchIntervalMs),
   });

@@ -7,7 +7,7 @@ import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useInfiniteQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { type ApprovalDetails, ApprovalList } from '../../src/contracts/api/approvals.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { useProjects } from '../api/tenancy.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
@@ -29,7 +29,7 @@ export function ApprovalsPage(): ReactNode {
   const [project, setProject] = useState('');
   const requests = useInfiniteQuery({
     queryKey: [...queryKeys.approvals, 'pages', project],
-    ...buildPagedQuery(ApprovalList, '/api/v1/approvals', { limit: '50', ...(project !== '' && { project }) }),
+    ...buildPagedQuery('list-approvals', { query: { limit: '50', ...(project !== '' && { project }) } }),
     select: (data) => listItems(data),
     refetchInterval: usePollIntervalMs(),
   });

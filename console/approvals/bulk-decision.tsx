@@ -7,8 +7,8 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { type ApprovalDetails, DecisionResponse, isCompletePlan } from '../../src/contracts/api/approvals.ts';
-import { fetchJson, toApiError } from '../api/client.ts';
+import { type ApprovalDetails, isCompletePlan } from '../../src/contracts/api/approvals.ts';
+import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { LlmLabel, RiskLabel } from '../components/labels.tsx';
@@ -112,16 +112,12 @@ async function submitDecision(
 ): Promise<BulkDecisionResult> {
   const title = toDisplayLine(approvalRequest.plan.title, 120);
   try {
-    const { value } = await fetchJson(
-      DecisionResponse,
-      `/api/v1/approvals/${encodeURIComponent(approvalRequest.name)}/decision`,
-      {
-        method: 'POST',
-        headers: { 'idempotency-key': crypto.randomUUID() },
-        body: { verdict, planHash: approvalRequest.planHash, ...(reason !== '' && { reason }) },
-      },
-    );
-    return { title, status: value.status };
+    const { status } = await api.call('submit-decision', {
+      params: { approvalRequest: approvalRequest.name },
+      idempotencyKey: crypto.randomUUID(),
+      body: { verdict, planHash: approvalRequest.planHash, ...(reason !== '' && { reason }) },
+    });
+    return { title, status };
   } catch (error) {
     return { title, error: toDisplayLine(toApiError(error).message, 160) };
   }

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { Severity } from '../../src/contracts/alerts/alert.ts';
 import {
-  Channel,
+  type Channel,
   ChannelEvent,
   ChannelSpec,
   ChannelType,
@@ -9,8 +9,8 @@ import {
   getCredentialType,
 } from '../../src/contracts/channels/channel.ts';
 import { formatIssues } from '../../src/contracts/common/errors.ts';
-import { Credential, Name } from '../../src/contracts/connectors/credential.ts';
-import { fetchJson } from '../api/client.ts';
+import { Name } from '../../src/contracts/connectors/credential.ts';
+import { api } from '../api/client.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 
 const secret = (name: string, label: string, description: string): Field => ({
@@ -66,7 +66,7 @@ const toValues = ({ projects, events, ...fields }: ChannelSpec): FormValues => (
   events: events.join(', ') || 'none',
 });
 
-async function save({ name, token, botToken, appToken, signingSecret, projects, events, ...fields }: FormValues) {
+async function save({ name = '', token, botToken, appToken, signingSecret, projects, events, ...fields }: FormValues) {
   const { data: spec, error } = ChannelSpec.safeParse({
     credential: `${channelCredentialPrefix}${name}`,
     ...fields,
@@ -79,9 +79,9 @@ async function save({ name, token, botToken, appToken, signingSecret, projects, 
       type: getCredentialType(spec.type),
       value: token ?? JSON.stringify({ botToken, appToken, signingSecret }),
     };
-    await fetchJson(Credential, `/api/v1/credentials/${spec.credential}`, { method: 'PUT', body });
+    await api.call('put-credential', { params: { credential: spec.credential }, body });
   }
-  await fetchJson(Channel, `/api/v1/channels/${name}`, { method: 'PUT', body: spec });
+  await api.call('put-channel', { params: { channel: name }, body: spec });
 }
 
 /** Adds a channel or edits `current`, and stores its secret as a credential. */

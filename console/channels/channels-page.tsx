@@ -7,16 +7,12 @@ import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import {
-  Channel,
   type ChannelHealth,
-  ChannelList,
   type ChannelStatus,
   formatDestination,
   formatRouting,
 } from '../../src/contracts/channels/channel.ts';
-import { SlackLink } from '../../src/contracts/channels/slack.ts';
-import { ConnectionTest } from '../../src/contracts/connectors/connection.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
 import { FormDialog } from '../components/form-dialog.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -25,15 +21,13 @@ import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { ChannelDialog } from './channel-dialog.tsx';
 
-const linkPath = '/api/v1/slack-link';
-
 /** Lets owners manage and test channels, and approvers link their Slack account. */
 export function ChannelsPage(): ReactNode {
   const canEdit = isOwner(useCurrentUser());
   const [isAdding, setAdding] = useState(false);
   const channels = useQuery({
     queryKey: ['channels'],
-    queryFn: async ({ signal }) => (await fetchJson(ChannelList, '/api/v1/channels', { signal })).value.items,
+    queryFn: async ({ signal }) => (await api.call('list-channels', { signal })).items,
     enabled: canEdit,
     refetchInterval: 15_000,
   });
@@ -83,10 +77,9 @@ export function ChannelsPage(): ReactNode {
 
 function ChannelItem({ channel, refresh }: { channel: ChannelStatus; refresh(): void }): ReactNode {
   const { name, spec } = channel;
-  const path = `/api/v1/channels/${name}`;
   const [dialog, open] = useState<'edit' | 'remove'>();
   const test = useMutation({
-    mutationFn: () => fetchJson(ConnectionTest, `${path}/test`, { method: 'POST' }),
+    mutationFn: () => api.call('test-channel', { params: { channel: name } }),
     onSuccess: refresh,
   });
   const close = () => {
@@ -124,7 +117,7 @@ function ChannelItem({ channel, refresh }: { channel: ChannelStatus; refresh(): 
         <FormDialog
           title="Remove channel"
           fields={[]}
-          submit={() => fetchJson(Channel, path, { method: 'DELETE' })}
+          submit={() => api.call('delete-channel', { params: { channel: name } })}
           onClose={close}
         >
           <span>
@@ -175,7 +168,7 @@ function SlackAccountSection(): ReactNode {
   const [isOpen, setOpen] = useState(false);
   const link = useQuery({
     queryKey: ['slack-link'],
-    queryFn: async ({ signal }) => (await fetchJson(SlackLink, linkPath, { signal })).value,
+    queryFn: ({ signal }) => api.call('get-slack-link', { signal }),
   });
   const close = () => {
     setOpen(false);
@@ -203,12 +196,7 @@ function SlackAccountSection(): ReactNode {
 function LinkDialog({ isLinked, onClose }: { isLinked: boolean; onClose(): void }): ReactNode {
   if (isLinked)
     return (
-      <FormDialog
-        title="Unlink account"
-        fields={[]}
-        submit={() => fetchJson(SlackLink, linkPath, { method: 'DELETE' })}
-        onClose={onClose}
-      >
+      <FormDialog title="Unlink account" fields={[]} submit={() => api.call('unlink-slack')} onClose={onClose}>
         <span>You will no longer be able to decide from Slack.</span>
       </FormDialog>
     );
@@ -216,7 +204,7 @@ function LinkDialog({ isLinked, onClose }: { isLinked: boolean; onClose(): void 
     <FormDialog
       title="Link account"
       fields={[{ name: 'code', label: 'Code', required: true }]}
-      submit={(body) => fetchJson(SlackLink, linkPath, { method: 'POST', body })}
+      submit={({ code = '' }) => api.call('link-slack', { body: { code } })}
       onClose={onClose}
     >
       <Alert type="warning">

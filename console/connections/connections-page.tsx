@@ -5,14 +5,9 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import {
-  ConnectionList,
-  ConnectionTest,
-  formatAddress,
-  type NamedConnection,
-} from '../../src/contracts/connectors/connection.ts';
-import { type Credential, CredentialList } from '../../src/contracts/connectors/credential.ts';
-import { EmptyResponse, fetchJson } from '../api/client.ts';
+import { formatAddress, type NamedConnection } from '../../src/contracts/connectors/connection.ts';
+import type { Credential } from '../../src/contracts/connectors/credential.ts';
+import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
 import { FormDialog } from '../components/form-dialog.tsx';
@@ -35,11 +30,11 @@ export function ConnectionsPage(): ReactNode {
   const [dialog, open] = useState<Dialog>();
   const connections = useQuery({
     queryKey: queryKeys.connections,
-    queryFn: async ({ signal }) => (await fetchJson(ConnectionList, '/api/v1/connections', { signal })).value.items,
+    queryFn: async ({ signal }) => (await api.call('list-connections', { signal })).items,
   });
   const credentials = useQuery({
     queryKey: queryKeys.credentials,
-    queryFn: async ({ signal }) => (await fetchJson(CredentialList, '/api/v1/credentials', { signal })).value.items,
+    queryFn: async ({ signal }) => (await api.call('list-credentials', { signal })).items,
     enabled: canEdit,
   });
   const close = () => {
@@ -108,9 +103,12 @@ function List({ empty, hint, children }: { empty: string; hint: string; children
 function ActiveDialog(
   props: Dialog & { connections: NamedConnection[]; credentials: Credential[]; onClose(): void },
 ): ReactNode {
-  const { kind, name, isRemoval, connections, credentials, onClose } = props;
+  const { kind, name = '', isRemoval, connections, credentials, onClose } = props;
   const isCurrent = (item: { name: string }) => item.name === name;
-  const remove = () => fetchJson(EmptyResponse, `/api/v1/${kind}s/${name}`, { method: 'DELETE' });
+  const remove = () =>
+    kind === 'connection'
+      ? api.call('delete-connection', { params: { connection: name } })
+      : api.call('delete-credential', { params: { credential: name } });
   if (isRemoval)
     return (
       <FormDialog title={`Remove ${kind}`} fields={[]} submit={remove} onClose={onClose}>
@@ -158,8 +156,7 @@ function ConnectionItem({ connection, open }: { connection: NamedConnection; ope
   const { name, spec } = connection;
   const canTest = canApprove(useCurrentUser());
   const test = useMutation({
-    mutationFn: async () =>
-      (await fetchJson(ConnectionTest, `/api/v1/connections/${name}/test`, { method: 'POST' })).value,
+    mutationFn: () => api.call('test-connection', { params: { connection: name } }),
   });
   return (
     <li>

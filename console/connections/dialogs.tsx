@@ -1,14 +1,15 @@
 import type { ReactNode } from 'react';
-import { credentialTypes, NamedConnection } from '../../src/contracts/connectors/connection.ts';
+import type { RequestBody } from '../../src/contracts/api/client.ts';
+import { credentialTypes, type NamedConnection } from '../../src/contracts/connectors/connection.ts';
 import {
-  Credential,
+  type Credential,
   CredentialStore,
   CredentialType,
   Name,
   tenantTag,
 } from '../../src/contracts/connectors/credential.ts';
 import { ConnectionType } from '../../src/contracts/connectors/request.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 
 const required = (name: string, label: string): Field => ({ name, label, required: true });
@@ -25,7 +26,7 @@ const database = [
   { name: 'tls', label: 'TLS', initial: 'verify-full', options: ['verify-full', 'require', 'disable'] },
   ca,
 ];
-const api = [
+const apiFields = [
   required('url', 'Base URL'),
   { name: 'testPath', label: 'Test path', description: 'What a test requests, such as /health.' },
   { name: 'allowedOrigins', label: 'Other allowed origins', description: 'Separated by commas.' },
@@ -44,7 +45,7 @@ const connectionFields: Record<ConnectionType, Field[]> = {
   mysql: database,
   odbc: [required('dsn', 'Data source name'), username],
   http: [
-    ...api,
+    ...apiFields,
     { name: 'username', label: 'User', description: 'For basic authentication.' },
     { name: 'header', label: 'Token header', description: 'Leave it empty to send a bearer token.' },
   ],
@@ -56,8 +57,8 @@ const connectionFields: Record<ConnectionType, Field[]> = {
       description: 'Instead of a credential. The role must be named mendgate.TENANT.*.',
     },
   ],
-  azure: api,
-  gcp: api,
+  azure: apiFields,
+  gcp: apiFields,
 };
 
 const valueHints: Record<CredentialType, string> = {
@@ -124,8 +125,8 @@ export function ConnectionDialog({
     ];
     return withValues(fields, current?.spec);
   };
-  const save = ({ name = current?.name, access, port, allowedOrigins, credential, ...rest }: FormValues) => {
-    const body = {
+  const save = ({ name = current?.name ?? '', access, port, allowedOrigins, credential, ...rest }: FormValues) => {
+    const body: object = {
       type: current?.spec.type,
       ...rest,
       readOnly: access !== 'read-write',
@@ -133,7 +134,7 @@ export function ConnectionDialog({
       allowedOrigins: allowedOrigins?.split(/[\s,]+/),
       credential: credential === noCredential ? undefined : credential,
     };
-    return fetchJson(NamedConnection, `/api/v1/connections/${name}`, { method: 'PUT', body });
+    return api.call('put-connection', { params: { connection: name }, body: body as RequestBody<'put-connection'> });
   };
   return (
     <FormDialog
@@ -172,8 +173,11 @@ export function CredentialDialog({ current, existing, onClose }: DialogProps<Cre
     ];
     return withValues(fields, current);
   };
-  const save = ({ name = current?.name, ...rest }: FormValues) =>
-    fetchJson(Credential, `/api/v1/credentials/${name}`, { method: 'PUT', body: { type: current?.type, ...rest } });
+  const save = ({ name = current?.name ?? '', ...rest }: FormValues) =>
+    api.call('put-credential', {
+      params: { credential: name },
+      body: { type: current?.type, ...rest } as RequestBody<'put-credential'>,
+    });
   return (
     <FormDialog
       title={current ? `Update ${current.name}` : 'Add credential'}

@@ -9,8 +9,8 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useParams } from 'wouter';
 import type * as z from 'zod';
-import { type DeadLetterDetails, ReplayResponse } from '../../src/contracts/api/webhooks.ts';
-import { fetchJson } from '../api/client.ts';
+import type { DeadLetterDetails } from '../../src/contracts/api/webhooks.ts';
+import { api } from '../api/client.ts';
 import { queryKeys, useDeadLetter } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { isOwner, useCurrentUser } from '../app/session.ts';
@@ -80,13 +80,13 @@ function ReplayForm({ deadLetter, text }: { deadLetter: DeadLetterData; text: st
   const [draft, setDraft] = useState<string>();
   const replay = useMutation({
     mutationFn: (body: string | undefined) =>
-      fetchJson(ReplayResponse, `/api/v1/dead-letters/${encodeURIComponent(deadLetter.id)}/replay`, {
-        method: 'POST',
-        headers: { 'idempotency-key': crypto.randomUUID() },
-        ...(body !== undefined && { body }),
+      api.call('replay-dead-letter', {
+        params: { deadLetter: deadLetter.id },
+        idempotencyKey: crypto.randomUUID(),
+        body: body === undefined ? undefined : new Blob([body]),
       }),
-    onSuccess: ({ value }) => {
-      notify({ type: 'success', header: `Replayed ${value.alerts} alert${value.alerts === 1 ? '' : 's'}` });
+    onSuccess: ({ alerts }) => {
+      notify({ type: 'success', header: `Replayed ${alerts} alert${alerts === 1 ? '' : 's'}` });
       setDraft(undefined);
       void client.invalidateQueries({ queryKey: queryKeys.deadLetters });
       void client.invalidateQueries({ queryKey: queryKeys.deadLetter(deadLetter.id) });

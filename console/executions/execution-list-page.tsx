@@ -5,7 +5,7 @@ import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { useInfiniteQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useSearch } from 'wouter';
-import { ExecutionList, formatExecutionStatus } from '../../src/contracts/api/executions.ts';
+import { formatExecutionStatus } from '../../src/contracts/api/executions.ts';
 import type { Remediation } from '../../src/contracts/remediation/remediation.ts';
 import { buildPagedQuery, listItems } from '../api/queries.ts';
 import { RouterLink } from '../components/router-link.tsx';
@@ -18,7 +18,7 @@ export function ExecutionListPage(): ReactNode {
   const filters = Object.fromEntries(new URLSearchParams(useSearch()));
   const query = useInfiniteQuery({
     queryKey: ['executions', filters],
-    ...buildPagedQuery(ExecutionList, '/api/v1/executions', filters),
+    ...buildPagedQuery('list-executions', { query: filters }),
     refetchInterval: 5000,
   });
   const items = listItems(query.data);

@@ -7,8 +7,13 @@ import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/c
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useParams } from 'wouter';
-import { Execution, type ExecutionStep, formatStepTitle, outcomeLabels } from '../../src/contracts/api/executions.ts';
-import { fetchJson } from '../api/client.ts';
+import {
+  type Execution,
+  type ExecutionStep,
+  formatStepTitle,
+  outcomeLabels,
+} from '../../src/contracts/api/executions.ts';
+import { api } from '../api/client.ts';
 import { queryKeys, useIncident } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
@@ -37,10 +42,9 @@ const modeLabels = { checkpoints: 'At checkpoints', plan_approval: 'Once, for th
 export function ExecutionPage(): ReactNode {
   const { incident = '', execution = '' } = useParams<{ incident: string; execution: string }>();
   const idleMs = usePollIntervalMs();
-  const path = `/api/v1/incidents/${encodeURIComponent(incident)}/executions/${encodeURIComponent(execution)}`;
   const query = useQuery({
     queryKey: [...queryKeys.incident(incident), 'execution', execution],
-    queryFn: async ({ signal }) => (await fetchJson(Execution, path, { signal })).value,
+    queryFn: ({ signal }) => api.call('get-execution', { params: { incident, execution }, signal }),
     // Events announce the start and end of a step, but not its output.
     refetchInterval: ({ state }) =>
       state.data?.steps.some(({ outcome }) => indicators[outcome] === 'in-progress') ? 1000 : idleMs,

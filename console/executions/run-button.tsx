@@ -2,10 +2,9 @@ import Button from '@cloudscape-design/components/button';
 import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { navigate } from 'wouter/use-browser-location';
-import { StartExecutionResponse } from '../../src/contracts/api/executions.ts';
-import { RunbookDetails } from '../../src/contracts/api/runbooks.ts';
+import type { RequestBody } from '../../src/contracts/api/client.ts';
 import type { RunbookDefinition } from '../../src/contracts/runbooks/definition.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { ErrorAlert } from '../components/section.tsx';
 
@@ -31,10 +30,10 @@ export function RunRunbookButton({ name }: { name: string }): ReactNode {
 }
 
 async function fetchActiveDefinition(name: string): Promise<RunbookDefinition> {
-  const path = `/api/v1/runbooks/${encodeURIComponent(name)}`;
-  const { active, latestVersion } = (await fetchJson(RunbookDetails, path)).value.runbook;
-  return (await fetchJson(RunbookDetails, `${path}?version=${active?.version ?? latestVersion}`)).value.version
-    .definition;
+  const { active, latestVersion } = (await api.call('get-runbook', { params: { runbook: name } })).runbook;
+  return (
+    await api.call('get-runbook', { params: { runbook: name }, query: { version: active?.version ?? latestVersion } })
+  ).version.definition;
 }
 
 /** Parameter names start with a letter, so the other two fields cannot collide with them. */
@@ -58,6 +57,6 @@ async function start(
   { _incident: incident, _cluster: cluster, ...params }: FormValues,
 ): Promise<void> {
   const body = { runbook, params, incident, cluster };
-  const { value } = await fetchJson(StartExecutionResponse, '/api/v1/executions', { method: 'POST', body });
-  navigate(`/incidents/${value.incident}/resolution`);
+  const started = await api.call('start-execution', { body: body as RequestBody<'start-execution'> });
+  navigate(`/incidents/${started.incident}/resolution`);
 }

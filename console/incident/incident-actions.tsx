@@ -8,9 +8,10 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, Suspense, useState } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import type { IncidentCommand } from '../../src/contracts/api/lifecycle.ts';
 import { hasEnded } from '../../src/contracts/incidents/filter.ts';
-import { Incident, type Triage } from '../../src/contracts/incidents/incident.ts';
-import { fetchJson } from '../api/client.ts';
+import type { Triage } from '../../src/contracts/incidents/incident.ts';
+import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
@@ -46,14 +47,11 @@ type Action = keyof typeof forms | 'merge' | 'split' | 'triage';
 /** Returns a function that changes an incident and then shows the incident in the response. */
 function useIncidentRequest(id: string) {
   const client = useQueryClient();
-  return async (body: object): Promise<void> => {
-    const { value } = await fetchJson(Incident, `/api/v1/incidents/${encodeURIComponent(id)}/commands`, {
-      method: 'POST',
-      body,
-    });
+  return async (body: IncidentCommand): Promise<void> => {
+    const incident = await api.call('run-incident-command', { params: { incident: id }, body });
     const changed = [queryKeys.incident(id), queryKeys.log(id), queryKeys.approvals];
     await Promise.all(changed.map((queryKey) => client.invalidateQueries({ queryKey })));
-    if (value.id !== id) navigate(`/incidents/${value.id}`);
+    if (incident.id !== id) navigate(`/incidents/${incident.id}`);
   };
 }
 
@@ -108,7 +106,7 @@ function ActionDialog({ action, ...props }: DialogProps & { action: Action }): R
   if (action === 'split') return <SplitDialog {...props} />;
   const { title, hint, fields } = forms[action];
   const submit = (values: FormValues) =>
-    send({ command: action, ...(action === 'assign' && { user: null }), ...values });
+    send({ command: action, ...(action === 'assign' && { user: null }), ...values } as IncidentCommand);
   return (
     <FormDialog title={title} fields={fields} submit={submit} onClose={props.onClose}>
       <span>{hint}</span>
@@ -129,7 +127,7 @@ function SplitDialog({ details, onClose }: DialogProps): ReactNode {
       title="Split"
       disabled={selected.length === 0 || selected.length === details.incident.alerts}
       fields={[]}
-      submit={() => send({ command: 'split', alerts: selected.map(({ value }) => value) })}
+      submit={() => send({ command: 'split', alerts: selected.flatMap(({ value }) => value ?? []) })}
       onClose={onClose}
     >
       <FormField label="Alerts to move to a new incident" constraintText="Up to 20. At least one alert must stay.">

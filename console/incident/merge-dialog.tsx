@@ -2,7 +2,7 @@ import FormField from '@cloudscape-design/components/form-field';
 import Select, { type SelectProps } from '@cloudscape-design/components/select';
 import { useInfiniteQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { IncidentList } from '../../src/contracts/api/incidents.ts';
+import type { IncidentCommand } from '../../src/contracts/api/lifecycle.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { FormDialog } from '../components/form-dialog.tsx';
@@ -10,7 +10,7 @@ import { toDisplayLine } from '../view-models/text.ts';
 
 interface MergeDialogProps {
   incident: Incident;
-  send(command: object): Promise<void>;
+  send(command: IncidentCommand): Promise<void>;
   onClose(): void;
 }
 
@@ -19,13 +19,13 @@ export function MergeDialog({ incident, send, onClose }: MergeDialogProps): Reac
   const [selected, setSelected] = useState<SelectProps.Option | null>(null);
   const [search, setSearch] = useState('');
   const filters = {
-    status: 'active',
+    status: 'active' as const,
     ...(incident.cluster && { cluster: incident.cluster }),
     ...(search && { q: search }),
   };
   const query = useInfiniteQuery({
     queryKey: queryKeys.incidentSearch(filters),
-    ...buildPagedQuery(IncidentList, '/api/v1/incidents', filters),
+    ...buildPagedQuery('list-incidents', { query: filters }),
   });
   const options = listItems(query.data)
     .filter(({ id }) => id !== incident.id)
@@ -41,7 +41,7 @@ export function MergeDialog({ incident, send, onClose }: MergeDialogProps): Reac
       title="Merge"
       fields={[]}
       disabled={selected === null}
-      submit={() => send({ command: 'merge', into: selected?.value })}
+      submit={() => send({ command: 'merge', into: selected?.value ?? '' })}
       onClose={onClose}
     >
       <FormField

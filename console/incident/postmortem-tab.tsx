@@ -3,7 +3,7 @@ import CopyToClipboard from '@cloudscape-design/components/copy-to-clipboard';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Markdown from 'markdown-to-jsx/react';
 import type { ReactNode } from 'react';
-import { Postmortem } from '../../src/contracts/api/analytics.ts';
+import type { Postmortem } from '../../src/contracts/api/analytics.ts';
 import { useReport } from '../api/analytics.ts';
 import { saveAs } from '../api/client.ts';
 import { QueryContent, Section } from '../components/section.tsx';
@@ -25,7 +25,7 @@ const options = {
 
 /** Previews the postmortem draft, and offers its Markdown. */
 export function PostmortemTab({ incident }: { incident: string }): ReactNode {
-  const query = useReport(Postmortem, `incidents/${encodeURIComponent(incident)}/postmortem`);
+  const query = useReport('get-postmortem', { params: { incident } });
   return (
     <Section title="Postmortem draft" actions={query.data && <ExportButtons {...query.data} />}>
       <QueryContent query={query} label="The postmortem" lines={8}>

@@ -7,7 +7,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { type ReactNode, useState } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import { fetchBlob, saveAs } from '../api/client.ts';
+import { api, saveAs } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { SeverityLabel } from '../components/labels.tsx';
 import { EmptyState, Section } from '../components/section.tsx';
@@ -103,9 +103,7 @@ function AlertList({ details: { incident, alerts } }: { details: IncidentDetails
   const shown = alerts.slice(0, limit);
   const download = async (alert: string) => {
     try {
-      const bytes = await fetchBlob(
-        `/api/v1/incidents/${encodeURIComponent(incident.id)}/alerts/${encodeURIComponent(alert)}/raw`,
-      );
+      const bytes = await api.call('get-alert-raw', { params: { incident: incident.id, alert } });
       saveAs(bytes, `${incident.id}-${alert}.bin`);
     } catch (error) {
       notifyError('Failed to download the alert', error);

@@ -1,14 +1,14 @@
 import type { ReactNode } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import { Severity } from '../../src/contracts/alerts/alert.ts';
-import { CreateIncidentResponse } from '../../src/contracts/api/incidents.ts';
-import { fetchJson } from '../api/client.ts';
+import type { RequestBody } from '../../src/contracts/api/client.ts';
+import { api } from '../api/client.ts';
 import { useClusters } from '../api/tenancy.ts';
 import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
 
 async function createIncident(body: FormValues): Promise<void> {
-  const { value } = await fetchJson(CreateIncidentResponse, '/api/v1/incidents', { method: 'POST', body });
-  navigate(`/incidents/${value.incident}`);
+  const { incident } = await api.call('create-incident', { body: body as RequestBody<'create-incident'> });
+  navigate(`/incidents/${incident}`);
 }
 
 /** Submits a manual alert and opens its incident. */

@@ -1,10 +1,9 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
-import { MetricsReport } from '../../src/contracts/api/analytics.ts';
 import { hasEnded } from '../../src/contracts/incidents/filter.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { maxPolledApprovals, useApprovalRequests } from '../api/queries.ts';
 import { refreshIntervalMs, usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { useCurrentUser } from '../app/session.ts';
@@ -61,10 +60,10 @@ function ApprovalsCard(): ReactNode {
 function OutcomeCards(): ReactNode {
   const { data, isError } = useQuery({
     queryKey: ['overview-metrics'],
-    queryFn: ({ signal }) => fetchJson(MetricsReport, `/api/v1/analytics/metrics?days=${periodDays}`, { signal }),
+    queryFn: ({ signal }) => api.call('get-learning-metrics', { query: { days: periodDays }, signal }),
     refetchInterval: refreshIntervalMs,
   });
-  const { successRate = null, mttrSeconds = null } = data?.value ?? {};
+  const { successRate = null, mttrSeconds = null } = data ?? {};
   const shared = { href: '/analytics', note: isError ? 'Update failed' : `Last ${periodDays} days` };
   return (
     <>

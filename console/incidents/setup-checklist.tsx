@@ -1,8 +1,6 @@
 import Button from '@cloudscape-design/components/button';
 import Icon from '@cloudscape-design/components/icon';
 import type { ReactNode } from 'react';
-import { UserList } from '../../src/contracts/api/users.ts';
-import { ChannelList } from '../../src/contracts/channels/channel.ts';
 import { useReport } from '../api/analytics.ts';
 import { useClusters } from '../api/tenancy.ts';
 import { RouterLink } from '../components/router-link.tsx';
@@ -11,8 +9,8 @@ import { Section } from '../components/section.tsx';
 /** Lists the first steps for an owner, checked against the server's state. Hidden once all are done. */
 export function SetupChecklist({ hasAlerts, onHide }: { hasAlerts: boolean; onHide(): void }): ReactNode {
   const clusters = useClusters().data;
-  const channels = useReport(ChannelList, 'channels').data;
-  const users = useReport(UserList, 'users', { limit: '2' }).data;
+  const channels = useReport('list-channels', {}).data;
+  const users = useReport('list-users', { query: { limit: '2' } }).data;
   if (!clusters || !channels || !users) return null;
   const steps = [
     {

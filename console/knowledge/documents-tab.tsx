@@ -12,8 +12,8 @@ import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { DocumentType, type KnowledgeDocument } from '../../src/contracts/knowledge/document.ts';
-import { EmptyResponse, fetchJson } from '../api/client.ts';
-import { getDocumentPath, useDocuments } from '../api/knowledge.ts';
+import { api } from '../api/client.ts';
+import { useDocuments } from '../api/knowledge.ts';
 import { listItems } from '../api/queries.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { RouterLink } from '../components/router-link.tsx';
@@ -120,7 +120,7 @@ interface DeleteDialogProps {
 
 function DeleteDialog({ document, onQueued, onClose }: DeleteDialogProps): ReactNode {
   const removal = useMutation({
-    mutationFn: () => fetchJson(EmptyResponse, getDocumentPath(document.id), { method: 'DELETE' }),
+    mutationFn: () => api.call('remove-knowledge-document', { params: { document: document.id } }),
     onSuccess: () => {
       onQueued();
       onClose();

@@ -12,7 +12,7 @@ import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type { DocumentType } from '../../src/contracts/knowledge/document.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
-import { EmptyResponse, fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { useEmbeddingStatus, useKnowledgeJobs } from '../api/knowledge.ts';
 import { listItems } from '../api/queries.ts';
 import { useProjects } from '../api/tenancy.ts';
@@ -156,7 +156,7 @@ function EmbeddingProgress(): ReactNode {
   const { notifyError } = useNotifications();
   const { data, refetch } = useEmbeddingStatus();
   const start = useMutation({
-    mutationFn: () => fetchJson(EmptyResponse, '/api/v1/knowledge/embeddings', { method: 'POST' }),
+    mutationFn: () => api.call('start-knowledge-embeddings'),
     onSuccess: () => refetch(),
     onError: (error) => notifyError('Failed to start embedding', error),
   });

@@ -6,9 +6,9 @@ import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useEffect, useState } from 'react';
-import { Question, QuestionRequest } from '../../src/contracts/llm/reasoning.ts';
-import { fetchJson } from '../api/client.ts';
-import { getQuestionsPath, useQuestions } from '../api/llm.ts';
+import { type Question, QuestionRequest } from '../../src/contracts/llm/reasoning.ts';
+import { api } from '../api/client.ts';
+import { useQuestions } from '../api/llm.ts';
 import { queryKeys } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { canApprove, useCurrentUser, useSiteConfig } from '../app/session.ts';
@@ -84,12 +84,7 @@ function QuestionForm({ incident, onAsked }: { incident: string; onAsked(): Prom
   // The key changes with the text, so that resending after a lost response is not charged twice.
   const [{ text, key }, setDraft] = useState({ text: '', key: '' });
   const ask = useMutation({
-    mutationFn: () =>
-      fetchJson(Question, getQuestionsPath(incident), {
-        method: 'POST',
-        headers: { 'idempotency-key': key },
-        body: { text },
-      }),
+    mutationFn: () => api.call('ask-question', { params: { incident }, idempotencyKey: key, body: { text } }),
     onSuccess: () => {
       setDraft({ text: '', key: '' });
       return onAsked();

@@ -5,8 +5,8 @@ import ExpandableSection from '@cloudscape-design/components/expandable-section'
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { AlternativeResponse, type ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { fetchJson, toApiError } from '../api/client.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { RiskLabel } from '../components/labels.tsx';
@@ -26,8 +26,8 @@ export function Alternatives({
   const { notify } = useNotifications();
   const select = useMutation({
     mutationFn: (action: string) =>
-      fetchJson(AlternativeResponse, `/api/v1/approvals/${encodeURIComponent(approvalRequest.name)}/alternative`, {
-        method: 'POST',
+      api.call('select-alternative', {
+        params: { approvalRequest: approvalRequest.name },
         body: { action, planHash: approvalRequest.planHash },
       }),
     onSuccess: () => notify({ type: 'success', header: 'Planning the alternative. It will need its own approval.' }),

@@ -5,8 +5,8 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { AnswerRequest, AnswerResponse, type ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { fetchJson } from '../api/client.ts';
+import { AnswerRequest, type ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { ErrorAlert } from '../components/section.tsx';
@@ -19,10 +19,7 @@ export function AnswerQuestion({ approvalRequest }: { approvalRequest: ApprovalD
   const { notify } = useNotifications();
   const send = useMutation({
     mutationFn: (text: string) =>
-      fetchJson(AnswerResponse, `/api/v1/approvals/${encodeURIComponent(approvalRequest.name)}/answer`, {
-        method: 'POST',
-        body: { message: text },
-      }),
+      api.call('answer-question', { params: { approvalRequest: approvalRequest.name }, body: { message: text } }),
     onSuccess: () => {
       setMessage(undefined);
       notify({ type: 'success', header: 'Answer sent. The plan is pending approval.' });

@@ -4,8 +4,8 @@ import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { lazy, type ReactNode, Suspense, useState } from 'react';
-import { type ApprovalDetails, DecisionResponse, isCompletePlan } from '../../src/contracts/api/approvals.ts';
-import { fetchJson, toApiError } from '../api/client.ts';
+import { type ApprovalDetails, isCompletePlan } from '../../src/contracts/api/approvals.ts';
+import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { PlanForm } from '../review/forms.ts';
@@ -56,9 +56,9 @@ export function DecisionButtons({
     ]);
   const decision = useMutation({
     mutationFn: ({ draft, reason, runAt }: { draft: DecisionDraft; reason: string; runAt: string | undefined }) =>
-      fetchJson(DecisionResponse, `/api/v1/approvals/${encodeURIComponent(draft.approvalRequest.name)}/decision`, {
-        method: 'POST',
-        headers: { 'idempotency-key': draft.idempotencyKey },
+      api.call('submit-decision', {
+        params: { approvalRequest: draft.approvalRequest.name },
+        idempotencyKey: draft.idempotencyKey,
         body: {
           verdict: draft.verdict,
           planHash: draft.approvalRequest.planHash,
@@ -67,14 +67,14 @@ export function DecisionButtons({
           ...(link !== undefined && { link }),
         },
       }),
-    onSuccess: ({ value }, { draft }) => {
+    onSuccess: (result, { draft }) => {
       setDialog(undefined);
       notify({
         type: 'success',
         header: `${getVerdictLabels(draft.approvalRequest, draft.verdict).success}: ${toDisplayLine(draft.approvalRequest.plan.title, 120)}`,
         ...(draft.verdict === 'approved' &&
-          value.status === 'pending' && {
-            content: `${value.approvals} of ${value.requiredApprovals} approvals received.`,
+          result.status === 'pending' && {
+            content: `${result.approvals} of ${result.requiredApprovals} approvals received.`,
           }),
       });
     },

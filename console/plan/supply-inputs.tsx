@@ -5,9 +5,9 @@ import Input from '@cloudscape-design/components/input';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { AlternativeResponse, type ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { describeInput } from '../../src/contracts/remediation/plan.ts';
-import { fetchJson, toApiError } from '../api/client.ts';
+import { api, toApiError } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 
@@ -19,8 +19,8 @@ export function SupplyInputs({ approvalRequest }: { approvalRequest: ApprovalDet
   const { notify } = useNotifications();
   const supply = useMutation({
     mutationFn: () =>
-      fetchJson(AlternativeResponse, `/api/v1/approvals/${encodeURIComponent(name)}/alternative`, {
-        method: 'POST',
+      api.call('select-alternative', {
+        params: { approvalRequest: name },
         body: { action: plan.action.id, planHash, inputs: values },
       }),
     onSuccess: () => notify({ type: 'success', header: 'Building the plan. It will need approval after its dry run.' }),

@@ -4,10 +4,9 @@ import Button from '@cloudscape-design/components/button';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, Suspense, useState } from 'react';
 import type { ApprovalRequestView, IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import { RemediationView } from '../../src/contracts/api/incidents.ts';
-import { Incident } from '../../src/contracts/incidents/incident.ts';
+import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { formatSchedule } from '../../src/contracts/remediation/timing.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
@@ -35,9 +34,9 @@ export function GeneratePlanButton({ incident }: { incident: Incident }): ReactN
   const me = useCurrentUser();
   const client = useQueryClient();
   const { notifyError } = useNotifications();
-  const path = `/api/v1/incidents/${encodeURIComponent(incident.id)}/commands`;
   const generate = useMutation({
-    mutationFn: () => fetchJson(Incident, path, { method: 'POST', body: { command: 'investigate' } }),
+    mutationFn: () =>
+      api.call('run-incident-command', { params: { incident: incident.id }, body: { command: 'investigate' } }),
     onError: (error) => notifyError('Failed to request a plan', error),
     onSettled: () => client.invalidateQueries(),
   });
@@ -70,10 +69,7 @@ export function WaitingPlanCard({
   const client = useQueryClient();
   const title = details.proposals.find(({ id }) => id === request.proposal)?.plan.title ?? '';
   const cancel = async (body: FormValues) => {
-    await fetchJson(RemediationView, `/api/v1/approvals/${request.incident}.${request.id}/cancel`, {
-      method: 'POST',
-      body,
-    });
+    await api.call('cancel-execution', { params: { approvalRequest: `${request.incident}.${request.id}` }, body });
     await client.invalidateQueries();
   };
   return (

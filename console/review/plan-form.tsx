@@ -1,8 +1,8 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useEffect, useState } from 'react';
-import { AlternativeResponse, type ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { EditCheck, type EditIssue, type EditRequest } from '../../src/contracts/api/reviews.ts';
-import { fetchJson, toApiError } from '../api/client.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import type { EditIssue, EditRequest } from '../../src/contracts/api/reviews.ts';
+import { api, toApiError } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { parseParamEdit, toParamValues } from '../view-models/review.ts';
 import { ReviewForm, useReview } from './review-form.tsx';
@@ -10,7 +10,7 @@ import { ReviewForm, useReview } from './review-form.tsx';
 const typingPauseMs = 250;
 
 /** Validates an edit on the server, which has the schemas of actions and runbooks, whenever the user stops typing. */
-function useEditCheck(path: string, edit: EditRequest | undefined): readonly EditIssue[] {
+function useEditCheck(approvalRequest: string, edit: EditRequest | undefined): readonly EditIssue[] {
   const text = JSON.stringify(edit ?? null);
   const [settled, setSettled] = useState(text);
   useEffect(() => {
@@ -18,9 +18,8 @@ function useEditCheck(path: string, edit: EditRequest | undefined): readonly Edi
     return () => clearTimeout(timer);
   }, [text]);
   const { data, error } = useQuery({
-    queryKey: ['edit-check', path, settled],
-    queryFn: ({ signal }) =>
-      fetchJson(EditCheck, `${path}/check`, { method: 'POST', body: JSON.parse(settled), signal }),
+    queryKey: ['edit-check', approvalRequest, settled],
+    queryFn: ({ signal }) => api.call('check-edit', { params: { approvalRequest }, body: JSON.parse(settled), signal }),
     enabled: settled !== 'null',
     placeholderData: keepPreviousData,
     staleTime: 'static',
@@ -28,7 +27,7 @@ function useEditCheck(path: string, edit: EditRequest | undefined): readonly Edi
   if (edit === undefined) return [];
   // Other failures do not block saving, which validates again.
   if (error && toApiError(error).status === 409) return [{ field: '', message: toApiError(error).message }];
-  return data?.value.issues ?? [];
+  return data?.issues ?? [];
 }
 
 /** Edits the parameters of a pending plan. */
@@ -45,10 +44,9 @@ export function PlanForm({
   const review = useReview(toParamValues(params));
   const { changes, issues } = parseParamEdit(params, review.values);
   const edit = Object.keys(changes).length > 0 ? { planHash, params: changes } : undefined;
-  const path = `/api/v1/approvals/${encodeURIComponent(name)}/edit`;
-  const serverIssues = useEditCheck(path, edit);
+  const serverIssues = useEditCheck(name, edit);
   const submit = async (notes: string | undefined) => {
-    await fetchJson(AlternativeResponse, path, { method: 'POST', body: { ...edit, notes } });
+    await api.call('edit-plan', { params: { approvalRequest: name }, body: { planHash, params: changes, notes } });
     notify({ type: 'success', header: 'Edit saved. The plan will need approval after its dry run.' });
   };
   return (

@@ -1,8 +1,13 @@
 import type { ReactNode } from 'react';
 import { Severity } from '../../src/contracts/alerts/alert.ts';
-import { Incident, IncidentCategory, type Triage, TriageCorrection } from '../../src/contracts/incidents/incident.ts';
+import {
+  type Incident,
+  IncidentCategory,
+  type Triage,
+  TriageCorrection,
+} from '../../src/contracts/incidents/incident.ts';
 import { Policy } from '../../src/contracts/remediation/policy.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { useSetting } from '../api/queries.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
 import { parseTriageEdit, toTriageValues } from '../view-models/review.ts';
@@ -26,7 +31,7 @@ const listFields = (bands: readonly string[]): ReviewField[] => [
 /** Lists the bands that the user may select. */
 function useBands(): string[] {
   const canSkipApproval = isOwner(useCurrentUser());
-  const bands = Policy.safeParse(useSetting('policy').data?.value.document).data?.bands ?? {};
+  const bands = Policy.safeParse(useSetting('policy').data?.body.document).data?.bands ?? {};
   return Object.entries(bands).flatMap(([name, flags]) => (canSkipApproval || flags.requires_approval ? name : []));
 }
 
@@ -45,8 +50,8 @@ export function TriageForm({
   const { changes, issues } = parseTriageEdit(triage, values);
   const startsPlanning = incident.review !== undefined && changes.actionable !== false;
   const submit = (notes: string | undefined) =>
-    fetchJson(Incident, `/api/v1/incidents/${encodeURIComponent(incident.id)}/feedback`, {
-      method: 'POST',
+    api.call('submit-triage-feedback', {
+      params: { incident: incident.id },
       body: { triage: changes, notes, ...(band !== noOverride && { band }) },
     });
   return (

@@ -2,9 +2,8 @@ import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { IncidentDraft } from '../../src/contracts/api/runbooks.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { RouterLink } from '../components/router-link.tsx';
@@ -14,17 +13,17 @@ import { InlineText } from '../components/untrusted-text.tsx';
 /** Links an ended incident to the runbook that was found or drafted for it, and offers to draft one. */
 export function IncidentDraftSection({ incident }: { incident: Incident }): ReactNode {
   const canDraft = canApprove(useCurrentUser());
-  const path = `/api/v1/incidents/${incident.id}/runbook-draft`;
   const query = useQuery({
-    queryKey: [...queryKeys.runbooks, path],
-    queryFn: async ({ signal }) => (await fetchJson(IncidentDraft, path, { signal })).value.draft,
+    queryKey: [...queryKeys.runbooks, 'draft', incident.id],
+    queryFn: async ({ signal }) =>
+      (await api.call('get-runbook-draft', { params: { incident: incident.id }, signal })).draft,
     refetchInterval({ state: { data } }) {
       if (data?.status === 'pending') return 1000;
       return data === null && incident.status === 'escalated' && 10_000;
     },
   });
   const request = useMutation({
-    mutationFn: () => fetchJson(IncidentDraft, path, { method: 'POST', body: {} }),
+    mutationFn: () => api.call('draft-runbook', { params: { incident: incident.id }, body: {} }),
     onSuccess: () => query.refetch(),
   });
   const { status, runbook, message = 'No runbook has been drafted for this incident.' } = query.data ?? {};

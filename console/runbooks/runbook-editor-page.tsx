@@ -8,8 +8,8 @@ import { yaml } from '@codemirror/lang-yaml';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useCallback, useEffect, useState } from 'react';
 import { useLocation, useParams, useSearchParams } from 'wouter';
-import { type RunbookDetails, RunbookValidation, SavedRunbook } from '../../src/contracts/api/runbooks.ts';
-import { fetchJson } from '../api/client.ts';
+import type { RunbookDetails } from '../../src/contracts/api/runbooks.ts';
+import { api } from '../api/client.ts';
 import { useRefreshRunbooks, useRunbook } from '../api/runbooks.ts';
 import { CodeEditor } from '../components/code-editor.tsx';
 import { ErrorAlert, QueryContent } from '../components/section.tsx';
@@ -57,9 +57,7 @@ function useUnloadWarning(isDirty: boolean): void {
   }, [isDirty]);
 }
 
-const fetchProblems = async (source: string) =>
-  (await fetchJson(RunbookValidation, '/api/v1/runbook-validations', { method: 'POST', body: { source } })).value
-    .problems;
+const fetchProblems = async (source: string) => (await api.call('validate-runbook', { body: { source } })).problems;
 
 function Editor({ details }: { details?: RunbookDetails }): ReactNode {
   const [, navigate] = useLocation();
@@ -72,10 +70,10 @@ function Editor({ details }: { details?: RunbookDetails }): ReactNode {
   const { mutateAsync: check, data: problems, error: checkError } = useMutation({ mutationFn: fetchProblems });
   const validate = useCallback((text: string) => check(text).catch(() => []), [check]);
   const save = useMutation({
-    mutationFn: () => fetchJson(SavedRunbook, '/api/v1/runbooks', { method: 'POST', body: { source, base, comment } }),
-    onSuccess: async ({ value }) => {
+    mutationFn: () => api.call('save-runbook', { body: { source, base, comment } }),
+    onSuccess: async ({ name, version }) => {
       await refresh();
-      navigate(`/runbooks/${value.name}?version=${value.version}`);
+      navigate(`/runbooks/${name}?version=${version}`);
     },
   });
   const actions = (

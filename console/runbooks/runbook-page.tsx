@@ -7,9 +7,9 @@ import Tabs from '@cloudscape-design/components/tabs';
 import { type ReactNode, useEffect, useState } from 'react';
 import { useLocation, useParams, useSearchParams } from 'wouter';
 import type { RunbookDetails } from '../../src/contracts/api/runbooks.ts';
-import { describeRunbookOrigin, Runbook } from '../../src/contracts/runbooks/runbook.ts';
-import { fetchJson } from '../api/client.ts';
-import { getRunbookPath, useRefreshRunbooks, useRunbook } from '../api/runbooks.ts';
+import { describeRunbookOrigin } from '../../src/contracts/runbooks/runbook.ts';
+import { api } from '../api/client.ts';
+import { useRefreshRunbooks, useRunbook } from '../api/runbooks.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
 import { FormDialog } from '../components/form-dialog.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -144,12 +144,10 @@ function ChangeDialog({
   const { name, active } = details.runbook;
   const { version } = details.version;
   const submit = async () => {
-    const path = `${getRunbookPath(name)}${change === 'archive' ? '' : '/active'}`;
-    await fetchJson(
-      Runbook,
-      path,
-      change === 'activate' ? { method: 'POST', body: { version } } : { method: 'DELETE' },
-    );
+    const params = { runbook: name };
+    await (change === 'activate'
+      ? api.call('activate-runbook', { params, body: { version } })
+      : api.call(`${change}-runbook`, { params }));
     await refresh();
   };
   return (

@@ -4,10 +4,9 @@ import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { type RunbookDetails, RunbookDiff } from '../../src/contracts/api/runbooks.ts';
-import { fetchJson } from '../api/client.ts';
+import type { RunbookDetails } from '../../src/contracts/api/runbooks.ts';
+import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
-import { getRunbookPath } from '../api/runbooks.ts';
 import { Diff } from '../components/diff.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
@@ -16,10 +15,10 @@ import { InlineText } from '../components/untrusted-text.tsx';
 
 /** Shows the differences between two versions. */
 export function VersionDiff({ name, from, to }: { name: string; from: number; to: number }): ReactNode {
-  const path = `${getRunbookPath(name)}/diff?from=${from}&to=${to}`;
   const query = useQuery({
-    queryKey: [...queryKeys.runbooks, path],
-    queryFn: async ({ signal }) => (await fetchJson(RunbookDiff, path, { signal })).value.diff,
+    queryKey: [...queryKeys.runbooks, 'diff', name, from, to],
+    queryFn: async ({ signal }) =>
+      (await api.call('diff-runbook', { params: { runbook: name }, query: { from, to }, signal })).diff,
   });
   return (
     <QueryContent query={query} label="The comparison">

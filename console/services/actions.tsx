@@ -3,9 +3,8 @@ import FormField from '@cloudscape-design/components/form-field';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useLocation } from 'wouter';
-import { getManifestPath } from '../../src/contracts/api/services.ts';
-import { ProbeRunRecord, StoredManifest } from '../../src/contracts/probes/schedule.ts';
-import { fetchJson } from '../api/client.ts';
+import { StoredManifest } from '../../src/contracts/probes/schedule.ts';
+import { api } from '../api/client.ts';
 import { useRefreshManifests } from '../api/services.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
@@ -35,10 +34,11 @@ export function RunButton({ manifest, base }: { manifest: string; base?: string 
   const [, navigate] = useLocation();
   const refresh = useRefreshManifests();
   const start = async () => {
-    const path = getManifestPath(manifest, 'runs', ...(base ? [base, 'enhancements'] : []));
-    const { value } = await fetchJson(ProbeRunRecord, path, { method: 'POST' });
+    const run = await (base
+      ? api.call('enhance-probe-run', { params: { manifest, run: base } })
+      : api.call('start-probe-run', { params: { manifest } }));
     await refresh();
-    navigate(getRunPath(value));
+    navigate(getRunPath(run));
   };
   return (
     canApprove(useCurrentUser()) && (
@@ -73,11 +73,10 @@ export function EditButton({ manifest }: { manifest?: string }): ReactNode {
   const [draft, setDraft] = useState<Draft>();
   const refresh = useRefreshManifests();
   if (!isOwner(useCurrentUser())) return null;
-  const open = async () =>
-    setDraft(manifest ? (await fetchJson(StoredManifest, getManifestPath(manifest))).value : example);
-  const save = async ({ source, interval }: FormValues) => {
+  const open = async () => setDraft(manifest ? await api.call('get-manifest', { params: { manifest } }) : example);
+  const save = async ({ source = '', interval }: FormValues) => {
     const body = { source, intervalMinutes: interval ? Number(interval) : null };
-    await fetchJson(StoredManifest, getManifestPath(), { method: 'POST', body });
+    await api.call('save-manifest', { body });
     await refresh();
   };
   return (
@@ -102,7 +101,7 @@ export function DeleteButton({ manifest }: { manifest: string }): ReactNode {
   const refresh = useRefreshManifests();
   if (!isOwner(useCurrentUser())) return null;
   const remove = async () => {
-    await fetchJson(StoredManifest, getManifestPath(manifest), { method: 'DELETE' });
+    await api.call('delete-manifest', { params: { manifest } });
     navigate('/services');
     await refresh();
   };

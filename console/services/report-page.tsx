@@ -8,7 +8,7 @@ import Table from '@cloudscape-design/components/table';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useParams } from 'wouter';
-import { explainMissingReport, getManifestPath } from '../../src/contracts/api/services.ts';
+import { explainMissingReport } from '../../src/contracts/api/services.ts';
 import {
   formatFix,
   formatMetrics,
@@ -16,7 +16,7 @@ import {
   type Issue,
   type ProbeReport,
 } from '../../src/contracts/probes/report.ts';
-import { fetchBlob, saveAs } from '../api/client.ts';
+import { api, saveAs } from '../api/client.ts';
 import { useRun } from '../api/services.ts';
 import { EvidenceLines } from '../components/evidence-lines.tsx';
 import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
@@ -30,7 +30,7 @@ import { getRunPath, ProbeStatusLabel, sortByStatus } from './service-table.tsx'
 type ReportProps = { report: ProbeReport };
 
 const fetchFile = ({ manifest, id }: ProbeReport, name: string) =>
-  fetchBlob(getManifestPath(manifest, 'runs', id, 'files', name));
+  api.call('get-probe-file', { params: { manifest, run: id, file: name } });
 
 /** The report of one run. */
 export function ReportPage(): ReactNode {

@@ -8,14 +8,13 @@ import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import Table, { type TableProps } from '@cloudscape-design/components/table';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { type PolicyOutcome, ReplayPage, verdictLabels } from '../../src/contracts/api/policy.ts';
+import { type PolicyOutcome, verdictLabels } from '../../src/contracts/api/policy.ts';
 import { describeReplay, type ReplayReport, runReplay } from '../../src/contracts/api/policy-replay.ts';
 import { Policy } from '../../src/contracts/remediation/policy.ts';
-import { fetchJson, toApiError } from '../api/client.ts';
+import { api, toApiError } from '../api/client.ts';
 import { ErrorAlert } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 
-const path = '/api/v1/settings/policy/replays';
 /** The replay repeats after each edit. The CLI covers longer histories. */
 const maxIncidents = 1000;
 const pageSize = 5;
@@ -23,7 +22,7 @@ const pageSize = 5;
 /** Returns why the server would refuse a policy. Other failures are left for the replay to show. */
 export async function findPolicyError(text: string): Promise<string | undefined> {
   try {
-    await fetchJson(ReplayPage, path, { method: 'POST', body: { policy: JSON.parse(text), limit: 1 } });
+    await api.call('replay-policy', { body: { policy: JSON.parse(text), limit: 1 } });
     return undefined;
   } catch (thrown) {
     const error = toApiError(thrown);
@@ -43,7 +42,7 @@ export function usePolicyReplay(text: string, enabled: boolean) {
     queryFn: ({ signal }) =>
       runReplay(Policy.parse(JSON.parse(text)), {
         maxIncidents,
-        fetchPage: async (body) => (await fetchJson(ReplayPage, path, { method: 'POST', body, signal })).value,
+        fetchPage: (body) => api.call('replay-policy', { body, signal }),
         onProgress: setDone,
       }).finally(() => setDone(0)),
   });

@@ -7,9 +7,9 @@ import { json } from '@codemirror/lang-json';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useCallback, useState } from 'react';
 import type * as z from 'zod';
-import { type Setting, UpdateSettingResponse } from '../../src/contracts/api/settings.ts';
+import type { Setting } from '../../src/contracts/api/settings.ts';
 import type { SettingName } from '../../src/contracts/config/settings.ts';
-import { fetchJson, toApiError } from '../api/client.ts';
+import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { isOwner, useCurrentUser } from '../app/session.ts';
@@ -76,15 +76,10 @@ function useSaveSetting(name: SettingName, etag: string, onSaved: () => void) {
   const client = useQueryClient();
   const { notify } = useNotifications();
   return useMutation({
-    mutationFn: (text: string) =>
-      fetchJson(UpdateSettingResponse, `/api/v1/settings/${name}`, {
-        method: 'PUT',
-        headers: { 'if-match': etag },
-        body: JSON.parse(text) as unknown,
-      }),
-    onSuccess: ({ value }) => {
+    mutationFn: (text: string) => api.call('put-setting', { params: { name }, ifMatch: etag, body: JSON.parse(text) }),
+    onSuccess: ({ version }) => {
       onSaved();
-      notify({ type: 'success', header: `Saved: ${name}, version ${value.version}` });
+      notify({ type: 'success', header: `Saved: ${name}, version ${version}` });
     },
     onSettled: () => client.invalidateQueries({ queryKey: queryKeys.setting(name) }),
   });

@@ -58,7 +58,7 @@ function SettingSection({ name }: { name: SettingName }): ReactNode {
   return (
     <Section title={name} description={descriptions[name]}>
       <QueryContent query={setting} label={`The ${name} document`} lines={14}>
-        {({ value, etag }) => <SettingEditor name={name} setting={value} etag={etag ?? `"${value.version}"`} />}
+        {({ body, etag }) => <SettingEditor name={name} setting={body} etag={etag ?? `"${body.version}"`} />}
       </QueryContent>
     </Section>
   );

@@ -5,7 +5,7 @@ import { useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
-import { ApiError, EmptyResponse, fetchJson } from '../api/client.ts';
+import { ApiError, api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useCurrentUserQuery, useSiteConfigQuery } from '../app/session.ts';
 import { DemoBanner } from '../components/labels.tsx';
@@ -28,14 +28,11 @@ function consumeCredential(): SignInCredential | undefined {
 
 async function signIn(site: SiteConfig, code: SignInCredential): Promise<void> {
   if ('link' in code) {
-    await fetchJson(EmptyResponse, '/api/v1/session', { method: 'POST', body: { code: code.link } });
+    await api.call('create-session', { body: { code: code.link } });
     return;
   }
   if (site.signIn.kind !== 'oidc') {
-    await fetchJson(EmptyResponse, '/api/v1/session/sso/callback', {
-      method: 'POST',
-      body: { query: location.search },
-    });
+    await api.call('complete-sso', { body: { query: location.search } });
     return;
   }
   const { completeSignIn } = await import('./oidc.ts');

@@ -8,9 +8,8 @@ import Input from '@cloudscape-design/components/input';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { SsoRedirect } from '../../src/contracts/api/auth.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
-import { EmptyResponse, fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { DemoLabel } from '../components/labels.tsx';
 import { ErrorAlert, LoadError } from '../components/section.tsx';
 import { saveReturnPath } from './return-path.ts';
@@ -45,14 +44,13 @@ export function SignInPrompt({ site, title = 'Sign in to Mendgate' }: { site: Si
 async function redirectToProvider({ signIn }: SiteConfig): Promise<void> {
   saveReturnPath(location.pathname + location.search + location.hash);
   if (signIn.kind === 'oidc') await (await import('./oidc.ts')).redirectToIssuer();
-  else location.assign((await fetchJson(SsoRedirect, '/api/v1/session/sso', { method: 'POST' })).value.url);
+  else location.assign((await api.call('start-sso')).url);
 }
 
 function EmailForm({ isPrimary }: { isPrimary: boolean }): ReactNode {
   const [address, setAddress] = useState('');
   const request = useMutation({
-    mutationFn: (email: string) =>
-      fetchJson(EmptyResponse, '/api/v1/session/email', { method: 'POST', body: { email } }),
+    mutationFn: (email: string) => api.call('request-sign-in-email', { body: { email } }),
   });
   return (
     <form

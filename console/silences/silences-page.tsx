@@ -6,9 +6,14 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import TextFilter from '@cloudscape-design/components/text-filter';
 import { useInfiniteQuery, useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { formatMatcher, parseMatcher, Silence, type SuppressedAlert } from '../../src/contracts/alerts/suppression.ts';
-import { SilenceList, SuppressedAlertList } from '../../src/contracts/api/lifecycle.ts';
-import { fetchJson } from '../api/client.ts';
+import {
+  formatMatcher,
+  parseMatcher,
+  type Silence,
+  type SuppressedAlert,
+} from '../../src/contracts/alerts/suppression.ts';
+import type { RequestBody } from '../../src/contracts/api/client.ts';
+import { api } from '../api/client.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { useNotifications } from '../app/notifications.tsx';
@@ -47,12 +52,12 @@ export function SilencesPage(): ReactNode {
   const [isCreating, setCreating] = useState(false);
   const silences = useQuery({
     queryKey: queryKeys.silences,
-    queryFn: async ({ signal }) => (await fetchJson(SilenceList, '/api/v1/silences', { signal })).value.items,
+    queryFn: async ({ signal }) => (await api.call('list-silences', { signal })).items,
     refetchInterval: usePollIntervalMs(),
   });
   const create = async ({ match = '', hours, ...rest }: FormValues) => {
     const body = { ...rest, match: parseLines(match), durationSeconds: Math.round(Number(hours) * 3600) };
-    await fetchJson(Silence, '/api/v1/silences', { method: 'POST', body });
+    await api.call('create-silence', { body: body as RequestBody<'create-silence'> });
     await silences.refetch();
   };
   return (
@@ -93,7 +98,7 @@ function SilenceItem({ silence, onExpired }: { silence: Silence; onExpired(): un
   const canEdit = canApprove(useCurrentUser());
   const { notifyError } = useNotifications();
   const expire = useMutation({
-    mutationFn: () => fetchJson(Silence, `/api/v1/silences/${silence.id}`, { method: 'DELETE' }),
+    mutationFn: () => api.call('expire-silence', { params: { silence: silence.id } }),
     onSuccess: onExpired,
     onError: (error) => notifyError('Failed to expire the silence', error),
   });
@@ -124,7 +129,7 @@ function SuppressedAlerts(): ReactNode {
   const [search, setSearch] = useState('');
   const query = useInfiniteQuery({
     queryKey: queryKeys.suppressedAlerts(search),
-    ...buildPagedQuery(SuppressedAlertList, '/api/v1/suppressed-alerts', { q: search }),
+    ...buildPagedQuery('list-suppressed-alerts', { query: { q: search } }),
     refetchInterval: usePollIntervalMs(),
   });
   const items = listItems(query.data).toSorted((a, b) => b.lastSeenAt.localeCompare(a.lastSeenAt));

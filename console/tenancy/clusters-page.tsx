@@ -5,10 +5,9 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { ClusterTest } from '../../src/contracts/api/tenancy.ts';
 import { type ClusterInfo, getIdentityName } from '../../src/contracts/deployment/clusters.ts';
 import { ReportTable } from '../analytics/report-table.tsx';
-import { fetchJson } from '../api/client.ts';
+import { api } from '../api/client.ts';
 import { useClusters } from '../api/tenancy.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { canApprove, isOwner, useCurrentUser, useSiteConfig } from '../app/session.ts';
@@ -51,8 +50,7 @@ export function ClustersPage(): ReactNode {
 function ConnectionTest({ cluster }: { cluster: string }): ReactNode {
   const { notifyError } = useNotifications();
   const test = useMutation({
-    mutationFn: () =>
-      fetchJson(ClusterTest, `/api/v1/clusters/${encodeURIComponent(cluster)}/test`, { method: 'POST', body: {} }),
+    mutationFn: () => api.call('test-cluster', { params: { cluster }, body: {} }),
     onError: (error) => notifyError('Failed to test the connection', error),
   });
   return (
@@ -65,7 +63,7 @@ function ConnectionTest({ cluster }: { cluster: string }): ReactNode {
       >
         Test
       </Button>
-      {test.data?.value.checks.map(({ identity, ok, message }) => (
+      {test.data?.checks.map(({ identity, ok, message }) => (
         <div key={`${identity} ${message}`}>
           <StatusIndicator type={ok ? 'success' : 'error'}>{getIdentityName(identity)}:</StatusIndicator>{' '}
           <InlineText text={message} />

@@ -4,12 +4,12 @@ import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import type * as z from 'zod';
-import { CreatedTenant } from '../../src/contracts/api/tenancy.ts';
-import { formatScope, Project, parseScopes } from '../../src/contracts/tenancy/project.ts';
-import { Tenant } from '../../src/contracts/tenancy/tenant.ts';
+import type { HttpResult } from '../../src/contracts/api/client.ts';
+import type { CreatedTenant } from '../../src/contracts/api/tenancy.ts';
+import { formatScope, type Project, parseScopes } from '../../src/contracts/tenancy/project.ts';
+import type { Tenant } from '../../src/contracts/tenancy/tenant.ts';
 import { ReportTable } from '../analytics/report-table.tsx';
-import { fetchJson, toApiError } from '../api/client.ts';
+import { api, toApiError } from '../api/client.ts';
 import { useProjects, useTenants } from '../api/tenancy.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { isOwner, useCurrentUser } from '../app/session.ts';
@@ -74,12 +74,12 @@ export function ProjectsPage(): ReactNode {
 function Projects({ canEdit }: { canEdit: boolean }): ReactNode {
   const query = useProjects();
   const [deleting, setDeleting] = useState<string>();
-  const create = async (values: FormValues) => {
-    await fetchJson(Project, '/api/v1/projects', { method: 'POST', body: toProjectBody(values) });
+  const create = async ({ id = '', ...values }: FormValues) => {
+    await api.call('create-project', { body: { id, ...toProjectBody(values) } });
     await query.refetch();
   };
-  const remove = async () => {
-    await fetchJson(Project, `/api/v1/projects/${deleting}`, { method: 'DELETE' });
+  const remove = async (project: string) => {
+    await api.call('delete-project', { params: { project } });
     await query.refetch();
   };
   const renderActions = ({ id }: Project) => (
@@ -87,9 +87,11 @@ function Projects({ canEdit }: { canEdit: boolean }): ReactNode {
       <EditButton
         kind="project"
         id={id}
-        schema={Project}
+        load={() => api.callWithEtag('get-project', { params: { project: id } })}
+        save={(values, ifMatch) =>
+          api.call('update-project', { params: { project: id }, body: toProjectBody(values), ifMatch })
+        }
         getFields={getProjectFields}
-        toBody={toProjectBody}
         onSaved={query.refetch}
       />
       <Button variant="inline-link" ariaLabel={`Delete ${id}`} onClick={() => setDeleting(id)}>
@@ -118,7 +120,12 @@ function Projects({ canEdit }: { canEdit: boolean }): ReactNode {
         )}
       </QueryContent>
       {deleting && (
-        <FormDialog title="Delete project" fields={[]} submit={remove} onClose={() => setDeleting(undefined)}>
+        <FormDialog
+          title="Delete project"
+          fields={[]}
+          submit={() => remove(deleting)}
+          onClose={() => setDeleting(undefined)}
+        >
           <span>The incidents and documents of {deleting} are kept.</span>
         </FormDialog>
       )}
@@ -129,9 +136,9 @@ function Projects({ canEdit }: { canEdit: boolean }): ReactNode {
 function Tenants(): ReactNode {
   const query = useTenants();
   const [signIn, setSignIn] = useState<CreatedTenant['signIn']>();
-  const create = async (values: FormValues) => {
-    const body = { id: values.id, ...toTenantBody(values), owner: { id: values.owner, email: values.email } };
-    setSignIn((await fetchJson(CreatedTenant, '/api/v1/tenants', { method: 'POST', body })).value.signIn);
+  const create = async ({ id = '', owner = '', email, ...values }: FormValues) => {
+    const body = { id, ...toTenantBody(values), owner: { id: owner, email } };
+    setSignIn((await api.call('create-tenant', { body })).signIn);
     await query.refetch();
   };
   if (query.error && toApiError(query.error).status === 403) return null;
@@ -159,9 +166,11 @@ function Tenants(): ReactNode {
                 <EditButton
                   kind="tenant"
                   id={id}
-                  schema={Tenant}
+                  load={() => api.callWithEtag('get-tenant', { params: { tenant: id } })}
+                  save={(values, ifMatch) =>
+                    api.call('update-tenant', { params: { tenant: id }, body: toTenantBody(values), ifMatch })
+                  }
                   getFields={getTenantFields}
-                  toBody={toTenantBody}
                   onSaved={query.refetch}
                 />
               ),
@@ -186,26 +195,21 @@ function CreateButton(props: { title: string; fields: Field[]; submit(values: Fo
 interface EditButtonProps<T> {
   kind: 'project' | 'tenant';
   id: string;
-  schema: z.ZodType<T>;
+  load(): Promise<HttpResult<T>>;
+  save(values: FormValues, etag: string): Promise<unknown>;
   getFields(item: T): Field[];
-  toBody(values: FormValues): object;
   onSaved(): Promise<unknown>;
 }
 
 /** Loads the current version for editing, so that saving cannot overwrite someone else's change. */
-function EditButton<T>({ kind, id, schema, getFields, toBody, onSaved }: EditButtonProps<T>): ReactNode {
+function EditButton<T>({ kind, id, getFields, onSaved, ...item }: EditButtonProps<T>): ReactNode {
   const { notifyError } = useNotifications();
-  const path = `/api/v1/${kind}s/${id}`;
   const load = useMutation({
-    mutationFn: () => fetchJson(schema, path),
+    mutationFn: item.load,
     onError: (error) => notifyError(`Failed to load the ${kind}`, error),
   });
   const save = async (values: FormValues) => {
-    await fetchJson(schema, path, {
-      method: 'PUT',
-      body: toBody(values),
-      headers: { 'if-match': load.data?.etag ?? '' },
-    });
+    await item.save(values, load.data?.etag ?? '');
     await onSaved();
   };
   return (
@@ -214,7 +218,7 @@ function EditButton<T>({ kind, id, schema, getFields, toBody, onSaved }: EditBut
         Edit
       </Button>
       {load.data && (
-        <FormDialog title={`Update ${id}`} fields={getFields(load.data.value)} submit={save} onClose={load.reset} />
+        <FormDialog title={`Update ${id}`} fields={getFields(load.data.body)} submit={save} onClose={load.reset} />
       )}
     </>
   );

@@ -2,9 +2,9 @@ import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { AlertSource } from '../../src/contracts/alerts/alert.ts';
 import { alertSources } from '../../src/contracts/alerts/sources.ts';
-import { ClusterList } from '../../src/contracts/api/tenancy.ts';
-import { DeliveryResponse, WebhookCredentials, WebhookView } from '../../src/contracts/api/webhooks.ts';
-import { fetchJson } from '../api/client.ts';
+import type { RequestBody } from '../../src/contracts/api/client.ts';
+import type { DeliveryResponse, WebhookCredentials, WebhookView } from '../../src/contracts/api/webhooks.ts';
+import { api } from '../api/client.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import type { NewSecret } from '../components/secret-alert.tsx';
 
@@ -14,7 +14,6 @@ interface Props {
   onClose(): void;
 }
 
-const getPath = ({ id }: WebhookView): string => `/api/v1/webhooks/${id}`;
 const getDefaultAuth = (source = 'alertmanager') => alertSources[AlertSource.parse(source)].auth;
 
 const signingSecret: Field = {
@@ -27,8 +26,7 @@ const signingSecret: Field = {
 function useSettingFields(current?: WebhookView): (auth: WebhookView['auth']) => Field[] {
   const { data: clusters = [] } = useQuery({
     queryKey: ['cluster-ids'],
-    queryFn: async ({ signal }) =>
-      (await fetchJson(ClusterList, '/api/v1/clusters', { signal })).value.items.map(({ id }) => id),
+    queryFn: async ({ signal }) => (await api.call('list-clusters', { signal })).items.map(({ id }) => id),
   });
   return (auth) => [
     {
@@ -74,7 +72,7 @@ export function AddDialog({ onSecret, onClose }: Omit<Props, 'webhook'>): ReactN
   ];
   const submit = async (values: FormValues) => {
     const body = { ...values, auth: getDefaultAuth(values.source) };
-    onSecret(toSecret((await fetchJson(WebhookCredentials, '/api/v1/webhooks', { method: 'POST', body })).value));
+    onSecret(toSecret(await api.call('add-webhook', { body: body as RequestBody<'add-webhook'> })));
   };
   return <FormDialog title="Add webhook" fields={fields} submit={submit} onClose={onClose} />;
 }
@@ -83,7 +81,7 @@ export function AddDialog({ onSecret, onClose }: Omit<Props, 'webhook'>): ReactN
 export function EditDialog({ webhook, onClose }: Omit<Props, 'onSecret'>): ReactNode {
   const listSettings = useSettingFields(webhook);
   const submit = (values: FormValues) =>
-    fetchJson(WebhookView, getPath(webhook), { method: 'PUT', body: { ...values, clusters: webhook.clusters } });
+    api.call('update-webhook', { params: { webhook: webhook.id }, body: { ...values, clusters: webhook.clusters } });
   return (
     <FormDialog title={`Update ${webhook.id}`} fields={listSettings(webhook.auth)} submit={submit} onClose={onClose} />
   );
@@ -92,7 +90,7 @@ export function EditDialog({ webhook, onClose }: Omit<Props, 'onSecret'>): React
 /** Confirms the rotation of a secret. */
 export function RotateDialog({ webhook, onSecret, onClose }: Props): ReactNode {
   const submit = async () =>
-    onSecret(toSecret((await fetchJson(WebhookCredentials, `${getPath(webhook)}/secret`, { method: 'POST' })).value));
+    onSecret(toSecret(await api.call('rotate-webhook-secret', { params: { webhook: webhook.id } })));
   return (
     <FormDialog title="Rotate secret" fields={[]} submit={submit} onClose={onClose}>
       <span>
@@ -116,7 +114,7 @@ export function TestDialog({
   onClose,
 }: Omit<Props, 'onSecret'> & { onResult(result: DeliveryResponse): void }): ReactNode {
   const submit = async (body: FormValues) =>
-    onResult((await fetchJson(DeliveryResponse, `${getPath(webhook)}/test`, { method: 'POST', body })).value);
+    onResult(await api.call('test-webhook', { params: { webhook: webhook.id }, body }));
   return (
     <FormDialog title="Send test" fields={[payloadField]} submit={submit} onClose={onClose}>
       <span>

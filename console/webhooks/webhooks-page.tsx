@@ -5,7 +5,7 @@ import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import { alertSources } from '../../src/contracts/alerts/sources.ts';
-import { type DeliveryResponse, WebhookList, type WebhookView } from '../../src/contracts/api/webhooks.ts';
+import type { DeliveryResponse, WebhookView } from '../../src/contracts/api/webhooks.ts';
 import { useFullList } from '../api/full-list.ts';
 import { FilteredTable } from '../components/filtered-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -21,7 +21,7 @@ interface Dialog {
 
 /** Lets owners manage and test the webhooks that receive alerts. */
 export function WebhooksPage(): ReactNode {
-  const webhooks = useFullList(WebhookList, '/api/v1/webhooks');
+  const webhooks = useFullList('list-webhooks');
   const [dialog, open] = useState<Dialog>();
   const [secret, setSecret] = useState<NewSecret>();
   const [result, setResult] = useState<DeliveryResponse>();
