@@ -40,8 +40,7 @@ function listCommands(command: Command, path: readonly string[] = []): { path: s
   });
 }
 
-function renderCliReference(): string {
-  const program = buildProgram();
+function renderCliReference(program: Command): string {
   const options = (command: Command) => command.options.map(({ flags, description }) => [`\`${flags}\``, description]);
   const sections = listCommands(program).map(({ path, command }) => {
     const usage = `\`mendgate ${path}${command
@@ -127,8 +126,9 @@ function renderCauses(): string {
   return `# Causes\n\n${generatedNotice}\n\nMendgate detects ${known.length} causes without an LLM. A *symptom* is reported only when\nno root cause is found.\n\n${sections.join('\n')}`;
 }
 
+const program = await buildProgram();
 const documents: Readonly<Record<string, () => string>> = {
-  'docs/reference/cli.md': renderCliReference,
+  'docs/reference/cli.md': () => renderCliReference(program),
   'docs/reference/metrics.md': renderMetricsReference,
   'docs/reference/http-api.md': renderHttpReference,
   'docs/reference/catalog.md': renderCatalog,

@@ -19,7 +19,7 @@ export interface Session {
   isLocal: boolean;
   /** Prefix for suggested commands that target the same server. */
   commandPrefix: string;
-  client(): ApiClient;
+  client: ApiClient;
 }
 
 /**
@@ -46,7 +46,7 @@ export function createSession(command: Command, documentFormats: readonly string
   // A server that runs on the data directory takes precedence, so that the commands it suggests reach it.
   const { current } = readLogins(data);
   const server = options.server ?? (current === undefined || isServerRunning(data) ? undefined : current);
-  const findToken = () => options.token ?? process.env.MENDGATE_TOKEN ?? findLoginToken(data, server);
+  const token = options.token ?? process.env.MENDGATE_TOKEN ?? findLoginToken(data, server);
   return {
     data,
     server,
@@ -55,6 +55,6 @@ export function createSession(command: Command, documentFormats: readonly string
     yes: options.yes ?? false,
     isLocal: server === undefined,
     commandPrefix: buildCommandPrefix({ data, server: options.server }),
-    client: () => createApiClient({ data, server, token: findToken() }),
+    client: createApiClient({ data, server, token }),
   };
 }

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import type { ApprovalDetails, IncidentResponse, ListResponse } from '../../src/cli/client/api-client.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import type { ListResponse } from '../../src/contracts/api/common.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { writeFastConfig } from '../process/fast-config.ts';
 import { createDataPath, runCli, startServerProcess } from '../process/server-process.ts';
@@ -45,7 +47,7 @@ test('takes an alert to a verified fix using only the CLI', { timeout: 120_000 }
     const { items } = await mendgate<ListResponse<Incident>>('incidents');
     expect(items).toMatchObject([{ status: 'recovered' }]);
     expect(
-      (await mendgate<IncidentResponse>('incidents', 'show', items[0]?.id.slice(0, 12) ?? '')).remediations,
+      (await mendgate<IncidentDetails>('incidents', 'show', items[0]?.id.slice(0, 12) ?? '')).remediations,
     ).toMatchObject([{ outcome: 'recovered' }]);
     expect(await mendgate('audit', 'verify')).toMatchObject({ ok: true });
   } finally {

@@ -362,7 +362,7 @@ test('completes commands for the shell', async () => {
 });
 
 test('every command has an example in its help', async () => {
-  for (const path of listCommandPaths(buildProgram())) {
+  for (const path of listCommandPaths(await buildProgram())) {
     const { stdout } = await mendgate(...path, '--help');
     expect(stdout).toContain(`Examples:\n  $ mendgate ${path.join(' ')}`);
   }

@@ -6,7 +6,8 @@ import type { V1Deployment } from '@kubernetes/client-node';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createKubernetesClusters } from '../../src/adapters/kubernetes/clusters.ts';
-import type { ApprovalDetails, ListResponse } from '../../src/cli/client/api-client.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import type { ListResponse } from '../../src/contracts/api/common.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { loadClusters } from '../../src/runtime/local/cluster-file.ts';
 import {

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openDemoCluster } from '../../src/adapters/demo/index.ts';
-import type { ApprovalDetails, ListResponse } from '../../src/cli/client/api-client.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import type { ListResponse } from '../../src/contracts/api/common.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { createDataPath, runCli, spawnServer } from '../process/server-process.ts';
 

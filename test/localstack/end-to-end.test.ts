@@ -6,7 +6,7 @@ import { CloudWatchClient, PutMetricAlarmCommand, SetAlarmStateCommand } from '@
 import { type HistoryEvent, ListExecutionsCommand, paginateGetExecutionHistory, SFNClient } from '@aws-sdk/client-sfn';
 import type { Browser, Page } from 'playwright-core';
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { ListResponse } from '../../src/cli/client/api-client.ts';
+import type { ListResponse } from '../../src/contracts/api/common.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { pollUntil } from '../../tools/k8s/poll.ts';
 import type { Email } from '../../tools/stack/demo/mailbox.ts';

@@ -1,6 +1,6 @@
 // A workload for a real server process. Each alert names a queue, and its fix is one POST that a test can count.
 import { expect } from 'vitest';
-import type { ApprovalDetails } from '../../src/cli/client/api-client.ts';
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { buildAlertmanagerPayload } from '../server/support/http.ts';
 import type { ServerProcess } from './server-process.ts';
 

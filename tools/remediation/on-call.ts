@@ -1,8 +1,6 @@
 // Plays the monitoring system and an on-call engineer who approves the first plan, using only the public API.
 import { setTimeout } from 'node:timers/promises';
-import { fetchAllPages } from '../../src/cli/client/api-client.ts';
 import type { ApprovalRequestView, IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import type { Plan } from '../../src/contracts/remediation/plan.ts';
 import { pollUntil } from '../k8s/poll.ts';
 import type { Instance } from './instance.ts';
@@ -40,7 +38,7 @@ async function openIncident(server: Server, alert: MonitorAlert, timeoutMs: numb
   await server.sendAlert(alert);
   await setTimeout(POLL_INTERVAL_MS);
   const find = async () => {
-    const incidents = await fetchAllPages<Incident>(server.api, '/api/v1/incidents');
+    const incidents = await server.api.listAll('list-incidents');
     return incidents.find(({ title }) => title === alert.labels.alertname)?.id;
   };
   return pollUntil('an incident', find, { timeoutMs, intervalMs: POLL_INTERVAL_MS });
@@ -53,16 +51,22 @@ async function respond(
   request: ApprovalRequestView,
   plan: Plan,
 ): Promise<Partial<Handling>> {
-  const path = `/api/v1/approvals/${request.incident}.${request.id}`;
+  const params = { approvalRequest: `${request.incident}.${request.id}` };
   const { planHash } = request;
   if (plan.inputs === undefined) {
-    await server.api.send('POST', `${path}/decision`, { verdict: 'approved', planHash });
+    await server.api.call('submit-decision', {
+      params,
+      body: { verdict: 'approved', planHash },
+    });
     return { plan, cause: plan.preconditions[0]?.cause };
   }
   const { answer } = scenario;
   if (answer === undefined) return { verdict: 'unanswered', reason: `${plan.title}: ${plan.inputs[0]?.description}` };
   const inputs = Object.fromEntries(plan.inputs.map(({ name }) => [name, answer.replace('$ns', namespace)]));
-  await server.api.send('POST', `${path}/alternative`, { action: plan.action.id, inputs, planHash });
+  await server.api.call('select-alternative', {
+    params,
+    body: { action: plan.action.id, inputs, planHash },
+  });
   return { hasInput: true };
 }
 
@@ -92,7 +96,7 @@ export async function handleIncident(server: Server, instance: Instance, timeout
   let approved: ApprovalRequestView | undefined;
   for (const deadline = Date.now() + timeoutMs; handling.verdict === 'pending' && Date.now() < deadline; ) {
     await setTimeout(POLL_INTERVAL_MS);
-    const details = await server.api.get<IncidentDetails>(`/api/v1/incidents/${id}`);
+    const details = await server.api.call('get-incident', { params: { incident: id } });
     handling.cause ??= details.incident.diagnosis?.findings[0]?.cause.id;
     Object.assign(handling, findVerdict(details, approved));
     // Remediations are listed in the order of their findings.

@@ -53,15 +53,19 @@ export async function startServer(dir: string, kubeconfig: string): Promise<Serv
   const child = spawn(process.execPath, [main, 'start', ...flags], { env: {}, stdio: ['ignore', log, log] });
   const exited = once(child, 'exit');
   process.once('exit', () => child.kill());
-  const api = await pollUntil('Mendgate', async () => createApiClient({ data, server: undefined, token: undefined }), {
+  const api = createApiClient({ data, server: undefined, token: undefined });
+  await pollUntil('Mendgate', async () => api.address, {
     timeoutMs: 120_000,
     intervalMs: 250,
     getAbortReason: () => (child.exitCode === null ? undefined : 'the server exited; use --keep and read mendgate.log'),
   });
   for (const [name, fields] of Object.entries(settings)) {
-    const path = `/api/v1/settings/${name}`;
-    const { version, document } = await api.get<{ version: number; document: object }>(path);
-    await api.send('PUT', path, { ...document, ...fields }, { 'if-match': `"${version}"` });
+    const { version, document } = await api.call('get-setting', { params: { name } });
+    await api.call('put-setting', {
+      params: { name },
+      body: new Blob([JSON.stringify({ ...(document as object), ...fields })]),
+      ifMatch: `"${version}"`,
+    });
   }
   return {
     api,

@@ -1,4 +1,3 @@
-import type { WebSocketTicket } from '../../contracts/api/auth.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { parseStreamEvent, type StreamEvent, webSocketLimits } from '../../contracts/incidents/event-stream.ts';
 import type { ApiClient } from './api-client.ts';
@@ -46,7 +45,7 @@ export function openEventStream(client: ApiClient, listener: EventStreamListener
   };
   const open = async (): Promise<void> => {
     try {
-      const { body } = await client.send<WebSocketTicket>('POST', '/api/v1/live/tickets', {});
+      const body = await client.call('create-websocket-ticket');
       if (!closed) socket = connect(body.ticket);
     } catch (error) {
       const { code } = toMendgateError(error);

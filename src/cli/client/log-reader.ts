@@ -1,6 +1,7 @@
+import type { AuditLogPage } from '../../contracts/api/incidents.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
-import type { ApiClient, LogResponse } from './api-client.ts';
+import type { ApiClient } from './api-client.ts';
 
 /** Reads audit logs incrementally, emitting each entry once and in order. */
 export interface LogReader {
@@ -35,10 +36,9 @@ export async function fetchLogPage(
   incident: string,
   after: number,
   limit: number,
-): Promise<LogResponse> {
-  const path = `/api/v1/incidents/${encodeURIComponent(incident)}/log?after=${after}&limit=${limit}`;
+): Promise<AuditLogPage> {
   try {
-    return await client.get<LogResponse>(path);
+    return await client.call('get-incident-log', { params: { incident }, query: { after, limit } });
   } catch (error) {
     if (toMendgateError(error).code === 'NotFound') return { items: [], cursor: null, seq: 0 };
     throw error;

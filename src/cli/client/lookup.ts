@@ -1,6 +1,8 @@
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { Page, PagedRouteId, RequestQuery, RouteRequest } from '../../contracts/api/client.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type ApiClient, type ApprovalDetails, fetchAllPages, type ListResponse } from './api-client.ts';
+import type { ApiClient } from './api-client.ts';
 
 /**
  * Finds an incident by ID prefix.
@@ -9,7 +11,7 @@ import { type ApiClient, type ApprovalDetails, fetchAllPages, type ListResponse 
  */
 export async function findIncident(client: ApiClient, prefix: string): Promise<Incident> {
   const normalized = prefix.toUpperCase();
-  const { items: incidents } = await fetchMatches<Incident>(client, '/api/v1/incidents', {
+  const { items: incidents } = await fetchMatches(client, 'list-incidents', {
     search: prefix,
     limit: '200',
   });
@@ -24,13 +26,12 @@ export async function findIncident(client: ApiClient, prefix: string): Promise<I
  * @throws MendgateError `NotFound` if none matches, or `InvalidInput` if the prefix is ambiguous.
  */
 export async function findApprovalRequest(client: ApiClient, id: string): Promise<ApprovalDetails> {
-  const items = await fetchAllPages<ApprovalDetails>(client, '/api/v1/approvals');
+  const items = await client.listAll('list-approvals');
   const normalized = id.toLowerCase();
   const exact = items.filter(
     (request) => request.code === normalized || request.name.toLowerCase() === normalized || request.id === normalized,
   );
-  if (exact.length === 0 && id.includes('.'))
-    return client.get<ApprovalDetails>(`/api/v1/approvals/${encodeURIComponent(id)}`);
+  if (exact.length === 0 && id.includes('.')) return client.call('get-approval', { params: { approvalRequest: id } });
   const matches =
     exact.length > 0
       ? exact
@@ -66,20 +67,22 @@ function requireSingleMatch<T>(
   return first;
 }
 
-/** Fetches up to `limit` items of a filtered list, whose pages can be short. Other options are sent as filters. */
-export async function fetchMatches<T>(
+/** The options of a list command. `search` is sent as `q`, and the others under their own names. */
+export type ListOptions<Id extends PagedRouteId> = RequestQuery<Id> & { limit: string; search?: string };
+
+/** Fetches up to `limit` items of a filtered list, whose pages can be short. */
+export async function fetchMatches<Id extends PagedRouteId>(
   client: ApiClient,
-  path: string,
-  { search, ...options }: { limit: string; search?: string },
-): Promise<ListResponse<T>> {
-  const query = new URLSearchParams({ ...options, ...(search && { q: search }) });
-  const items: T[] = [];
-  for (;;) {
-    const page = await client.get<ListResponse<T>>(`${path}?${query}`);
+  id: Id,
+  { search, ...filters }: ListOptions<Id>,
+): Promise<Page<Id>> {
+  const items: unknown[] = [];
+  for (let next = {}; ; ) {
+    const request = { query: { ...filters, q: search || undefined, ...next } } as unknown as RouteRequest<Id>;
+    const page = (await client.call(id, request)) as Page<Id>;
     items.push(...page.items);
-    const remaining = Number(options.limit) - items.length;
-    if (!page.cursor || remaining <= 0) return { ...page, items };
-    query.set('cursor', page.cursor);
-    query.set('limit', String(remaining));
+    const remaining = Number(filters.limit) - items.length;
+    if (!page.cursor || remaining <= 0) return Object.assign(page, { items });
+    next = { cursor: page.cursor, limit: remaining };
   }
 }

@@ -1,11 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import type { ApprovalDetails, DecisionResponse } from '../../contracts/api/approvals.ts';
-import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { listDependencies, type ServiceManifest } from '../../contracts/probes/manifest.ts';
 import type { Fix } from '../../contracts/probes/report.ts';
-import type { ApprovedAction, ApprovedManifest, ServiceFixResponse } from '../../contracts/probes/review.ts';
+import type { ApprovedAction, ApprovedManifest } from '../../contracts/probes/review.ts';
 import type { RemediationOutcome } from '../../contracts/remediation/remediation.ts';
 import { formatPlan } from '../output/plan.ts';
 import { printStderr } from '../output/terminal.ts';
@@ -74,13 +73,13 @@ function toOutcome(error: unknown): Outcome {
 }
 
 async function applyAction(run: ApplyRun, action: ApprovedAction): Promise<Outcome> {
-  const api = run.session.client();
+  const api = run.session.client;
   const request = { ...action, report: run.approved.report, manifestHash: run.hash };
-  const { body } = await api.send<ServiceFixResponse>('POST', '/api/v1/service-fixes', request);
+  const body = await api.call('submit-service-fix', { body: request });
   const { incident } = body;
   run.remediations.add(body.remediation);
   for (let shown: string | undefined; ; await setTimeout(pollIntervalMs)) {
-    const details = await api.get<IncidentDetails>(`/api/v1/incidents/${incident}`);
+    const details = await api.call('get-incident', { params: { incident } });
     const remediation = details.remediations.find(({ id }) => id === body.remediation);
     if (remediation === undefined) throw new Error(`incident ${incident} has no remediation`);
     const { status, outcome, reason } = remediation;
@@ -101,7 +100,9 @@ async function applyAction(run: ApplyRun, action: ApprovedAction): Promise<Outco
     const open = details.approvalRequests.find(
       (item) => item.proposal === remediation.proposal && ['pending', 'info_needed'].includes(item.status),
     );
-    const blocker = open && (await decide(run, await api.get(`/api/v1/approvals/${incident}.${open.id}`)));
+    const blocker =
+      open &&
+      (await decide(run, await api.call('get-approval', { params: { approvalRequest: `${incident}.${open.id}` } })));
     if (blocker !== undefined) return { incident, outcome: 'pending', reason: blocker };
   }
 }
@@ -117,9 +118,10 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   if (verdict === undefined)
     return `${request.confirmation?.message ?? "The runbook's steps need your approval."} To answer, run this command again in a terminal.`;
   const decision = { verdict, planHash: request.planHash, reason: `approved manifest ${hash}` };
-  const { body } = await session
-    .client()
-    .send<DecisionResponse>('POST', `/api/v1/approvals/${request.name}/decision`, decision);
+  const body = await session.client.call('submit-decision', {
+    params: { approvalRequest: request.name },
+    body: decision,
+  });
   return body.status === 'pending' ? needsOthers : undefined;
 }
 

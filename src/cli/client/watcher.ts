@@ -13,8 +13,7 @@ export type IncidentChanges = ReadonlyMap<string, StreamEvent> | undefined;
 
 /** Callbacks and abort signal for `watchServer`. */
 export interface WatchOptions {
-  /** Called on every reconnect, because a restart can change the server's address and token. */
-  createClient(): ApiClient;
+  client: ApiClient;
   signal: AbortSignal;
   /** Processes changes. Returns true to stop watching. */
   sync(client: ApiClient, changes: IncidentChanges): Promise<boolean>;
@@ -33,7 +32,7 @@ export async function watchServer(options: WatchOptions): Promise<void> {
   let failures = 0;
   while (!signal.aborted) {
     try {
-      await runSyncLoop(options.createClient(), options, () => {
+      await runSyncLoop(options, () => {
         lastSyncAt = Date.now();
         failures = 0;
       });
@@ -50,7 +49,7 @@ export async function watchServer(options: WatchOptions): Promise<void> {
   }
 }
 
-async function runSyncLoop(client: ApiClient, { signal, sync }: WatchOptions, onSynced: () => void): Promise<void> {
+async function runSyncLoop({ client, signal, sync }: WatchOptions, onSynced: () => void): Promise<void> {
   let changes = new Map<string, StreamEvent>();
   let needsFullSync = true;
   let lastFullSyncAt = 0;

@@ -1,7 +1,7 @@
-import type { Command } from 'commander';
+import { Option } from 'commander';
 import * as z from 'zod';
 import { AlertSource } from '../../contracts/alerts/alert.ts';
-import type { WebhookView } from '../../contracts/api/webhooks.ts';
+import type { CreateIncidentRequest } from '../../contracts/api/incidents.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import {
   parseAlertPayload,
@@ -9,11 +9,12 @@ import {
   readWebhookSecret,
   type WebhookTarget,
 } from '../../runtime/local/webhook-client.ts';
-import { fetchAllPages } from '../client/api-client.ts';
-import { collectValues, formatExamples, readInputBytes, readInputText } from '../options.ts';
-import { printJson, printLine } from '../output/terminal.ts';
-import { createSession, type Session } from '../session.ts';
-import { createIncident } from './incidents.ts';
+import { poll } from '../client/poll.ts';
+import { defineCommand } from '../define-command.ts';
+import { collectValues, readInputBytes, readInputText } from '../options.ts';
+import { formatIncident } from '../output/incident.ts';
+import { printLine } from '../output/terminal.ts';
+import type { Session } from '../session.ts';
 import { parseSource } from './webhooks.ts';
 
 const sourceHelp = `Alert source: ${AlertSource.options.join(', ')}`;
@@ -22,66 +23,122 @@ interface TargetOptions {
   webhook?: string;
   secretFile?: string;
 }
-const addTargetOptions = (command: Command): Command =>
-  command
-    .option('--webhook <id>', 'Webhook to send to (default: the one named after the source)')
-    .option('--secret-file <file>', "File containing the webhook's secret (required with --server)");
 
-/** Registers `alerts send`, `parse`, `create` and `simulate`. */
-export function registerAlertCommands(program: Command): void {
-  const alerts = program
-    .command('alerts')
-    .description('Create, send and parse alerts')
-    .addHelpText('after', formatExamples('alerts parse --source alertmanager alert.json'));
-  addTargetOptions(alerts.command('send <file>'))
-    .description('Send an alert payload to a webhook (use - for stdin)')
-    .addHelpText('after', formatExamples('alerts send --source datadog events/datadog/triggered.json'))
-    .requiredOption('--source <source>', sourceHelp)
-    .action(sendAlert);
-  alerts
-    .command('parse <file>')
-    .description('Parse an alert payload offline and print { alerts, ignored } (use - for stdin)')
-    .addHelpText(
-      'after',
-      formatExamples(
+const targetOptions = [
+  new Option('--webhook <id>', 'Webhook to send to (default: the one named after the source)'),
+  new Option('--secret-file <file>', "File containing the webhook's secret (required with --server)"),
+];
+
+/** The `alerts` commands. */
+export const alertsCommand = defineCommand({
+  usage: 'alerts',
+  examples: ['alerts parse --source alertmanager alert.json'],
+  commands: [
+    defineCommand({
+      usage: 'send <file>',
+      description: 'Send an alert payload to a webhook (use - for stdin)',
+      options: [...targetOptions, new Option('--source <source>', sourceHelp).makeOptionMandatory()],
+      examples: ['alerts send --source datadog events/datadog/triggered.json'],
+      async run({ args: { file }, ...session }, options: TargetOptions & { source: string }) {
+        const source = parseSource(options.source);
+        const bytes = readInputBytes(file);
+        return postToWebhook(await findTarget(session, source, options), bytes);
+      },
+      print(result, session) {
+        for (const { item, reason } of result.ignored) printLine(`Ignored ${item}: ${reason}.`);
+        printAccepted(session, result.alerts);
+      },
+    }),
+    defineCommand({
+      usage: 'parse <file>',
+      description: 'Parse an alert payload offline and print { alerts, ignored } (use - for stdin)',
+      options: [
+        new Option('--source <source>', sourceHelp).makeOptionMandatory(),
+        new Option('--mapping <file>', 'File containing a CEL expression that converts the payload'),
+      ],
+      examples: [
         'alerts parse --source cloudwatch event.json',
         'alerts parse --source generic --mapping mapping.cel - < alert.json',
-      ),
-    )
-    .requiredOption('--source <source>', sourceHelp)
-    .option('--mapping <file>', 'File containing a CEL expression that converts the payload')
-    .action((file: string, { source, mapping }: { source: string; mapping?: string }) => {
-      printJson(parseAlertPayload(parseSource(source), readInputBytes(file), mapping && readInputText(mapping)));
-    });
-  alerts
-    .command('create <title>')
-    .description('Create an alert manually and plan a fix. The approval policy applies as for any other alert')
-    .addHelpText(
-      'after',
-      formatExamples(
+      ],
+      run: ({ args: { file } }, { source, mapping }: { source: string; mapping?: string }) =>
+        parseAlertPayload(parseSource(source), readInputBytes(file), mapping && readInputText(mapping)),
+    }),
+    defineCommand({
+      usage: 'create <title>',
+      description: 'Create an alert manually and plan a fix. The approval policy applies as for any other alert',
+      options: [
+        new Option(
+          '--cluster <id>',
+          'Cluster to investigate (default: the only one, if a namespace or workload is given)',
+        ),
+        new Option('-n, --namespace <name>', 'Namespace of the problem'),
+        new Option('--workload <name>', 'Affected workload'),
+        new Option('--severity <level>', 'low, medium, high or critical'),
+        new Option('--description <text>', 'What you observed'),
+        new Option('--no-wait', 'Print the incident ID without waiting for the result'),
+      ],
+      examples: [
         'alerts create "Checkout is slow" --cluster prod --namespace shop --workload checkout',
         'alerts create InvoiceQueueBacklog',
-      ),
-    )
-    .option('--cluster <id>', 'Cluster to investigate (default: the only one, if a namespace or workload is given)')
-    .option('-n, --namespace <name>', 'Namespace of the problem')
-    .option('--workload <name>', 'Affected workload')
-    .option('--severity <level>', 'low, medium, high or critical')
-    .option('--description <text>', 'What you observed')
-    .option('--no-wait', 'Print the incident ID without waiting for the result')
-    .action(createIncident);
-  addTargetOptions(alerts.command('simulate'))
-    .description('Send sample Alertmanager alerts in bulk; they are investigated like real ones')
-    .addHelpText(
-      'after',
-      formatExamples('alerts simulate --count 100', 'alerts simulate --namespace shop --workload cart --resolve'),
-    )
-    .option('--count <number>', 'Number of alerts', '10')
-    .option('--namespace <namespace>', 'Namespace that the alerts name', 'simulated')
-    .option('--workload <name>', 'Workload that the alerts name (repeatable; default: web, api, worker)', collectValues)
-    .option('--resolve', 'Resolve the alerts of an earlier run with the same options')
-    .action(simulateAlerts);
-}
+      ],
+      async run(
+        { client, format, args: { title } },
+        { wait, ...alert }: Omit<CreateIncidentRequest, 'title'> & { wait: boolean },
+      ) {
+        const body = await client.call('create-incident', { body: { title, ...alert } });
+        if (format !== 'json') printLine(`${body.opened ? 'Opened' : 'Added the alert to'} incident ${body.incident}.`);
+        if (!wait) return body;
+        return poll(async () => {
+          const current = await client.call('get-incident', { params: { incident: body.incident } });
+          return current.incident.status === 'open' ? undefined : current;
+        });
+      },
+      print(result, { commandPrefix }) {
+        if (!('opened' in result)) printLine(`\n${formatIncident(result, commandPrefix)}`);
+      },
+    }),
+    defineCommand({
+      usage: 'simulate',
+      description: 'Send sample Alertmanager alerts in bulk; they are investigated like real ones',
+      options: [
+        ...targetOptions,
+        new Option('--count <number>', 'Number of alerts').default('10'),
+        new Option('--namespace <namespace>', 'Namespace that the alerts name').default('simulated'),
+        new Option(
+          '--workload <name>',
+          'Workload that the alerts name (repeatable; default: web, api, worker)',
+        ).argParser(collectValues),
+        new Option('--resolve', 'Resolve the alerts of an earlier run with the same options'),
+      ],
+      examples: ['alerts simulate --count 100', 'alerts simulate --namespace shop --workload cart --resolve'],
+      async run(session, options: TargetOptions) {
+        const simulation = Simulation.safeParse(options);
+        if (!simulation.success)
+          throw new MendgateError('InvalidInput', formatIssues(simulation.error), 'Correct the listed options.');
+        const { count, namespace, workload, resolve } = simulation.data;
+        const target = await findTarget(session, 'alertmanager', options);
+        const now = new Date().toISOString();
+        const alerts = Array.from({ length: count }, (_, index) => ({
+          ...(resolve ? { status: 'resolved', endsAt: now } : { status: 'firing', startsAt: now }),
+          labels: {
+            alertname: 'SimulatedAlert',
+            severity: 'warning',
+            namespace,
+            workload: workload[index % workload.length],
+            sample: String(index),
+          },
+        }));
+        let accepted = 0;
+        for (let start = 0; start < count; start += alertsPerDelivery) {
+          const payload = JSON.stringify({ alerts: alerts.slice(start, start + alertsPerDelivery) });
+          accepted += (await postToWebhook(target, Buffer.from(payload))).alerts;
+        }
+        return { alerts: accepted };
+      },
+      print: ({ alerts }, session) => printAccepted(session, alerts),
+    }),
+  ],
+});
 
 async function findTarget(session: Session, source: AlertSource, options: TargetOptions): Promise<WebhookTarget> {
   const { webhook: id = source, secretFile } = options;
@@ -91,8 +148,8 @@ async function findTarget(session: Session, source: AlertSource, options: Target
       'the webhook secret is required with --server, because the API does not return it',
       `Pass --secret-file. To find the webhook: ${session.commandPrefix} webhooks list`,
     );
-  const client = session.client();
-  const webhooks = await fetchAllPages<WebhookView>(client, '/api/v1/webhooks');
+  const client = session.client;
+  const webhooks = await client.listAll('list-webhooks');
   const webhook = webhooks.find((candidate) => candidate.id === id && candidate.source === source);
   if (webhook === undefined)
     throw new MendgateError(
@@ -108,16 +165,6 @@ function printAccepted(session: Session, count: number): void {
   printLine(`Accepted ${count} alert${count === 1 ? '' : 's'}. To follow progress: ${session.commandPrefix} watch`);
 }
 
-async function sendAlert(file: string, options: TargetOptions & { source: string }, command: Command): Promise<void> {
-  const session = createSession(command);
-  const source = parseSource(options.source);
-  const bytes = readInputBytes(file);
-  const result = await postToWebhook(await findTarget(session, source, options), bytes);
-  if (session.format === 'json') return printJson(result);
-  for (const { item, reason } of result.ignored) printLine(`Ignored ${item}: ${reason}.`);
-  printAccepted(session, result.alerts);
-}
-
 const Simulation = z.object({
   count: z.coerce.number().int().min(1).max(100_000),
   namespace: z.string(),
@@ -125,30 +172,3 @@ const Simulation = z.object({
   resolve: z.boolean().default(false),
 });
 const alertsPerDelivery = 500;
-
-async function simulateAlerts(options: TargetOptions, command: Command): Promise<void> {
-  const session = createSession(command);
-  const simulation = Simulation.safeParse(options);
-  if (!simulation.success)
-    throw new MendgateError('InvalidInput', formatIssues(simulation.error), 'Correct the listed options.');
-  const { count, namespace, workload, resolve } = simulation.data;
-  const target = await findTarget(session, 'alertmanager', options);
-  const now = new Date().toISOString();
-  const alerts = Array.from({ length: count }, (_, index) => ({
-    ...(resolve ? { status: 'resolved', endsAt: now } : { status: 'firing', startsAt: now }),
-    labels: {
-      alertname: 'SimulatedAlert',
-      severity: 'warning',
-      namespace,
-      workload: workload[index % workload.length],
-      sample: String(index),
-    },
-  }));
-  let accepted = 0;
-  for (let start = 0; start < count; start += alertsPerDelivery) {
-    const payload = JSON.stringify({ alerts: alerts.slice(start, start + alertsPerDelivery) });
-    accepted += (await postToWebhook(target, Buffer.from(payload))).alerts;
-  }
-  if (session.format === 'json') return printJson({ alerts: accepted });
-  printAccepted(session, accepted);
-}

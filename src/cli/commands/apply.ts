@@ -1,14 +1,15 @@
-import type { Command } from 'commander';
+import { Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import { readMaxReportAge, readVariables } from '../../runtime/local/probes/offline.ts';
 import { readApprovedManifest, type SavedReport } from '../../runtime/local/probes/reports.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';
-import { type ServerHandle, startServer } from '../../runtime/local/start.ts';
+import type { ServerHandle } from '../../runtime/local/start.ts';
 import { applyActions, isFixed } from '../client/service-fixes.ts';
-import { formatExamples, readInputText } from '../options.ts';
-import { colorize, printJson, printLine, printStderr } from '../output/terminal.ts';
-import { createSession, type Session } from '../session.ts';
+import { defineCommand } from '../define-command.ts';
+import { readInputText } from '../options.ts';
+import { colorize, printLine, printStderr } from '../output/terminal.ts';
+import type { Session } from '../session.ts';
 import { printSavedReport, probeWithProgress } from './probe.ts';
 
 interface ApplyOptions {
@@ -16,46 +17,47 @@ interface ApplyOptions {
   dockerExecutor?: string;
 }
 
-/** Registers `apply`, which runs reviewed fixes through the remediation workflow, with or without a running server. */
-export function registerApplyCommand(program: Command): void {
-  program
-    .command('apply <manifest>')
-    .description('Run the fixes that `review` approved, then probe again')
-    .addHelpText(
-      'after',
-      formatExamples('apply approved.json', 'apply approved.json --docker-executor unix:///var/run/docker.sock'),
-    )
-    .option('--docker-executor <host>', 'Docker endpoint for changes, if no server is running (default: DOCKER_HOST)')
-    .option('--default-config <dir>', 'Directory that overrides the default configuration, if no server is running')
-    .action(async (file: string, options: ApplyOptions, command: Command) => {
-      const session = createSession(command);
-      const { approved, hash, saved } = readApprovedManifest(session.data, readInputText(file));
-      assertRecent(saved, await readMaxReportAge({ ...options, data: session.data }));
-      const remediations = new Set<string>();
-      const needsServer = session.isLocal && !isServerRunning(session.data);
-      const server = needsServer ? await startTemporaryServer(session, options, saved, remediations) : undefined;
-      const results = await applyActions({ session, approved, hash, remediations }, saved.source.manifest).finally(() =>
-        server?.stop(),
+/** The `apply` command, which runs reviewed fixes through the remediation workflow, with or without a running server. */
+export const applyCommand = defineCommand({
+  usage: 'apply <manifest>',
+  options: [
+    new Option(
+      '--docker-executor <host>',
+      'Docker endpoint for changes, if no server is running (default: DOCKER_HOST)',
+    ),
+    new Option('--default-config <dir>', 'Directory that overrides the default configuration, if no server is running'),
+  ],
+  examples: ['apply approved.json', 'apply approved.json --docker-executor unix:///var/run/docker.sock'],
+  async run({ args: { manifest: file }, ...session }, options: ApplyOptions) {
+    const { approved, hash, saved } = readApprovedManifest(session.data, readInputText(file));
+    assertRecent(saved, await readMaxReportAge({ ...options, data: session.data }));
+    const remediations = new Set<string>();
+    const needsServer = session.isLocal && !isServerRunning(session.data);
+    const server = needsServer ? await startTemporaryServer(session, options, saved, remediations) : undefined;
+    const results = await applyActions({ session, approved, hash, remediations }, saved.source.manifest).finally(() =>
+      server?.stop(),
+    );
+    const after = await probeWithProgress(session, saved.source, options);
+    // Only the last fix that was tried for a service counts.
+    const last = new Map(
+      results.filter(({ outcome }) => outcome !== 'skipped').map((result) => [result.service, result]),
+    );
+    const isUp = (name: string) => after.report.services.some((item) => item.name === name && item.status !== 'failed');
+    if (![...last.values()].every((result) => isFixed(result) && isUp(result.service))) process.exitCode = 1;
+    return { hash, results, after };
+  },
+  print({ results, after }, session) {
+    for (const result of results) {
+      printLine(
+        `\n${colorize(isFixed(result) ? 'green' : 'yellow', result.outcome)}: ${result.title}\n  ${result.reason}`,
       );
-      const after = await probeWithProgress(session, saved.source, options);
-      // Only the last fix that was tried for a service counts.
-      const last = new Map(
-        results.filter(({ outcome }) => outcome !== 'skipped').map((result) => [result.service, result]),
-      );
-      const isUp = (name: string) =>
-        after.report.services.some((item) => item.name === name && item.status !== 'failed');
-      if (![...last.values()].every((result) => isFixed(result) && isUp(result.service))) process.exitCode = 1;
-      if (session.format === 'json') return printJson({ manifestHash: hash, results, report: after.report });
-      for (const result of results) {
-        printLine(
-          `\n${colorize(isFixed(result) ? 'green' : 'yellow', result.outcome)}: ${result.title}\n  ${result.reason}`,
-        );
-        if (result.incident !== undefined) printLine(`  Audit log: incident ${result.incident}`);
-      }
-      printLine();
-      printSavedReport(session, after);
-    });
-}
+      if (result.incident !== undefined) printLine(`  Audit log: incident ${result.incident}`);
+    }
+    printLine();
+    printSavedReport(session, after);
+  },
+  toJson: ({ hash, results, after }) => ({ manifestHash: hash, results, report: after.report }),
+});
 
 function assertRecent({ report }: SavedReport, maxAgeSeconds: number): void {
   if (secondsBetween(report.at, new Date().toISOString()) <= maxAgeSeconds) return;
@@ -63,12 +65,13 @@ function assertRecent({ report }: SavedReport, maxAgeSeconds: number): void {
 }
 
 /** While it runs, commands such as `mendgate stop --all` and `mendgate approve` work as with any server. */
-function startTemporaryServer(
+async function startTemporaryServer(
   { data, commandPrefix }: Session,
   { defaultConfig, dockerExecutor }: ApplyOptions,
   { source }: SavedReport,
   onlyRemediations: ReadonlySet<string>,
 ): Promise<ServerHandle> {
+  const { startServer } = await import('../../runtime/local/start.ts');
   return startServer({
     data,
     port: 0,

@@ -1,62 +1,86 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as wait } from 'node:timers/promises';
-import type { Command } from 'commander';
-import type { AlternativeResponse, DecisionResponse } from '../../contracts/api/approvals.ts';
+import { Option } from 'commander';
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { listWaitingPlans } from '../../contracts/api/incidents.ts';
-import type { PendingActionList } from '../../contracts/api/reviews.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import type { ApiClient, ApprovalDetails, IncidentResponse } from '../client/api-client.ts';
+import type { ApiClient } from '../client/api-client.ts';
 import { findApprovalRequest, findIncident } from '../client/lookup.ts';
-import { formatExamples } from '../options.ts';
+import { defineCommand } from '../define-command.ts';
 import { formatChoices, formatPlan } from '../output/plan.ts';
 import { printJson, printLine, printStderr } from '../output/terminal.ts';
-import { createSession, type Session } from '../session.ts';
+import type { Session } from '../session.ts';
 
 const pollIntervalMs = 1000;
-const toPath = ({ name }: { name: string }): string => `/api/v1/approvals/${encodeURIComponent(name)}`;
 
-/** Registers the `approvals` subcommands `edit`, `cancel` and `wait`. */
-export function registerReviewCommands(approvals: Command): void {
-  approvals
-    .command('edit <id> <changes...>')
-    .summary('Change the parameters of a plan; the edited plan needs its own approvals')
-    .description(
+/** The `approvals` subcommands `edit`, `cancel` and `wait`. */
+export const reviewCommands = [
+  defineCommand({
+    usage: 'edit <id> <changes...>',
+    summary: 'Change the parameters of a plan; the edited plan needs its own approvals',
+    description:
       'Change parameters with NAME=VALUE or NAME:=JSON, or remove one with NAME:=null. Earlier approvals are voided.',
-    )
-    .option('--notes <text>', 'Why you changed it')
-    .addHelpText('after', formatExamples('approvals edit k7m2q memoryLimit=768Mi --notes "Peak is 600Mi"'))
-    .action(editPlan);
-  approvals
-    .command('cancel <id>')
-    .description('Cancel an approved plan that has not started, by incident ID or INCIDENT.REQUEST')
-    .option('--reason <text>', 'Reason to record in the audit log')
-    .addHelpText('after', formatExamples('approvals cancel 01KJM6Q8Z3T4 --reason "The release moved"'))
-    .action(cancelPlan);
-  approvals
-    .command('wait <incident>')
-    .summary("Wait for an incident's plans and decide on each at a prompt")
-    .description(
+    options: [new Option('--notes <text>', 'Why you changed it')],
+    examples: ['approvals edit k7m2q memoryLimit=768Mi --notes "Peak is 600Mi"'],
+    async run({ client, args: { id, changes } }, options: { notes?: string }) {
+      const request = await findApprovalRequest(client, id);
+      const params = Object.fromEntries(changes.map((change) => parseChange(change, request.plan.action.params)));
+      const edit = { planHash: request.planHash, params, ...options };
+      const body = await client.call('edit-plan', { params: { approvalRequest: request.name }, body: edit });
+      return { request, body };
+    },
+    print: ({ request }, { commandPrefix }) =>
+      printLine(`Checking the edited plan. To review it: ${commandPrefix} approvals wait ${request.incident}`),
+    toJson: ({ body }) => body,
+  }),
+  defineCommand({
+    usage: 'cancel <id>',
+    description: 'Cancel an approved plan that has not started, by incident ID or INCIDENT.REQUEST',
+    options: [new Option('--reason <text>', 'Reason to record in the audit log')],
+    examples: ['approvals cancel 01KJM6Q8Z3T4 --reason "The release moved"'],
+    async run({ client, args: { id } }, options: { reason?: string }) {
+      const name = id.includes('.') ? id : await findWaitingPlan(client, id);
+      return client.call('cancel-execution', { params: { approvalRequest: name }, body: options });
+    },
+    print: () => printLine('Canceled. The plan will not run.'),
+  }),
+  defineCommand({
+    usage: 'wait <incident>',
+    summary: "Wait for an incident's plans and decide on each at a prompt",
+    description:
       "Wait for an incident's plans, and answer yes or no to each. Decisions made elsewhere count too. " +
-        'Exits with 0 if every plan was approved, and with 1 otherwise.',
-    )
-    .option('--no-prompt', 'Only wait for decisions made elsewhere')
-    .addHelpText('after', formatExamples('approvals wait 01KJM6Q8Z3T4', 'approvals wait 01KJM6Q8Z3T4 --no-prompt'))
-    .action(waitForDecisions);
-}
-
-async function editPlan(id: string, changes: string[], options: { notes?: string }, command: Command): Promise<void> {
-  const session = createSession(command);
-  const client = session.client();
-  const request = await findApprovalRequest(client, id);
-  const params = Object.fromEntries(changes.map((change) => parseChange(change, request.plan.action.params)));
-  const edit = { planHash: request.planHash, params, ...options };
-  const { body } = await client.send<AlternativeResponse>('POST', `${toPath(request)}/edit`, edit);
-  if (session.format === 'json') return printJson(body);
-  printLine(`Checking the edited plan. To review it: ${session.commandPrefix} approvals wait ${request.incident}`);
-}
+      'Exits with 0 if every plan was approved, and with 1 otherwise.',
+    options: [new Option('--no-prompt', 'Only wait for decisions made elsewhere')],
+    examples: ['approvals wait 01KJM6Q8Z3T4', 'approvals wait 01KJM6Q8Z3T4 --no-prompt'],
+    async run({ args: { incident: prefix }, ...session }, { prompt }: { prompt: boolean }) {
+      if (session.yes)
+        throw new MendgateError(
+          'InvalidInput',
+          '--yes would approve plans that nobody has seen',
+          'Answer at the prompt, or use --no-prompt.',
+        );
+      const { id } = await findIncident(session.client, prefix);
+      printStderr(`Waiting for incident ${id}. It continues if you press Ctrl+C.`);
+      const shown = new Set<string>();
+      for (;;) {
+        const details = await session.client.call('get-incident', { params: { incident: id } });
+        const { items } = await session.client.call('list-pending-actions', { params: { incident: id } });
+        const requests = items.flatMap((action) => ('approvalRequest' in action ? action.approvalRequest : []));
+        if (requests.length === 0 && isDecided(details)) return reportOutcome(session, details);
+        if (details.incident.review && !shown.has(id)) {
+          shown.add(id);
+          printStderr(`The triage needs a review first: ${session.commandPrefix} incidents triage ${id}`);
+        }
+        const next = requests.find(({ name }) => !shown.has(name));
+        if (next !== undefined) shown.add(next.name);
+        await (next ? presentRequest(session, next, prompt) : wait(pollIntervalMs));
+      }
+    },
+  }),
+];
 
 /** `NAME=VALUE` keeps the type of the current value. A new parameter is a string. */
 function parseChange(change: string, current: Record<string, Json>): [string, Json] {
@@ -75,18 +99,9 @@ function parseChange(change: string, current: Record<string, Json>): [string, Js
   }
 }
 
-async function cancelPlan(id: string, options: { reason?: string }, command: Command): Promise<void> {
-  const session = createSession(command);
-  const client = session.client();
-  const name = id.includes('.') ? id : await findWaitingPlan(client, id);
-  const { body } = await client.send<Remediation>('POST', `${toPath({ name })}/cancel`, options);
-  if (session.format === 'json') return printJson(body);
-  printLine('Canceled. The plan will not run.');
-}
-
 async function findWaitingPlan(client: ApiClient, prefix: string): Promise<string> {
   const { id } = await findIncident(client, prefix);
-  const details = await client.get<IncidentResponse>(`/api/v1/incidents/${id}`);
+  const details = await client.call('get-incident', { params: { incident: id } });
   const names = listWaitingPlans(details).map((request) => `${id}.${request.id}`);
   if (names.length === 1 && names[0] !== undefined) return names[0];
   throw new MendgateError(
@@ -98,35 +113,8 @@ async function findWaitingPlan(client: ApiClient, prefix: string): Promise<strin
   );
 }
 
-async function waitForDecisions(prefix: string, { prompt }: { prompt: boolean }, command: Command): Promise<void> {
-  const session = createSession(command);
-  if (session.yes)
-    throw new MendgateError(
-      'InvalidInput',
-      '--yes would approve plans that nobody has seen',
-      'Answer at the prompt, or use --no-prompt.',
-    );
-  const client = session.client();
-  const { id } = await findIncident(client, prefix);
-  printStderr(`Waiting for incident ${id}. It continues if you press Ctrl+C.`);
-  const shown = new Set<string>();
-  for (;;) {
-    const details = await client.get<IncidentResponse>(`/api/v1/incidents/${id}`);
-    const { items } = await client.get<PendingActionList>(`/api/v1/incidents/${id}/actions`);
-    const requests = items.flatMap((action) => ('approvalRequest' in action ? action.approvalRequest : []));
-    if (requests.length === 0 && isDecided(details)) return printOutcome(session, details);
-    if (details.incident.review && !shown.has(id)) {
-      shown.add(id);
-      printStderr(`The triage needs a review first: ${session.commandPrefix} incidents triage ${id}`);
-    }
-    const next = requests.find(({ name }) => !shown.has(name));
-    if (next !== undefined) shown.add(next.name);
-    await (next ? presentRequest(session, next, prompt) : wait(pollIntervalMs));
-  }
-}
-
 /** Lists the latest plan of each remediation of the current investigation. */
-function listPlans({ incident, remediations, proposals, approvalRequests }: IncidentResponse) {
+function listPlans({ incident, remediations, proposals, approvalRequests }: IncidentDetails) {
   return remediations
     .filter(({ id }) => incident.remediations.includes(id))
     .map(({ proposal: id, status: stage }) => {
@@ -137,7 +125,7 @@ function listPlans({ incident, remediations, proposals, approvalRequests }: Inci
     });
 }
 
-function isDecided(details: IncidentResponse): boolean {
+function isDecided(details: IncidentDetails): boolean {
   if (['recovered', 'escalated', 'closed'].includes(details.incident.status)) return true;
   const plans = listPlans(details);
   return (
@@ -146,7 +134,7 @@ function isDecided(details: IncidentResponse): boolean {
   );
 }
 
-function printOutcome({ format }: Session, details: IncidentResponse): void {
+function reportOutcome({ format }: Session, details: IncidentDetails): void {
   const items = listPlans(details);
   if (items.length === 0 || items.some(({ status }) => status !== 'approved')) process.exitCode = 1;
   if (format === 'json') printJson({ items, cursor: null });
@@ -156,7 +144,7 @@ function printOutcome({ format }: Session, details: IncidentResponse): void {
 
 async function presentRequest(session: Session, request: ApprovalDetails, shouldPrompt: boolean): Promise<void> {
   const { plan, planHash, code, incident } = request;
-  const client = session.client();
+  const client = session.client;
   printStderr(formatPlan(plan, request.dryRun, request.policy, request.citations));
   printStderr(formatChoices(request, session.commandPrefix));
   printStderr(
@@ -165,7 +153,10 @@ async function presentRequest(session: Session, request: ApprovalDetails, should
   const verdict = shouldPrompt && plan.inputs === undefined ? await askVerdict(client, request) : undefined;
   if (verdict === undefined) return;
   try {
-    const { body } = await client.send<DecisionResponse>('POST', `${toPath(request)}/decision`, { verdict, planHash });
+    const body = await client.call('submit-decision', {
+      params: { approvalRequest: request.name },
+      body: { verdict, planHash },
+    });
     if (body.status === 'pending')
       printStderr(`${body.approvals} of ${body.requiredApprovals} approvals. Waiting for the rest.`);
   } catch (error) {
@@ -181,7 +172,9 @@ async function askVerdict(client: ApiClient, request: ApprovalDetails): Promise<
   const prompt = `${request.confirmation?.approved.label ?? 'Approve this plan'}? [yes/no] `;
   const lines = createInterface({ input: process.stdin, output: process.stderr, prompt, terminal: false });
   const timer = setInterval(async () => {
-    const { status } = await client.get<ApprovalDetails>(toPath(request)).catch(() => request);
+    const { status } = await client
+      .call('get-approval', { params: { approvalRequest: request.name } })
+      .catch(() => request);
     if (status !== 'pending' && status !== 'info_needed') lines.close();
   }, pollIntervalMs);
   try {

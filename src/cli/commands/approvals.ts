@@ -1,137 +1,155 @@
 import { createInterface } from 'node:readline/promises';
-import type { Command } from 'commander';
-import {
-  type AlternativeResponse,
-  type AnswerResponse,
-  type DecisionResponse,
-  isCompletePlan,
-} from '../../contracts/api/approvals.ts';
+import { Option } from 'commander';
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import { type DecisionResponse, isCompletePlan } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
-import { type ApiClient, type ApprovalDetails, fetchAllPages } from '../client/api-client.ts';
-import { fetchMatches, findApprovalRequest } from '../client/lookup.ts';
-import { formatExamples } from '../options.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import { fetchMatches, findApprovalRequest, type ListOptions } from '../client/lookup.ts';
+import { defineCommand } from '../define-command.ts';
 import { formatChoices, formatPlan } from '../output/plan.ts';
-import { colorize, printJson, printLine, printTable, riskStyle } from '../output/terminal.ts';
+import { colorize, printLine, printTable, riskStyle } from '../output/terminal.ts';
 import { formatAge } from '../output/time.ts';
 import { parseRunTime } from '../run-time.ts';
-import { createSession, type Session } from '../session.ts';
-import { registerReviewCommands } from './approval-reviews.ts';
+import type { Session } from '../session.ts';
+import { reviewCommands } from './approval-reviews.ts';
 
 type Verdict = 'approved' | 'rejected' | 'need_more_info';
 
-/** Registers the `approvals` subcommands, `approve` and `reject`. */
-export function registerApprovalCommands(program: Command): void {
-  const approvals = program
-    .command('approvals')
-    .description('Review approval requests')
-    .addHelpText('after', formatExamples('approvals', 'approvals show k7m2q'));
-  approvals
-    .command('list', { isDefault: true })
-    .description('List pending approval requests, highest risk first')
-    .option('--project <name>', 'Only the requests of this project')
-    .option('--limit <number>', 'Maximum number of requests', '200')
-    .option('--cursor <cursor>', 'Continue after an earlier page')
-    .addHelpText('after', formatExamples('approvals list', 'approvals list --project FINANCE --format json'))
-    .action(async (options: { limit: string }, command: Command) => {
-      const session = createSession(command);
-      const page = await fetchMatches<ApprovalDetails>(session.client(), '/api/v1/approvals', options);
-      if (session.format === 'json') return printJson(page);
-      if (page.items.length === 0) return printLine('No pending approval requests.');
-      const now = Date.now();
-      printTable(
-        ['CODE', 'RISK', 'AGE', 'EXPIRES', 'INCIDENT', 'PLAN'],
-        page.items.map((request) => [
-          request.code,
-          colorize(riskStyle[request.plan.action.risk] ?? 'reset', request.plan.action.risk),
-          formatAge(request.openedAt, now),
-          request.expiresAt.slice(0, 16).replace('T', ' '),
-          request.incident.slice(0, 12),
-          summarizeRequest(request),
-        ]),
-      );
-      if (page.cursor !== null) printLine(`\nFor more requests, add --cursor ${page.cursor}`);
-    });
-  approvals
-    .command('show <id>')
-    .description('Show an approval request and its plan')
-    .addHelpText('after', formatExamples('approvals show k7m2q'))
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = createSession(command);
-      const request = await findApprovalRequest(session.client(), id);
-      if (session.format === 'json') return printJson(request);
-      printLine(formatRequest(request, session.commandPrefix));
-    });
-  registerReviewCommands(approvals);
-  registerDecisionCommand(program, 'approve', 'approved', 'Approve plans for execution')
-    .option('--at <time>', 'Start later: HH:MM in local time, a delay such as 90m, or an RFC 3339 timestamp')
-    .option('--before <time>', 'Do not start after this time, counted from --at (default: 1h)')
-    .addHelpText(
-      'after',
-      formatExamples(
-        'approve k7m2q --reason "Matches the load test"',
-        'approve k7m2q --at 02:00 --before 04:00',
-        'approve --all --yes',
-      ),
-    );
-  registerDecisionCommand(program, 'reject', 'rejected', 'Reject plans').addHelpText(
-    'after',
-    formatExamples('reject k7m2q --reason "Will be fixed in the Helm chart"'),
-  );
-  registerDecisionCommand(
-    approvals,
-    'ask',
-    'need_more_info',
-    'Ask a question (--reason) and keep the request pending',
-  ).addHelpText('after', formatExamples('approvals ask k7m2q --reason "Does the node have enough memory?"'));
-  approvals
-    .command('alternative <id> <action>')
-    .description('Replace a plan with an alternative, which gets its own dry run and approval request')
-    .addHelpText('after', formatExamples('approvals alternative k7m2q workload.roll-back'))
-    .action(async (id: string, action: string, _options: object, command: Command) => {
-      const session = createSession(command);
-      const client = session.client();
-      const request = await findApprovalRequest(client, id);
-      const path = `/api/v1/approvals/${encodeURIComponent(request.name)}/alternative`;
-      const { body } = await client.send<AlternativeResponse>('POST', path, { action, planHash: request.planHash });
-      if (session.format === 'json') return printJson(body);
-      printLine(
-        `Planning alternative ${body.action}. To find the new request: ${session.commandPrefix} approvals list`,
-      );
-    });
-  approvals
-    .command('supply <id> <values...>')
-    .description('Supply the values (NAME=VALUE) that a plan asks for; the completed plan needs its own approval')
-    .addHelpText('after', formatExamples('approvals supply k7m2q image=registry.example/shop/cart:1.4.3'))
-    .action(supplyInputs);
-  approvals
-    .command('answer <id> <text>')
-    .description('Answer a question about a pending plan')
-    .addHelpText('after', formatExamples('approvals answer k7m2q "The node has 4Gi free"'))
-    .action(async (id: string, text: string, _options: object, command: Command) => {
-      const session = createSession(command);
-      const client = session.client();
-      const request = await findApprovalRequest(client, id);
-      const path = `/api/v1/approvals/${encodeURIComponent(request.name)}/answer`;
-      const { body } = await client.send<AnswerResponse>('POST', path, { message: text });
-      if (session.format === 'json') return printJson(body);
-      printLine(
-        `Answered by ${body.by}. The request is still pending. To approve it: ${session.commandPrefix} approve ${request.code}`,
-      );
-    });
+interface DecisionOptions {
+  all?: boolean;
+  reason?: string;
+  at?: string;
+  before?: string;
 }
 
-async function supplyInputs(id: string, pairs: string[], _options: object, command: Command): Promise<void> {
-  const inputs = Object.fromEntries(pairs.map(parsePair));
-  const session = createSession(command);
-  const client = session.client();
-  const { name, plan, planHash } = await findApprovalRequest(client, id);
-  const path = `/api/v1/approvals/${encodeURIComponent(name)}/alternative`;
-  const { body } = await client.send<AlternativeResponse>('POST', path, { action: plan.action.id, planHash, inputs });
-  if (session.format === 'json') return printJson(body);
-  printLine(`Building and dry-running the plan. To find the new request: ${session.commandPrefix} approvals list`);
-}
+const decisionOptions = [
+  new Option('--all', 'Select all pending plans, except those that need a value or have started'),
+  new Option('--reason <text>', 'Reason or question to record in the audit log'),
+];
+
+/** The `approvals` commands. */
+export const approvalsCommand = defineCommand({
+  usage: 'approvals',
+  examples: ['approvals', 'approvals show k7m2q'],
+  commands: [
+    defineCommand({
+      usage: 'list',
+      description: 'List pending approval requests, highest risk first',
+      isDefault: true,
+      options: [
+        new Option('--project <name>', 'Only the requests of this project'),
+        new Option('--limit <number>', 'Maximum number of requests').default('200'),
+        new Option('--cursor <cursor>', 'Continue after an earlier page'),
+      ],
+      examples: ['approvals list', 'approvals list --project FINANCE --format json'],
+      run: ({ client }, options: ListOptions<'list-approvals'>) => fetchMatches(client, 'list-approvals', options),
+      print(page) {
+        if (page.items.length === 0) return printLine('No pending approval requests.');
+        const now = Date.now();
+        printTable(
+          ['CODE', 'RISK', 'AGE', 'EXPIRES', 'INCIDENT', 'PLAN'],
+          page.items.map((request) => [
+            request.code,
+            colorize(riskStyle[request.plan.action.risk] ?? 'reset', request.plan.action.risk),
+            formatAge(request.openedAt, now),
+            request.expiresAt.slice(0, 16).replace('T', ' '),
+            request.incident.slice(0, 12),
+            summarizeRequest(request),
+          ]),
+        );
+        if (page.cursor !== null) printLine(`\nFor more requests, add --cursor ${page.cursor}`);
+      },
+    }),
+    defineCommand({
+      usage: 'show <id>',
+      description: 'Show an approval request and its plan',
+      examples: ['approvals show k7m2q'],
+      run: ({ client, args: { id } }) => findApprovalRequest(client, id),
+      print: (request, { commandPrefix }) => printLine(formatRequest(request, commandPrefix)),
+    }),
+    ...reviewCommands,
+    defineCommand({
+      usage: 'ask [ids...]',
+      description: 'Ask a question (--reason) and keep the request pending',
+      options: decisionOptions,
+      examples: ['approvals ask k7m2q --reason "Does the node have enough memory?"'],
+      run: ({ args, ...session }, options: DecisionOptions) => decide(session, 'need_more_info', args.ids, options),
+    }),
+    defineCommand({
+      usage: 'alternative <id> <action>',
+      description: 'Replace a plan with an alternative, which gets its own dry run and approval request',
+      examples: ['approvals alternative k7m2q workload.roll-back'],
+      async run({ client, args: { id, action } }) {
+        const request = await findApprovalRequest(client, id);
+        return client.call('select-alternative', {
+          params: { approvalRequest: request.name },
+          body: { action, planHash: request.planHash },
+        });
+      },
+      print: (result, { commandPrefix }) =>
+        printLine(`Planning alternative ${result.action}. To find the new request: ${commandPrefix} approvals list`),
+    }),
+    defineCommand({
+      usage: 'supply <id> <values...>',
+      description: 'Supply the values (NAME=VALUE) that a plan asks for; the completed plan needs its own approval',
+      examples: ['approvals supply k7m2q image=registry.example/shop/cart:1.4.3'],
+      async run({ client, args: { id, values: pairs } }) {
+        const inputs = Object.fromEntries(pairs.map(parsePair));
+        const { name, plan, planHash } = await findApprovalRequest(client, id);
+        return client.call('select-alternative', {
+          params: { approvalRequest: name },
+          body: { action: plan.action.id, planHash, inputs },
+        });
+      },
+      print: (_, { commandPrefix }) =>
+        printLine(`Building and dry-running the plan. To find the new request: ${commandPrefix} approvals list`),
+    }),
+    defineCommand({
+      usage: 'answer <id> <text>',
+      description: 'Answer a question about a pending plan',
+      examples: ['approvals answer k7m2q "The node has 4Gi free"'],
+      async run({ client, args: { id, text } }) {
+        const request = await findApprovalRequest(client, id);
+        const body = await client.call('answer-question', {
+          params: { approvalRequest: request.name },
+          body: { message: text },
+        });
+        return { request, body };
+      },
+      print: ({ request, body }, { commandPrefix }) =>
+        printLine(
+          `Answered by ${body.by}. The request is still pending. To approve it: ${commandPrefix} approve ${request.code}`,
+        ),
+      toJson: ({ body }) => body,
+    }),
+  ],
+});
+
+/** The `approve` command. */
+export const approveCommand = defineCommand({
+  usage: 'approve [ids...]',
+  options: [
+    ...decisionOptions,
+    new Option('--at <time>', 'Start later: HH:MM in local time, a delay such as 90m, or an RFC 3339 timestamp'),
+    new Option('--before <time>', 'Do not start after this time, counted from --at (default: 1h)'),
+  ],
+  examples: [
+    'approve k7m2q --reason "Matches the load test"',
+    'approve k7m2q --at 02:00 --before 04:00',
+    'approve --all --yes',
+  ],
+  run: ({ args, ...session }, options: DecisionOptions) => decide(session, 'approved', args.ids, options),
+});
+
+/** The `reject` command. */
+export const rejectCommand = defineCommand({
+  usage: 'reject [ids...]',
+  options: decisionOptions,
+  examples: ['reject k7m2q --reason "Will be fixed in the Helm chart"'],
+  run: ({ args, ...session }, options: DecisionOptions) => decide(session, 'rejected', args.ids, options),
+});
 
 function parsePair(pair: string): [name: string, value: string] {
   const separator = pair.indexOf('=');
@@ -145,49 +163,38 @@ function summarizeRequest({ kind, plan }: ApprovalDetails): string {
   return plan.steps.some(isIrreversible) ? `[irreversible] ${plan.title}` : plan.title;
 }
 
-function registerDecisionCommand(parent: Command, name: string, verdict: Verdict, description: string): Command {
-  return parent
-    .command(`${name} [ids...]`)
-    .description(description)
-    .option('--all', 'Select all pending plans, except those that need a value or have started')
-    .option('--reason <text>', 'Reason or question to record in the audit log')
-    .action(
-      async (
-        ids: string[],
-        options: { all?: boolean; reason?: string; at?: string; before?: string },
-        command: Command,
-      ) => {
-        const runAt = options.at === undefined ? undefined : parseRunTime(options.at, new Date());
-        const runBefore = options.before === undefined ? undefined : parseRunTime(options.before, runAt ?? new Date());
-        const session = createSession(command);
-        const client = session.client();
-        const requests = await selectRequests(client, ids, options.all ?? false);
-        const decisions: DecisionResponse[] = [];
-        for (const request of requests) {
-          if (session.format === 'table') printLine(formatRequest(request, session.commandPrefix));
-          if (!(await confirmDecision(session, request, verdict))) {
-            printLine('Canceled.');
-            continue;
-          }
-          // Send the hash of the displayed plan. The server rejects the decision if the plan has changed.
-          const body = {
-            verdict,
-            planHash: request.planHash,
-            runAt,
-            runBefore,
-            ...(options.reason !== undefined && { reason: options.reason }),
-          };
-          const response = await client.send<DecisionResponse>(
-            'POST',
-            `/api/v1/approvals/${encodeURIComponent(request.name)}/decision`,
-            body,
-          );
-          decisions.push(response.body);
-          if (session.format === 'table') printLine(formatDecision(response.body, request, session.commandPrefix));
-        }
-        if (session.format === 'json') printJson({ items: decisions, cursor: null });
+/** Shows each plan and its decision as it goes, so the result is returned only for `--format json`. */
+async function decide(
+  session: Session,
+  verdict: Verdict,
+  ids: string[],
+  { all = false, reason, at, before }: DecisionOptions,
+) {
+  const { client, format, commandPrefix } = session;
+  const runAt = at === undefined ? undefined : parseRunTime(at, new Date());
+  const runBefore = before === undefined ? undefined : parseRunTime(before, runAt ?? new Date());
+  const items: DecisionResponse[] = [];
+  for (const request of await selectRequests(client, ids, all)) {
+    if (format === 'table') printLine(formatRequest(request, commandPrefix));
+    if (!(await confirmDecision(session, request, verdict))) {
+      printLine('Canceled.');
+      continue;
+    }
+    const decision = await client.call('submit-decision', {
+      params: { approvalRequest: request.name },
+      // Send the hash of the displayed plan. The server rejects the decision if the plan has changed.
+      body: {
+        verdict,
+        planHash: request.planHash,
+        reason,
+        runAt: runAt?.toISOString(),
+        runBefore: runBefore?.toISOString(),
       },
-    );
+    });
+    items.push(decision);
+    if (format === 'table') printLine(formatDecision(decision, request, commandPrefix));
+  }
+  return format === 'json' ? { items, cursor: null } : undefined;
 }
 
 function formatRequest(request: ApprovalDetails, commandPrefix: string): string {
@@ -202,7 +209,7 @@ async function selectRequests(client: ApiClient, ids: readonly string[], all: bo
   if (all && ids.length > 0)
     throw new MendgateError('InvalidInput', '--all cannot be combined with IDs', 'Specify either IDs or --all.');
   if (ids.length > 0) return Promise.all(ids.map((id) => findApprovalRequest(client, id)));
-  const items = await fetchAllPages<ApprovalDetails>(client, '/api/v1/approvals');
+  const items = await client.listAll('list-approvals');
   if (all) return items.filter(isCompletePlan);
   const [only] = items;
   if (items.length === 1 && only !== undefined) return [only];

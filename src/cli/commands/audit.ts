@@ -1,6 +1,5 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
-import type { Command } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import {
@@ -12,60 +11,52 @@ import {
 } from '../../runtime/local/audit.ts';
 import { createLogReader } from '../client/log-reader.ts';
 import { findIncident } from '../client/lookup.ts';
-import { formatExamples } from '../options.ts';
+import { defineCommand } from '../define-command.ts';
 import { formatLogEntry } from '../output/log-entry.ts';
-import { colorize, printJson, printLine, printStderr } from '../output/terminal.ts';
-import { createSession } from '../session.ts';
+import { colorize, printLine, printStderr } from '../output/terminal.ts';
 
-/** Registers `audit show` and `audit verify`. */
-export function registerAuditCommands(program: Command): void {
-  const audit = program
-    .command('audit')
-    .description('Show and verify audit logs')
-    .addHelpText('after', formatExamples('audit verify'));
-
-  audit
-    .command('show <id>')
-    .description('Show the audit log of an incident (JSON Lines with --format json)')
-    .addHelpText(
-      'after',
-      formatExamples('audit show 01KJM6Q8Z3T4', 'audit show 01KJM6Q8Z3T4 --format json > audit.jsonl'),
-    )
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = createSession(command);
-      const client = session.client();
-      const incident = await findIncident(client, id);
-      await createLogReader((entry) =>
-        printLine(session.format === 'json' ? JSON.stringify(entry) : formatLogEntry(entry)),
-      ).readNew(client, incident.id);
-    });
-
-  audit
-    .command('verify [file]')
-    .summary('Verify the integrity of audit logs')
-    .description(
-      'Verify the hash chains in an exported file or the data directory. Works offline and is read-only. ' +
+/** The `audit` commands. */
+export const auditCommand = defineCommand({
+  usage: 'audit',
+  examples: ['audit verify'],
+  commands: [
+    defineCommand({
+      usage: 'show <id>',
+      description: 'Show the audit log of an incident (JSON Lines with --format json)',
+      examples: ['audit show 01KJM6Q8Z3T4', 'audit show 01KJM6Q8Z3T4 --format json > audit.jsonl'],
+      async run({ client, format, args: { id } }) {
+        const incident = await findIncident(client, id);
+        await createLogReader((entry) =>
+          printLine(format === 'json' ? JSON.stringify(entry) : formatLogEntry(entry)),
+        ).readNew(client, incident.id);
+      },
+    }),
+    defineCommand({
+      usage: 'verify [file]',
+      summary: 'Verify the integrity of audit logs',
+      description:
+        'Verify the hash chains in an exported file or the data directory. Works offline and is read-only. ' +
         'Chains are not signed, so an attacker with write access could replace an entire chain. ' +
         'To detect that, store the printed head hashes in a separate system.',
-    )
-    .addHelpText('after', formatExamples('audit verify', 'audit verify audit.jsonl'))
-    .action(async (file: string | undefined, _options: object, command: Command) => {
-      const session = createSession(command);
-      const verdicts =
-        file === undefined
-          ? verifyChains(
-              readAuditLogs(session.data),
-              (stored) => ({ entries: stored.entries, verdict: verifyStoredLog(stored) }),
-              [],
-            )
-          : verifyChains(
-              await readChains(file),
-              (entries) => ({ entries, verdict: verifyEntries(entries) }),
-              undefined,
-            );
-      const broken = verdicts.filter((verdict) => !verdict.ok);
-      if (session.format === 'json') printJson({ ok: broken.length === 0, chains: verdicts });
-      else {
+      examples: ['audit verify', 'audit verify audit.jsonl'],
+      async run({ data, args: { file } }) {
+        const verdicts =
+          file === undefined
+            ? verifyChains(
+                readAuditLogs(data),
+                (stored) => ({ entries: stored.entries, verdict: verifyStoredLog(stored) }),
+                [],
+              )
+            : verifyChains(
+                await readChains(file),
+                (entries) => ({ entries, verdict: verifyEntries(entries) }),
+                undefined,
+              );
+        const ok = verdicts.every((verdict) => verdict.ok);
+        if (!ok) process.exitCode = 1;
+        return { ok, chains: verdicts };
+      },
+      print({ chains: verdicts }, { args: { file } }) {
         for (const verdict of verdicts)
           printLine(
             verdict.ok
@@ -77,10 +68,10 @@ export function registerAuditCommands(program: Command): void {
           printStderr(
             'Truncation cannot be detected from a file alone. Compare the head hash with a saved copy, or verify the data directory.',
           );
-      }
-      if (broken.length > 0) process.exitCode = 1;
-    });
-}
+      },
+    }),
+  ],
+});
 
 /**
  * Verifies each chain, then checks incident chains against the anchors in the tenant's log.

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { Option } from 'commander';
 import { AwsActionId } from '../../contracts/aws/changes.ts';
 import {
   AwsActionResources,
@@ -7,27 +7,31 @@ import {
   defaultLogGroups,
 } from '../../contracts/aws/permissions.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import { collectValues, formatExamples } from '../options.ts';
-import { printJson } from '../output/terminal.ts';
+import { defineCommand } from '../define-command.ts';
+import { collectValues } from '../options.ts';
 
-/** Registers `aws policy`. Its output is always JSON. */
-export function registerAwsCommands(program: Command): void {
-  program
-    .command('aws')
-    .description('Set up access to AWS resources')
-    .addHelpText('after', formatExamples('aws policy'))
-    .command('policy')
-    .description("Print the reader's IAM policy or, with --allow, the executor's")
-    .option('--log-group <pattern>', 'Log groups that the reader may search (repeatable)', collectValues)
-    .option('--allow <action=arn>', 'An action and the resources that it may change (repeatable)', collectValues)
-    .addHelpText(
-      'after',
-      formatExamples('aws policy', 'aws policy --allow rds.grow-storage=arn:aws:rds:eu-west-1:111122223333:db:orders'),
-    )
-    .action(({ allow, logGroup = defaultLogGroups }: { allow?: string[]; logGroup?: string[] }) => {
-      printJson(allow === undefined ? buildReaderPolicy(logGroup) : buildExecutorPolicy(parseAllowed(allow)));
-    });
-}
+/** The `aws` commands. */
+export const awsCommand = defineCommand({
+  usage: 'aws',
+  examples: ['aws policy'],
+  commands: [
+    defineCommand({
+      usage: 'policy',
+      description: "Print the reader's IAM policy or, with --allow, the executor's",
+      options: [
+        new Option('--log-group <pattern>', 'Log groups that the reader may search (repeatable)').argParser(
+          collectValues,
+        ),
+        new Option('--allow <action=arn>', 'An action and the resources that it may change (repeatable)').argParser(
+          collectValues,
+        ),
+      ],
+      examples: ['aws policy', 'aws policy --allow rds.grow-storage=arn:aws:rds:eu-west-1:111122223333:db:orders'],
+      run: (_, { allow, logGroup = defaultLogGroups }: { allow?: string[]; logGroup?: string[] }) =>
+        allow === undefined ? buildReaderPolicy(logGroup) : buildExecutorPolicy(parseAllowed(allow)),
+    }),
+  ],
+});
 
 function parseAllowed(values: readonly string[]): AwsActionResources {
   const byAction = Map.groupBy(values, (value) => value.split('=')[0] ?? '');

@@ -1,7 +1,6 @@
 import addCompletion from '@bomb.sh/tab/commander';
 import type { Command } from 'commander';
-import { formatExamples } from '../options.ts';
-import { printLine } from '../output/terminal.ts';
+import { formatExamples } from '../examples.ts';
 
 /** The generated script turns off the completion of file names, which many arguments need. */
 const bashFileFallback = `__mendgate_complete_or_files() {
@@ -21,7 +20,7 @@ export function registerCompletionCommands(program: Command): void {
     'completion zsh > "${fpath[1]}/_mendgate"',
     'completion fish > ~/.config/fish/completions/mendgate.fish',
   )?.hook('postAction', ({ args }) => {
-    if (args[0] === 'bash') printLine(bashFileFallback);
+    if (args[0] === 'bash') process.stdout.write(`${bashFileFallback}\n`);
   });
   addExamples('complete', 'complete -- incidents sh');
 }

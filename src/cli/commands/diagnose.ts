@@ -1,6 +1,4 @@
-import { homedir } from 'node:os';
-import { join } from 'node:path';
-import type { Command } from 'commander';
+import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
@@ -11,18 +9,12 @@ import {
   type OfflineDiagnosis,
   takeSnapshot,
 } from '../../runtime/local/offline-diagnosis.ts';
-import { addEvidenceOptions, formatExamples } from '../options.ts';
+import { defineCommand } from '../define-command.ts';
+import { defaultKubeconfig, evidenceOptions } from '../options.ts';
 import { formatDiagnosis, formatNextSteps } from '../output/diagnosis.ts';
 import { formatPlan } from '../output/plan.ts';
-import {
-  colorize,
-  createProgressBar,
-  getTerminalWidth,
-  printJson,
-  printLine,
-  printStderr,
-} from '../output/terminal.ts';
-import { createSession, type Session } from '../session.ts';
+import { colorize, createProgressBar, getTerminalWidth, printLine, printStderr } from '../output/terminal.ts';
+import type { Session } from '../session.ts';
 
 interface DiagnoseOptions extends EvidenceOptions {
   snapshot?: string;
@@ -36,24 +28,32 @@ interface DiagnoseOptions extends EvidenceOptions {
   verbose?: boolean;
 }
 
-/** Registers `diagnose`, `plan` and `snapshot`, which work without a running server. */
-export function registerDiagnoseCommands(program: Command): void {
-  addDiagnosisOptions(
-    program
-      .command('diagnose')
-      .description('Diagnose a cluster or snapshot (read-only)')
-      .addHelpText(
-        'after',
-        formatExamples(
-          'diagnose --context prod -n shop',
-          'diagnose --snapshot ./dump --format json',
-          'diagnose --snapshot support-bundle.tar.gz',
-          'diagnose --context prod -n shop --llm',
-        ),
-      )
-      .option('--timing', 'Print elapsed time and peak memory to stderr'),
-  ).action(async (options: DiagnoseOptions, command: Command) => {
-    const session = createSession(command);
+const diagnosisOptions = [
+  ...evidenceOptions,
+  new Option(
+    '--snapshot <path>',
+    'Snapshot, cluster dump or support bundle: a directory, file or archive, or - for standard input',
+  ),
+  new Option('--kubeconfig <file>', 'Path to the kubeconfig file'),
+  new Option('--context <name>', 'Kubeconfig context to use'),
+  new Option('-n, --namespace <namespace>', 'Diagnose only this namespace'),
+  new Option('--object <kind/name>', 'Diagnose only this resource'),
+  new Option('--default-config <dir>', 'Directory that overrides the default configuration'),
+  new Option('--llm', 'Also investigate with the model in LLM_MODEL (sends it redacted evidence and documents)'),
+  new Option('--verbose', 'Show all evidence with full resource names'),
+];
+
+/** The `diagnose` command. */
+export const diagnoseCommand = defineCommand({
+  usage: 'diagnose',
+  options: [new Option('--timing', 'Print elapsed time and peak memory to stderr'), ...diagnosisOptions],
+  examples: [
+    'diagnose --context prod -n shop',
+    'diagnose --snapshot ./dump --format json',
+    'diagnose --snapshot support-bundle.tar.gz',
+    'diagnose --context prod -n shop --llm',
+  ],
+  async run(session, options: DiagnoseOptions) {
     const startedAt = performance.now();
     const { diagnosis, at } = await diagnoseOffline(resolveSource(options), parseScope(options), {
       plans: false,
@@ -64,78 +64,78 @@ export function registerDiagnoseCommands(program: Command): void {
       const megabytes = Math.round(process.resourceUsage().maxRSS / 1024);
       printStderr(`took ${Math.round(performance.now() - startedAt)} ms, peak memory ${megabytes} MB`);
     }
-    if (session.format === 'json') printJson(diagnosis);
-    else {
-      printDiagnosis(diagnosis, at, options.verbose);
-      const nextSteps = formatNextSteps(diagnosis, { at, width: getTerminalWidth(), verbose: false });
-      if (nextSteps !== '') printLine(`\n${nextSteps}`);
-    }
     // Both findings and evidence gaps exit with 1.
     if (!diagnosis.healthy) process.exitCode = 1;
-  });
+    return { diagnosis, at };
+  },
+  print({ diagnosis, at }, _session, options) {
+    printDiagnosis(diagnosis, at, options.verbose);
+    const nextSteps = formatNextSteps(diagnosis, { at, width: getTerminalWidth(), verbose: false });
+    if (nextSteps !== '') printLine(`\n${nextSteps}`);
+  },
+  toJson: ({ diagnosis }) => diagnosis,
+});
 
-  addDiagnosisOptions(
-    program
-      .command('plan')
-      .description('Preview remediation plans and policy decisions (read-only)')
-      .addHelpText(
-        'after',
-        formatExamples(
-          'plan --context prod -n shop --object Deployment/cart',
-          'plan --snapshot ./dump',
-          'plan --snapshot ./dump --llm',
-        ),
-      ),
-  ).action(async (options: DiagnoseOptions, command: Command) => {
-    const session = createSession(command);
+/** The `plan` command. */
+export const planCommand = defineCommand({
+  usage: 'plan',
+  options: diagnosisOptions,
+  examples: [
+    'plan --context prod -n shop --object Deployment/cart',
+    'plan --snapshot ./dump',
+    'plan --snapshot ./dump --llm',
+  ],
+  async run(session, options: DiagnoseOptions) {
     const { diagnosis, plans, unplanned, at } = await diagnoseOffline(resolveSource(options), parseScope(options), {
       plans: true,
       ...(options.llm && buildLlmOptions(session)),
       ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
     });
-    if (session.format === 'json') printJson({ diagnosis, plans, unplanned });
-    else {
-      printDiagnosis(diagnosis, at, options.verbose);
-      for (const { plan, policy } of plans)
-        printLine(
-          `\n${formatPlan(plan, null, policy, [], at)}\n${colorize('gray', '  Dry run skipped: requires a running server and the dry-run role.')}`,
-        );
-      for (const { object, reason } of unplanned) printLine(`\n  No plan for ${object}: ${reason}`);
-    }
     if (!diagnosis.healthy) process.exitCode = 1;
-  });
-
-  addEvidenceOptions(
-    program
-      .command('snapshot <dir>')
-      .description('Save a redacted cluster snapshot for offline diagnosis')
-      .addHelpText('after', formatExamples('snapshot ./dump --context prod -n shop payments'))
-      .option('--kubeconfig <file>', 'Path to the kubeconfig file')
-      .option('--context <name>', 'Kubeconfig context to use')
-      .option('-n, --namespace <namespaces...>', 'Include only these namespaces'),
-  ).action(
-    async (
-      dir: string,
-      options: EvidenceOptions & { kubeconfig?: string; context?: string; namespace?: string[] },
-      command: Command,
-    ) => {
-      const session = createSession(command);
-      const bar = createProgressBar();
-      const written = await takeSnapshot(
-        resolveCluster(options, 'Specify a kubeconfig context with --context NAME.'),
-        dir,
-        options.namespace,
-        bar.show,
-      ).finally(bar.end);
-      printStderr(
-        'Warning: the snapshot contains configuration and logs. Recognized credentials were replaced, but others and personal data may remain. Review it before you share it.',
+    return { diagnosis, plans, unplanned, at };
+  },
+  print({ diagnosis, plans, unplanned, at }, _session, options) {
+    printDiagnosis(diagnosis, at, options.verbose);
+    for (const { plan, policy } of plans)
+      printLine(
+        `\n${formatPlan(plan, null, policy, [], at)}\n${colorize('gray', '  Dry run skipped: requires a running server and the dry-run role.')}`,
       );
-      if (session.format === 'json') return printJson(written);
-      printLine(`Wrote ${written.objects} objects and ${written.logs} logs to ${dir}.`);
-      for (const gap of written.unreadable) printLine(`  Could not read ${gap.source}: ${gap.reason}`);
-    },
-  );
-}
+    for (const { object, reason } of unplanned) printLine(`\n  No plan for ${object}: ${reason}`);
+  },
+  toJson: ({ diagnosis, plans, unplanned }) => ({ diagnosis, plans, unplanned }),
+});
+
+/** The `snapshot` command. */
+export const snapshotCommand = defineCommand({
+  usage: 'snapshot <dir>',
+  options: [
+    new Option('--kubeconfig <file>', 'Path to the kubeconfig file'),
+    new Option('--context <name>', 'Kubeconfig context to use'),
+    new Option('-n, --namespace <namespaces...>', 'Include only these namespaces'),
+    ...evidenceOptions,
+  ],
+  examples: ['snapshot ./dump --context prod -n shop payments'],
+  async run(
+    { args: { dir } },
+    options: EvidenceOptions & { kubeconfig?: string; context?: string; namespace?: string[] },
+  ) {
+    const bar = createProgressBar();
+    const written = await takeSnapshot(
+      resolveCluster(options, 'Specify a kubeconfig context with --context NAME.'),
+      dir,
+      options.namespace,
+      bar.show,
+    ).finally(bar.end);
+    printStderr(
+      'Warning: the snapshot contains configuration and logs. Recognized credentials were replaced, but others and personal data may remain. Review it before you share it.',
+    );
+    return written;
+  },
+  print(written, { args: { dir } }) {
+    printLine(`Wrote ${written.objects} objects and ${written.logs} logs to ${dir}.`);
+    for (const gap of written.unreadable) printLine(`  Could not read ${gap.source}: ${gap.reason}`);
+  },
+});
 
 /** The knowledge base is opened only if the model searches it. */
 const buildLlmOptions = (session: Session) => ({
@@ -147,24 +147,6 @@ const buildLlmOptions = (session: Session) => ({
     );
   },
 });
-
-const addDiagnosisOptions = (command: Command): Command =>
-  addEvidenceOptions(command)
-    .option(
-      '--snapshot <path>',
-      'Snapshot, cluster dump or support bundle: a directory, file or archive, or - for standard input',
-    )
-    .option('--kubeconfig <file>', 'Path to the kubeconfig file')
-    .option('--context <name>', 'Kubeconfig context to use')
-    .option('-n, --namespace <namespace>', 'Diagnose only this namespace')
-    .option('--object <kind/name>', 'Diagnose only this resource')
-    .option('--default-config <dir>', 'Directory that overrides the default configuration')
-    .option('--llm', 'Also investigate with the model in LLM_MODEL (sends it redacted evidence and documents)')
-    .option('--verbose', 'Show all evidence with full resource names');
-
-/** Returns the first path in `KUBECONFIG`, or `~/.kube/config`. */
-export const defaultKubeconfig = (): string =>
-  process.env.KUBECONFIG?.split(':')[0] ?? join(homedir(), '.kube', 'config');
 
 function resolveSource(
   options: EvidenceOptions & Pick<DiagnoseOptions, 'snapshot' | 'kubeconfig' | 'context'>,

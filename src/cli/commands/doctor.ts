@@ -1,15 +1,15 @@
-import type { Command } from 'commander';
+import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { checkLlm } from '../../runtime/local/llm-check.ts';
 import { parseManifestFile } from '../../runtime/local/probes/offline.ts';
 import { checkDatabase, checkDataDirectory, checkPort } from '../../runtime/local/self-check.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';
 import type { StartOptions } from '../../runtime/local/start.ts';
+import { defineCommand } from '../define-command.ts';
 import { type CheckResult, failCheck, runCheck, skipCheck } from '../doctor/report.ts';
-import { collectValues, formatExamples, readInputText } from '../options.ts';
-import { colorize, printJson, printLine } from '../output/terminal.ts';
-import { createSession, type Session } from '../session.ts';
-import { readServerOptions } from './start.ts';
+import { collectValues, readInputText } from '../options.ts';
+import { colorize, printLine } from '../output/terminal.ts';
+import type { Session } from '../session.ts';
 
 interface DoctorOptions {
   config?: string;
@@ -19,52 +19,50 @@ interface DoctorOptions {
 
 const statusStyles = { ok: 'green', failed: 'red', skipped: 'gray' } as const;
 
-/** Registers `doctor`, which exits with 1 if a check fails. */
-export function registerDoctorCommand(program: Command): void {
-  program
-    .command('doctor')
-    .description('Check the installation, and say how to fix each problem')
-    .option('--config <file>', "The server's configuration file (env: MENDGATE_CONFIG)")
-    .option('--port <port>', 'Port that the server will listen on')
-    .option('--manifest <file>', 'Service manifest to validate (repeatable)', collectValues)
-    .addHelpText(
-      'after',
-      formatExamples(
-        'doctor',
-        'doctor --config mendgate.yaml --manifest services.yaml',
-        'doctor --server https://mendgate.example.com',
-      ),
-    )
-    .action(runDoctor);
-}
-
-async function runDoctor({ manifest = [], ...overrides }: DoctorOptions, command: Command): Promise<void> {
-  const session = createSession(command);
-  const { checkServer } = await import('../doctor/server.ts');
-  const hasServer = !session.isLocal || isServerRunning(session.data);
-  const results = await Promise.all([
-    session.isLocal ? checkHost(session, overrides, hasServer) : [],
-    ...manifest.map((file) => runCheck('manifest', () => checkManifest(file))),
-    hasServer
-      ? checkServer(session.client())
-      : skipCheck('server', 'not running; start it to check the console, clusters and connections'),
-  ]);
-  const checks = results.flat();
-  const failures = checks.filter(({ status }) => status === 'failed').length;
-  if (failures > 0) process.exitCode = 1;
-  if (session.format === 'json') return printJson({ ok: failures === 0, checks });
-  for (const { name, status, message, fix } of checks) {
-    printLine(`${colorize(statusStyles[status], status.padEnd(8))} ${name}: ${message}`);
-    if (fix !== undefined) printLine(`         Fix: ${fix}`);
-  }
-  printLine(failures === 0 ? '\nNo problems found.' : `\n${failures} of ${checks.length} checks failed.`);
-}
+/** The `doctor` command, which exits with 1 if a check fails. */
+export const doctorCommand = defineCommand({
+  usage: 'doctor',
+  options: [
+    new Option('--config <file>', "The server's configuration file (env: MENDGATE_CONFIG)"),
+    new Option('--port <port>', 'Port that the server will listen on'),
+    new Option('--manifest <file>', 'Service manifest to validate (repeatable)').argParser(collectValues),
+  ],
+  examples: [
+    'doctor',
+    'doctor --config mendgate.yaml --manifest services.yaml',
+    'doctor --server https://mendgate.example.com',
+  ],
+  async run(session, { manifest = [], ...overrides }: DoctorOptions) {
+    const { checkServer } = await import('../doctor/server.ts');
+    const hasServer = !session.isLocal || isServerRunning(session.data);
+    const results = await Promise.all([
+      session.isLocal ? checkHost(session, overrides, hasServer) : [],
+      ...manifest.map((file) => runCheck('manifest', () => checkManifest(file))),
+      hasServer
+        ? checkServer(session.client)
+        : skipCheck('server', 'not running; start it to check the console, clusters and connections'),
+    ]);
+    const checks = results.flat();
+    const failures = checks.filter(({ status }) => status === 'failed').length;
+    if (failures > 0) process.exitCode = 1;
+    return { checks, failures };
+  },
+  print({ checks, failures }) {
+    for (const { name, status, message, fix } of checks) {
+      printLine(`${colorize(statusStyles[status], status.padEnd(8))} ${name}: ${message}`);
+      if (fix !== undefined) printLine(`         Fix: ${fix}`);
+    }
+    printLine(failures === 0 ? '\nNo problems found.' : `\n${failures} of ${checks.length} checks failed.`);
+  },
+  toJson: ({ checks, failures }) => ({ ok: failures === 0, checks }),
+});
 
 async function checkHost(session: Session, overrides: object, isRunning: boolean): Promise<CheckResult[]> {
   const storage = [
     await runCheck('data directory', () => checkDataDirectory(session.data)),
     await runCheck('database', () => checkDatabase(session.data)),
   ];
+  const { readServerOptions } = await import('./start.ts');
   let options: StartOptions;
   try {
     options = await readServerOptions(session, overrides);

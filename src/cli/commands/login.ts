@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
-import type { Command } from 'commander';
+import { Option } from 'commander';
 import { SiteConfig } from '../../contracts/api/system.ts';
 import type { CurrentUser } from '../../contracts/api/users.ts';
 import { describeCredential } from '../../contracts/auth/principal.ts';
@@ -11,49 +11,48 @@ import { isLocalhost } from '../../contracts/common/hosts.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { type ApiClient, createApiClient } from '../client/api-client.ts';
 import { findLoginToken, readLogins, removeLogin, saveLogin } from '../client/logins.ts';
-import { formatExamples } from '../options.ts';
-import { printJson, printLine, printStderr } from '../output/terminal.ts';
+import { defineCommand } from '../define-command.ts';
+import { printLine, printStderr } from '../output/terminal.ts';
 import { createSession, type Session } from '../session.ts';
 
 const timeoutMinutes = 10;
 const pollIntervalMs = 1000;
 
-/** Registers `login`, `logout` and `whoami`. */
-export function registerLoginCommands(program: Command): void {
-  program
-    .command('login [url]')
-    .description('Sign in to a server through a browser, which can be on another machine')
-    .addHelpText('after', formatExamples('login https://mendgate.example.com'))
-    .option('--no-browser', 'Print the link without opening it')
-    .action(async (url: string | undefined, { browser }: { browser: boolean }, command: Command) => {
-      const session = createSession(command);
-      const server = resolveServer(session, url);
-      printIdentity(session, server, await logIn(session, server, browser));
-      if (process.env.MENDGATE_TOKEN) printStderr('MENDGATE_TOKEN is set. Unset it to use this login.');
-      if (createSession(command).isLocal)
-        printStderr(`A local server is running. Add --server ${server} to use this login.`);
-    });
-  program
-    .command('logout [url]')
-    .description('Revoke and forget a login')
-    .addHelpText('after', formatExamples('logout'))
-    .action(async (url: string | undefined, _options: object, command: Command) => {
-      const session = createSession(command);
-      const server = resolveServer(session, url);
-      const ended = await logOut(session, server);
-      if (session.format === 'json') return printJson({ server, ended });
-      printLine(ended ? `Logged out of ${server}.` : `Not logged in to ${server}.`);
-    });
-  program
-    .command('whoami')
-    .description('Show the server, user and credential that commands use')
-    .addHelpText('after', formatExamples('whoami'))
-    .action(async (_options: object, command: Command) => {
-      const session = createSession(command);
-      const client = session.client();
-      printIdentity(session, client.address, await client.get('/api/v1/me'));
-    });
-}
+/** The `login` command. */
+export const loginCommand = defineCommand({
+  usage: 'login [url]',
+  options: [new Option('--no-browser', 'Print the link without opening it')],
+  examples: ['login https://mendgate.example.com'],
+  async run({ command, args: { url }, ...session }, { browser }: { browser: boolean }) {
+    const server = resolveServer(session, url);
+    const me = await logIn(session, server, browser);
+    if (process.env.MENDGATE_TOKEN) printStderr('MENDGATE_TOKEN is set. Unset it to use this login.');
+    if (createSession(command).isLocal)
+      printStderr(`A local server is running. Add --server ${server} to use this login.`);
+    return { server, ...me };
+  },
+  print: printIdentity,
+});
+
+/** The `logout` command. */
+export const logoutCommand = defineCommand({
+  usage: 'logout [url]',
+  examples: ['logout'],
+  async run({ args: { url }, ...session }) {
+    const server = resolveServer(session, url);
+    const ended = await logOut(session, server);
+    return { server, ended };
+  },
+  print: ({ server, ended }) => printLine(ended ? `Logged out of ${server}.` : `Not logged in to ${server}.`),
+});
+
+/** The `whoami` command. */
+export const whoamiCommand = defineCommand({
+  usage: 'whoami',
+  examples: ['whoami'],
+  run: async ({ client }) => ({ server: client.address, ...(await client.call('get-me')) }),
+  print: printIdentity,
+});
 
 function resolveServer({ data, server }: Session, argument: string | undefined): string {
   const text = argument ?? server ?? readLogins(data).current;
@@ -88,7 +87,7 @@ async function logIn(session: Session, server: string, useBrowser: boolean): Pro
 
 /** Prefers the public URL, because the browser may not be able to reach the address that the CLI uses. */
 async function findConsoleUrl(client: ApiClient): Promise<string> {
-  const config = await client.get('/config.json').catch((error: unknown) => {
+  const config = await client.call('get-config').catch((error: unknown) => {
     if (!(error instanceof SyntaxError)) throw error;
   });
   const site = SiteConfig.pick({ mode: true, url: true }).loose().safeParse(config).data;
@@ -106,7 +105,7 @@ async function waitForConfirmation(client: ApiClient): Promise<CurrentUser> {
   while (Date.now() < deadline) {
     await setTimeout(pollIntervalMs);
     try {
-      return await client.get<CurrentUser>('/api/v1/me');
+      return await client.call('get-me');
     } catch (error) {
       const { code } = toMendgateError(error);
       if (code !== 'Unauthorized' && !errorCodes[code].retryable) throw error;
@@ -122,7 +121,7 @@ async function logOut({ data }: Session, server: string): Promise<boolean> {
   if (token === undefined) return false;
   removeLogin(data, server);
   try {
-    await createApiClient({ data, server, token }).send('DELETE', `/api/v1/tokens/${getTokenId(token)}`);
+    await createApiClient({ data, server, token }).call('revoke-token', { params: { token: getTokenId(token) } });
   } catch (error) {
     const { code, message } = toMendgateError(error);
     if (code !== 'Unauthorized')
@@ -135,8 +134,8 @@ async function logOut({ data }: Session, server: string): Promise<boolean> {
   return true;
 }
 
-function printIdentity({ format }: Session, server: string, me: CurrentUser): void {
-  const { id, name, tenant, roles, projects, credential } = me;
+function printIdentity(me: CurrentUser & { server: string }): void {
+  const { server, id, name, tenant, roles, projects, credential } = me;
   const rows = {
     Server: server,
     User: name === id ? id : `${id} (${name})`,
@@ -147,6 +146,5 @@ function printIdentity({ format }: Session, server: string, me: CurrentUser): vo
     Scopes: credential?.scopes?.join(', '),
     Expires: credential?.expiresAt,
   };
-  if (format === 'json') printJson({ server, ...me });
-  else for (const [label, value] of Object.entries(rows)) if (value) printLine(label.padEnd(12) + sanitizeLine(value));
+  for (const [label, value] of Object.entries(rows)) if (value) printLine(label.padEnd(12) + sanitizeLine(value));
 }

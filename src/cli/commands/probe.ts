@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from 'commander';
+import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatSummary } from '../../contracts/probes/report.ts';
 import {
@@ -15,11 +15,11 @@ import {
   type ManifestSource,
   type SavedReport,
 } from '../../runtime/local/probes/reports.ts';
-import { formatExamples, readInputText } from '../options.ts';
+import { defineCommand } from '../define-command.ts';
+import { defaultKubeconfig, readInputText } from '../options.ts';
 import { printReport } from '../output/probes.ts';
 import { createProgressBar, printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
 import { createSession, type Session } from '../session.ts';
-import { defaultKubeconfig } from './diagnose.ts';
 
 interface ProbeOptions {
   enhanced?: boolean;
@@ -35,56 +35,58 @@ interface InitOptions {
 const documentFiles: Record<string, string> = { markdown: 'report.md', html: 'report.html' };
 const composeFiles = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml'];
 
-/** Registers `probe` and its subcommands, which work without a running server. */
-export function registerProbeCommands(program: Command): void {
-  const probe = program
-    .command('probe')
-    .argument('<manifest>', 'Service manifest in YAML or JSON')
-    .description('Probe services and diagnose their failures (read-only)')
-    .addHelpText(
-      'after',
-      formatExamples(
-        'probe services.yaml',
-        'probe services.yaml --enhanced',
-        'probe services.yaml --format markdown',
-        'probe services.yaml --format html',
-      ),
-    )
-    .option('--enhanced', 'Also investigate with the model in LLM_MODEL (sends it redacted evidence)')
-    .option('--default-config <dir>', 'Directory that overrides the default configuration')
-    .action(async (file: string, options: ProbeOptions, command: Command) => {
-      const session = createSession(command, Object.keys(documentFiles));
-      const saved = await probeWithProgress(session, parseManifestFile(file, readInputText(file)), options);
-      printSavedReport(session, saved);
-      if (saved.report.summary.healthy < saved.report.summary.total) process.exitCode = 1;
-    });
-
-  probe
-    .command('init [compose-file]')
-    .description('Print a manifest for a Compose file, or for the Services and Ingresses of a cluster')
-    .addHelpText('after', formatExamples('probe init compose.yaml', 'probe init --context prod -n shop'))
-    .option('--kubeconfig <file>', 'Path to the kubeconfig file')
-    .option('--context <name>', 'Kubeconfig context to use')
-    .option('--snapshot <dir>', 'Cluster snapshot or directory of Kubernetes manifests')
-    .option('-n, --namespace <namespace>', 'Include only this namespace')
-    .action(async (file: string | undefined, options: InitOptions, command: Command) => {
-      const { format } = createSession(command);
-      const text = await generateManifest(file, options);
-      const { manifest } = parseManifestFile('generated manifest', text);
-      if (format === 'json') printJson(manifest);
-      else printLine(text.trimEnd());
-    });
-
-  probe
-    .command('reports [report]')
-    .description('List the saved reports, or print one')
-    .addHelpText('after', formatExamples('probe reports', 'probe reports 01JFX3Q8Z5N2V7K4M6T9B0C1DE --format markdown'))
-    .action((name: string | undefined, _options: object, command: Command) => {
-      if (name === undefined) return printReportList(createSession(command));
-      const session = createSession(command, Object.keys(documentFiles));
-      printSavedReport(session, loadReport(session.data, name));
-    });
-}
+/** The `probe` command and its subcommands, which work without a running server. */
+export const probeCommand = defineCommand({
+  usage: 'probe <manifest>',
+  arguments: { manifest: { description: 'Service manifest in YAML or JSON' } },
+  options: [
+    new Option('--enhanced', 'Also investigate with the model in LLM_MODEL (sends it redacted evidence)'),
+    new Option('--default-config <dir>', 'Directory that overrides the default configuration'),
+  ],
+  documentFormats: Object.keys(documentFiles),
+  examples: [
+    'probe services.yaml',
+    'probe services.yaml --enhanced',
+    'probe services.yaml --format markdown',
+    'probe services.yaml --format html',
+  ],
+  async run({ args: { manifest: file }, ...session }, options: ProbeOptions) {
+    const saved = await probeWithProgress(session, parseManifestFile(file, readInputText(file)), options);
+    printSavedReport(session, saved);
+    if (saved.report.summary.healthy < saved.report.summary.total) process.exitCode = 1;
+  },
+  commands: [
+    defineCommand({
+      usage: 'init [compose-file]',
+      description: 'Print a manifest for a Compose file, or for the Services and Ingresses of a cluster',
+      options: [
+        new Option('--kubeconfig <file>', 'Path to the kubeconfig file'),
+        new Option('--context <name>', 'Kubeconfig context to use'),
+        new Option('--snapshot <dir>', 'Cluster snapshot or directory of Kubernetes manifests'),
+        new Option('-n, --namespace <namespace>', 'Include only this namespace'),
+      ],
+      examples: ['probe init compose.yaml', 'probe init --context prod -n shop'],
+      async run({ args: { 'compose-file': file } }, options: InitOptions) {
+        const text = await generateManifest(file, options);
+        const { manifest } = parseManifestFile('generated manifest', text);
+        return { text, manifest };
+      },
+      print: ({ text }) => printLine(text.trimEnd()),
+      toJson: ({ manifest }) => manifest,
+    }),
+    defineCommand({
+      usage: 'reports [report]',
+      description: 'List the saved reports, or print one',
+      documentFormats: Object.keys(documentFiles),
+      examples: ['probe reports', 'probe reports 01JFX3Q8Z5N2V7K4M6T9B0C1DE --format markdown'],
+      run({ command, args: { report: name }, ...session }) {
+        if (name !== undefined) printSavedReport(session, loadReport(session.data, name));
+        // The list has no document formats, so this session rejects them.
+        else printReportList(createSession(command));
+      },
+    }),
+  ],
+});
 
 /** Probes from this host with a progress bar, and saves the report. */
 export function probeWithProgress(

@@ -1,11 +1,13 @@
-import { type Command, InvalidArgumentError } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import { SubmissionRequest, type SubmissionStatus } from '../../contracts/api/submissions.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import type { ApiClient } from '../client/api-client.ts';
 import { findIncident } from '../client/lookup.ts';
-import { sendSubmission, waitForSubmission } from '../client/submissions.ts';
-import { formatExamples, readInputText } from '../options.ts';
-import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
-import { createSession, type Session } from '../session.ts';
+import { waitForSubmission } from '../client/submissions.ts';
+import { defineCommand } from '../define-command.ts';
+import { readInputText } from '../options.ts';
+import { printLine, printStderr, printTable } from '../output/terminal.ts';
+import type { Session } from '../session.ts';
 
 interface Options {
   wait?: boolean;
@@ -13,45 +15,54 @@ interface Options {
   key?: string;
 }
 
-/** Registers the commands for scripts and AI agents: `proposals` and `mcp`. */
-export function registerProposalCommands(program: Command): void {
-  const proposals = program
-    .command('proposals')
-    .description('Submit your own plans for approval')
-    .addHelpText('after', formatExamples('proposals submit plans.yaml --wait'));
-  addWaitOptions(proposals.command('submit <file>'))
-    .description('Submit the plans in a YAML or JSON file, or - for stdin')
-    .option('--key <key>', 'Idempotency key, which makes it safe to repeat the command')
-    .addHelpText('after', formatExamples('proposals submit plans.yaml', 'proposals submit - --key run-42 --wait'))
-    .action(async (file: string, options: Options, command: Command) => {
-      const session = createSession(command);
-      const request = await readSubmission(file);
-      const { incident } = await sendSubmission(session.client(), request, options.key);
-      printStderr(`Submitted as incident ${incident}. Each plan needs the approval of another user.`);
-      await reportStatus(session, incident, options);
-    });
-  addWaitOptions(proposals.command('status <incident>'))
-    .description("Show the progress of an incident's plans")
-    .addHelpText('after', formatExamples('proposals status 01K7M2Q', 'proposals status 01K7M2Q --wait --timeout 600'))
-    .action(async (id: string, options: Options, command: Command) => {
-      const session = createSession(command);
-      await reportStatus(session, (await findIncident(session.client(), id)).id, options);
-    });
-  program
-    .command('mcp')
-    .description('Serve MCP on stdio, so that an AI agent can diagnose, search, read and propose')
-    .option('--read-only', 'Omit the tools that propose plans and answer questions')
-    .addHelpText('after', formatExamples('mcp', 'mcp --server https://mendgate.example.com --read-only'))
-    .action(async ({ readOnly = false }: { readOnly?: boolean }, command: Command) => {
-      const { serveMcp } = await import('../mcp.ts');
-      await serveMcp({ client: createSession(command).client, readOnly });
-    });
-}
+const waitOptions = [
+  new Option('--wait', 'Wait for the result, and exit with 1 unless every plan was executed and verified'),
+  new Option('--timeout <seconds>', 'How long to wait').argParser(parseSeconds).default(3600),
+];
 
-const addWaitOptions = (command: Command): Command =>
-  command
-    .option('--wait', 'Wait for the result, and exit with 1 unless every plan was executed and verified')
-    .option('--timeout <seconds>', 'How long to wait', parseSeconds, 3600);
+/** The `proposals` commands. */
+export const proposalsCommand = defineCommand({
+  usage: 'proposals',
+  examples: ['proposals submit plans.yaml --wait'],
+  commands: [
+    defineCommand({
+      usage: 'submit <file>',
+      description: 'Submit the plans in a YAML or JSON file, or - for stdin',
+      options: [
+        ...waitOptions,
+        new Option('--key <key>', 'Idempotency key, which makes it safe to repeat the command'),
+      ],
+      examples: ['proposals submit plans.yaml', 'proposals submit - --key run-42 --wait'],
+      async run({ client, args }, options: Options) {
+        const body = await readSubmission(args.file);
+        const { incident } = await client.call('submit-proposals', { body, idempotencyKey: options.key });
+        printStderr(`Submitted as incident ${incident}. Each plan needs the approval of another user.`);
+        return readStatus(client, incident, options);
+      },
+      print: printStatus,
+    }),
+    defineCommand({
+      usage: 'status <incident>',
+      description: "Show the progress of an incident's plans",
+      options: waitOptions,
+      examples: ['proposals status 01K7M2Q', 'proposals status 01K7M2Q --wait --timeout 600'],
+      run: async ({ client, args }, options: Options) =>
+        readStatus(client, (await findIncident(client, args.incident)).id, options),
+      print: printStatus,
+    }),
+  ],
+});
+
+/** The `mcp` command. */
+export const mcpCommand = defineCommand({
+  usage: 'mcp',
+  options: [new Option('--read-only', 'Omit the tools that propose plans and answer questions')],
+  examples: ['mcp', 'mcp --server https://mendgate.example.com --read-only'],
+  async run({ client }, { readOnly = false }: { readOnly?: boolean }) {
+    const { serveMcp } = await import('../mcp.ts');
+    await serveMcp({ client, readOnly });
+  },
+});
 
 function parseSeconds(value: string): number {
   if (!/^\d{1,7}$/.test(value)) throw new InvalidArgumentError('Use a whole number of seconds.');
@@ -74,17 +85,20 @@ async function readSubmission(file: string): Promise<SubmissionRequest> {
   return parsed.data;
 }
 
-async function reportStatus(session: Session, incident: string, { wait, timeout }: Options): Promise<void> {
+async function readStatus(client: ApiClient, incident: string, { wait, timeout }: Options): Promise<SubmissionStatus> {
   const options = wait ? { seconds: timeout, onStatus: createProgressPrinter() } : { seconds: 0 };
-  const result = await waitForSubmission(session.client(), incident, options);
+  const result = await waitForSubmission(client, incident, options);
   if (wait && !result.succeeded) process.exitCode = 1;
   if (wait && !result.done) printStderr(`No result after ${timeout} seconds. The plans can still be approved and run.`);
-  if (session.format === 'json') return printJson(result);
+  return result;
+}
+
+function printStatus({ incident, proposals, done }: SubmissionStatus, { commandPrefix }: Session): void {
   printTable(
     ['STATUS', 'RISK', 'PLAN', 'DETAIL'],
-    result.proposals.map(({ status, risk, title, question, reason }) => [status, risk, title, question ?? reason]),
+    proposals.map(({ status, risk, title, question, reason }) => [status, risk, title, question ?? reason]),
   );
-  if (!result.done) printLine(`\nWait for the result: ${session.commandPrefix} proposals status ${incident} --wait`);
+  if (!done) printLine(`\nWait for the result: ${commandPrefix} proposals status ${incident} --wait`);
 }
 
 function createProgressPrinter(): (status: SubmissionStatus) => void {

@@ -1,106 +1,148 @@
 import { setTimeout as wait } from 'node:timers/promises';
-import type { Command } from 'commander';
-import type { AutonomyList, LoopStatus, StrategyVersionList } from '../../contracts/api/reflexion.ts';
+import { Option } from 'commander';
+import type { RequestBody } from '../../contracts/api/client.ts';
+import type { LoopStatus } from '../../contracts/api/reflexion.ts';
 import type { Reflection } from '../../contracts/learning/episode.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
 import { findIncident } from '../client/lookup.ts';
-import { formatExamples } from '../options.ts';
-import { printJson, printLine, printTable } from '../output/terminal.ts';
+import { defineCommand } from '../define-command.ts';
+import { printLine, printTable } from '../output/terminal.ts';
 import { formatTimestamp } from '../output/time.ts';
-import { createSession } from '../session.ts';
 
 const exampleId = '3f9c1a7be2d04c58a611-90b7d2e4c1';
-const getStrategyPath = (id: string): string => `/api/v1/strategies/${encodeURIComponent(id)}`;
 
-/** Registers the `reflexion` commands. */
-export function registerReflexionCommands(program: Command): void {
-  const reflexion = program
-    .command('reflexion')
-    .description('Fix a failing pod and follow its attempts')
-    .addHelpText('after', formatExamples('reflexion status 01KJM6Q8'));
-  reflexion
-    .command('process <pod>')
-    .description('Submit a failing pod, and wait until it is fixed or needs a human')
-    .addHelpText(
-      'after',
-      formatExamples('reflexion process cart-7d9f8b6c5d-x2k4q --cluster prod --namespace shop --error-type OOMKilled'),
-    )
-    .requiredOption('--cluster <id>', 'The cluster ID')
-    .requiredOption('--namespace <name>', "The pod's namespace")
-    .requiredOption('--error-type <reason>', 'What you saw, such as ImagePullBackOff')
-    .option('--thread <id>', 'Skip the fixes that have failed in this thread')
-    .option('--no-wait', 'Return at once')
-    .action(processPod);
-  reflexion
-    .command('status <incident>')
-    .description("Show an incident's attempts and reflections")
-    .addHelpText('after', formatExamples('reflexion status 01KJM6Q8'))
-    .action(showStatus);
-  reflexion
-    .command('simulate <error-type>')
-    .description('Reflect on a hypothetical outcome without storing anything')
-    .addHelpText('after', formatExamples('reflexion simulate pod.memory-limit-exceeded --failed --seconds 45'))
-    .option('--failed', 'The fix did not work')
-    .option('--seconds <n>', 'How long it took', '60')
-    .action(simulate);
-}
+/** The `reflexion` commands. */
+export const reflexionCommand = defineCommand({
+  usage: 'reflexion',
+  examples: ['reflexion status 01KJM6Q8'],
+  commands: [
+    defineCommand({
+      usage: 'process <pod>',
+      description: 'Submit a failing pod, and wait until it is fixed or needs a human',
+      options: [
+        new Option('--cluster <id>', 'The cluster ID').makeOptionMandatory(),
+        new Option('--namespace <name>', "The pod's namespace").makeOptionMandatory(),
+        new Option('--error-type <reason>', 'What you saw, such as ImagePullBackOff').makeOptionMandatory(),
+        new Option('--thread <id>', 'Skip the fixes that have failed in this thread'),
+        new Option('--no-wait', 'Return at once'),
+      ],
+      examples: ['reflexion process cart-7d9f8b6c5d-x2k4q --cluster prod --namespace shop --error-type OOMKilled'],
+      async run(
+        { client, format, args: { pod } },
+        { wait: shouldWait, ...fields }: Omit<RequestBody<'process-error'>, 'pod'> & { wait: boolean },
+      ) {
+        let loop = await client.call('process-error', { body: { pod, ...fields } });
+        if (shouldWait && format !== 'json')
+          printLine(`Waiting for incident ${loop.id}. It continues if you press Ctrl+C.`);
+        while (shouldWait && loop.status === 'running') {
+          await wait(1000);
+          loop = await client.call('get-loop-status', { params: { incident: loop.id } });
+        }
+        return loop;
+      },
+      print: printStatus,
+    }),
+    defineCommand({
+      usage: 'status <incident>',
+      description: "Show an incident's attempts and reflections",
+      examples: ['reflexion status 01KJM6Q8'],
+      async run({ client, args: { incident: prefix } }) {
+        const { id } = await findIncident(client, prefix);
+        return client.call('get-loop-status', { params: { incident: id } });
+      },
+      print: printStatus,
+    }),
+    defineCommand({
+      usage: 'simulate <error-type>',
+      description: 'Reflect on a hypothetical outcome without storing anything',
+      options: [
+        new Option('--failed', 'The fix did not work'),
+        new Option('--seconds <n>', 'How long it took').default('60'),
+      ],
+      examples: ['reflexion simulate pod.memory-limit-exceeded --failed --seconds 45'],
+      run({ client, args: { 'error-type': errorType } }, options: { failed?: boolean; seconds: string }) {
+        const outcome = { errorType, success: !options.failed, resolutionSeconds: Number(options.seconds) };
+        return client.call('simulate-reflection', { body: outcome });
+      },
+      print: printReflection,
+    }),
+  ],
+});
 
-/** Registers the `autonomy` commands. */
-export function registerAutonomyCommands(program: Command): void {
-  const autonomy = program
-    .command('autonomy')
-    .description('Let proven fixes run without approval')
-    .addHelpText('after', formatExamples('autonomy', `autonomy grant ${exampleId}`));
-  autonomy
-    .command('list', { isDefault: true })
-    .description('List suggested, granted and revoked autonomy')
-    .addHelpText('after', formatExamples('autonomy list'))
-    .action(listAutonomy);
-  const verbs = { grant: 'Accept a suggestion', revoke: 'Require approval until autonomy is earned and granted again' };
-  for (const [verb, description] of Object.entries(verbs))
-    autonomy
-      .command(`${verb} <strategy>`)
-      .description(description)
-      .addHelpText('after', formatExamples(`autonomy ${verb} ${exampleId}`))
-      .action(setAutonomy);
-}
+/** The `autonomy` commands. */
+export const autonomyCommand = defineCommand({
+  usage: 'autonomy',
+  examples: ['autonomy', `autonomy grant ${exampleId}`],
+  commands: [
+    defineCommand({
+      usage: 'list',
+      description: 'List suggested, granted and revoked autonomy',
+      isDefault: true,
+      examples: ['autonomy list'],
+      run: ({ client }) => client.call('list-autonomy'),
+      print(page) {
+        if (page.items.length === 0) return printLine('No strategy has earned autonomy yet.');
+        printTable(
+          ['ID', 'STATUS', 'STRATEGY', 'CAUSE', 'SCOPE', 'REASON'],
+          page.items.map(({ id, name, cause, scope, autonomy }) => [
+            id,
+            autonomy?.status ?? '',
+            name,
+            cause,
+            formatScope(scope),
+            autonomy?.reason ?? '',
+          ]),
+        );
+      },
+    }),
+    defineCommand({
+      usage: 'grant <strategy>',
+      description: 'Accept a suggestion',
+      examples: [`autonomy grant ${exampleId}`],
+      run: ({ client, args }) => client.call('set-autonomy', { params: args, body: { granted: true } }),
+      print: printAutonomy,
+    }),
+    defineCommand({
+      usage: 'revoke <strategy>',
+      description: 'Require approval until autonomy is earned and granted again',
+      examples: [`autonomy revoke ${exampleId}`],
+      run: ({ client, args }) => client.call('set-autonomy', { params: args, body: { granted: false } }),
+      print: printAutonomy,
+    }),
+  ],
+});
 
-/** Adds `versions` and `rollback` to the `strategies` command. */
-export function registerVersionCommands(strategies: Command): void {
-  strategies
-    .command('versions <strategy>')
-    .description("List a strategy's latest versions")
-    .addHelpText('after', formatExamples(`strategies versions ${exampleId}`))
-    .action(listVersions);
-  strategies
-    .command('rollback <strategy> <version>')
-    .description('Rank a strategy as if the outcomes after a version had not happened')
-    .addHelpText('after', formatExamples(`strategies rollback ${exampleId} 11`))
-    .action(rollBack);
-}
-
-async function processPod(
-  pod: string,
-  { wait: shouldWait, ...fields }: { wait: boolean },
-  command: Command,
-): Promise<void> {
-  const session = createSession(command);
-  let { body: loop } = await session.client().send<LoopStatus>('POST', '/api/v1/reflexion/process', { pod, ...fields });
-  if (shouldWait && session.format !== 'json')
-    printLine(`Waiting for incident ${loop.id}. It continues if you press Ctrl+C.`);
-  while (shouldWait && loop.status === 'running') {
-    await wait(1000);
-    loop = await session.client().get<LoopStatus>(loop.link);
-  }
-  return session.format === 'json' ? printJson(loop) : printStatus(loop);
-}
-
-async function showStatus(prefix: string, _options: object, command: Command): Promise<void> {
-  const session = createSession(command);
-  const { id } = await findIncident(session.client(), prefix);
-  const loop = await session.client().get<LoopStatus>(`/api/v1/reflexion/workflows/${id}`);
-  return session.format === 'json' ? printJson(loop) : printStatus(loop);
-}
+/** The `strategies` subcommands `versions` and `rollback`. */
+export const versionCommands = [
+  defineCommand({
+    usage: 'versions <strategy>',
+    description: "List a strategy's latest versions",
+    examples: [`strategies versions ${exampleId}`],
+    run: ({ client, args: { strategy: id } }) => client.call('list-strategy-versions', { params: { strategy: id } }),
+    print(page) {
+      if (page.items.length === 0)
+        return printLine('No versions found. They are kept on the strategy for all resources.');
+      printTable(
+        ['VERSION', 'TIME', 'CONFIDENCE', 'REASON'],
+        page.items.map(({ version, at, confidence, reason }) => [
+          String(version),
+          formatTimestamp(at),
+          confidence.toFixed(2),
+          reason,
+        ]),
+      );
+    },
+  }),
+  defineCommand({
+    usage: 'rollback <strategy> <version>',
+    description: 'Rank a strategy as if the outcomes after a version had not happened',
+    examples: [`strategies rollback ${exampleId} 11`],
+    run: ({ client, args: { strategy: id, version } }) =>
+      client.call('roll-back-strategy', { params: { strategy: id }, body: { version: Number(version) } }),
+    print: (result, { args: { version } }) =>
+      printLine(`Restored version ${version} of ${result.name} as version ${result.version}.`),
+  }),
+];
 
 function printStatus({ id, status, reason, strategy, stages, episodes }: LoopStatus): void {
   printLine(`Incident ${id} is ${status}: ${status === 'waiting' ? 'see `mendgate approvals`' : reason}`);
@@ -119,64 +161,6 @@ function printReflection({ origin, quality, insights, suggestions }: Reflection)
   for (const { kind, strategy, reason } of suggestions) printLine(`- Next, ${kind} ${strategy}. ${reason}`);
 }
 
-async function simulate(
-  errorType: string,
-  options: { failed?: boolean; seconds: string },
-  command: Command,
-): Promise<void> {
-  const session = createSession(command);
-  const outcome = { errorType, success: !options.failed, resolutionSeconds: Number(options.seconds) };
-  const { body } = await session.client().send<Reflection>('POST', '/api/v1/reflexion/simulate', outcome);
-  return session.format === 'json' ? printJson(body) : printReflection(body);
-}
-
-async function listAutonomy(_options: object, command: Command): Promise<void> {
-  const session = createSession(command);
-  const page = await session.client().get<AutonomyList>('/api/v1/autonomy');
-  if (session.format === 'json') return printJson(page);
-  if (page.items.length === 0) return printLine('No strategy has earned autonomy yet.');
-  printTable(
-    ['ID', 'STATUS', 'STRATEGY', 'CAUSE', 'SCOPE', 'REASON'],
-    page.items.map(({ id, name, cause, scope, autonomy }) => [
-      id,
-      autonomy?.status ?? '',
-      name,
-      cause,
-      formatScope(scope),
-      autonomy?.reason ?? '',
-    ]),
-  );
-}
-
-async function setAutonomy(id: string, _options: object, command: Command): Promise<void> {
-  const session = createSession(command);
-  const granted = command.name() === 'grant';
-  const { body } = await session.client().send<Strategy>('POST', `${getStrategyPath(id)}/autonomy`, { granted });
-  if (session.format === 'json') return printJson(body);
-  printLine(`Autonomy ${body.autonomy?.status}: ${body.name} for ${body.cause}, ${formatScope(body.scope)}.`);
-}
-
-async function listVersions(id: string, _options: object, command: Command): Promise<void> {
-  const session = createSession(command);
-  const page = await session.client().get<StrategyVersionList>(`${getStrategyPath(id)}/versions`);
-  if (session.format === 'json') return printJson(page);
-  if (page.items.length === 0) return printLine('No versions found. They are kept on the strategy for all resources.');
-  printTable(
-    ['VERSION', 'TIME', 'CONFIDENCE', 'REASON'],
-    page.items.map(({ version, at, confidence, reason }) => [
-      String(version),
-      formatTimestamp(at),
-      confidence.toFixed(2),
-      reason,
-    ]),
-  );
-}
-
-async function rollBack(id: string, version: string, _options: object, command: Command): Promise<void> {
-  const session = createSession(command);
-  const { body } = await session
-    .client()
-    .send<Strategy>('POST', `${getStrategyPath(id)}/rollback`, { version: Number(version) });
-  if (session.format === 'json') return printJson(body);
-  printLine(`Restored version ${version} of ${body.name} as version ${body.version}.`);
+function printAutonomy({ autonomy, name, cause, scope }: Strategy): void {
+  printLine(`Autonomy ${autonomy?.status}: ${name} for ${cause}, ${formatScope(scope)}.`);
 }

@@ -1,14 +1,14 @@
 import { createInterface } from 'node:readline';
-import type { Command } from 'commander';
+import { Option } from 'commander';
 import { quote } from 'shlex';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatFix, type Issue } from '../../contracts/probes/report.ts';
 import { listOpenIssues, ReviewDecision } from '../../contracts/probes/review.ts';
 import { loadReport, type SavedReport, saveReview } from '../../runtime/local/probes/reports.ts';
-import { formatExamples } from '../options.ts';
+import { defineCommand } from '../define-command.ts';
 import { formatIssue } from '../output/probes.ts';
-import { getTerminalWidth, printJson, printLine, printStderr } from '../output/terminal.ts';
-import { createSession, type Session } from '../session.ts';
+import { getTerminalWidth, printLine, printStderr } from '../output/terminal.ts';
+import type { Session } from '../session.ts';
 
 /** Undefined means quit. */
 type Answer = Omit<ReviewDecision, 'at'> | undefined;
@@ -22,24 +22,25 @@ const choices = [
   { value: 'i', label: 'Ignore until it is resolved' },
 ];
 
-/** Registers `review`, which records decisions on a probe report and changes no service. */
-export function registerReviewCommand(program: Command): void {
-  program
-    .command('review [report]')
-    .description('Review the issues of a probe report and approve fixes (default: the latest report)')
-    .addHelpText('after', formatExamples('review', 'review 01JFX3Q8Z5N2V7K4M6T9B0C1DE --all'))
-    .option('--all', 'Also review the issues that are already approved or ignored')
-    .action(async (name: string | undefined, options: { all?: boolean }, command: Command) => {
-      const session = createSession(command);
-      const saved = loadReport(session.data, name);
-      const { report, review } = saved;
-      await reviewIssues(session, saved, options.all ? report.issues : listOpenIssues(report, review));
-      const manifest = saveReview(session.data, saved) ?? null;
-      if (session.format === 'json') printJson({ report: report.id, decisions: review, manifest });
-      else if (report.issues.length === 0) printLine(`Report ${report.id} has no issues to review.`);
-      else printOutcome(session, saved, manifest);
-    });
-}
+/** The `review` command, which records decisions on a probe report and changes no service. */
+export const reviewCommand = defineCommand({
+  usage: 'review [report]',
+  options: [new Option('--all', 'Also review the issues that are already approved or ignored')],
+  examples: ['review', 'review 01JFX3Q8Z5N2V7K4M6T9B0C1DE --all'],
+  async run({ args: { report: name }, ...session }, options: { all?: boolean }) {
+    const saved = loadReport(session.data, name);
+    const { report, review } = saved;
+    await reviewIssues(session, saved, options.all ? report.issues : listOpenIssues(report, review));
+    const manifest = saveReview(session.data, saved) ?? null;
+    return { saved, manifest };
+  },
+  print({ saved, manifest }, session) {
+    const { report } = saved;
+    if (report.issues.length === 0) printLine(`Report ${report.id} has no issues to review.`);
+    else printOutcome(session, saved, manifest);
+  },
+  toJson: ({ saved, manifest }) => ({ report: saved.report.id, decisions: saved.review, manifest }),
+});
 
 /** Saves each decision before the next question, so that an interruption loses none. */
 async function reviewIssues({ data, format }: Session, saved: SavedReport, issues: readonly Issue[]): Promise<void> {

@@ -1,76 +1,139 @@
 import { globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import type { Command } from 'commander';
+import { Option } from 'commander';
 import {
   type Execution,
   formatExecutionStatus,
   formatStepTitle,
   outcomeLabels,
-  type StartExecutionResponse,
 } from '../../contracts/api/executions.ts';
-import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { buildRunbookJsonSchema } from '../../contracts/runbooks/definition.ts';
 import { loadCommandGuard } from '../../runtime/local/guard.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { fetchMatches, findIncident } from '../client/lookup.ts';
-import { createSubcommandAdder, readInputText } from '../options.ts';
+import { fetchMatches, findIncident, type ListOptions } from '../client/lookup.ts';
+import { defineCommand } from '../define-command.ts';
+import { readInputText } from '../options.ts';
 import { formatPlan } from '../output/plan.ts';
 import { colorize, printJson, printLine, printTable } from '../output/terminal.ts';
 import { formatTimestamp } from '../output/time.ts';
-import { createSession } from '../session.ts';
+import type { Session } from '../session.ts';
 import { readGuardSettings } from './guard.ts';
 
-type Session = ReturnType<typeof createSession>;
-
-/** Adds the commands that check and run runbooks to `runbooks`. */
-export function registerRunbookRunCommands(runbooks: Command): void {
-  const add = createSubcommandAdder(runbooks);
-  add('validate <paths...>', 'Check YAML files or folders, without a server', 'validate examples/runbooks')
-    .option('--rules <file>', 'JSON file with a `guard` settings document')
-    .action(validate);
-  add('schema', 'Print the JSON Schema of the runbook format', 'schema').action(() =>
-    printJson(buildRunbookJsonSchema()),
-  );
-  add(
-    'run <name> [values...]',
-    'Run the active version with NAME=VALUE parameters, until it ends or needs a decision',
-    'run systemd-restart-unit connection=web-1 unit=nginx',
-  )
-    .option('--incident <id>', 'Take values from this incident and withdraw its pending plans')
-    .option('--cluster <id>', 'The cluster of catalog actions')
-    .option('--project <name>', 'The project that the run belongs to')
-    .option('--dry-run', 'Show the plan, its diff and the result of its dry run, and change nothing')
-    .option('--no-wait', 'Print the incident ID and return')
-    .action(run);
-  add('executions', 'List executions, newest first', 'executions --runbook systemd-restart-unit')
-    .option('--runbook <name>', 'Only those of this runbook')
-    .option('--incident <id>', 'Only those of this incident')
-    .option('--limit <n>', 'Maximum number of executions', '50')
-    .action(listExecutions);
-  add('logs <incident>', "Show the commands and output of an incident's latest execution", 'logs 01KJM6Q8 --follow')
-    .option('--follow', 'Keep printing until it ends or needs a decision')
-    .action(showLogs);
-}
-
-async function validate(paths: string[], { rules }: { rules?: string }, command: Command): Promise<void> {
-  const { parseRunbook } = await import('../../runtime/local/runbooks.ts');
-  const guard = await loadCommandGuard(readGuardSettings(rules));
-  const items = paths.flatMap(listYamlFiles).map((file) => {
-    const { problems } = parseRunbook(readInputText(file), guard);
-    return { file, valid: problems.every(({ severity }) => severity !== 'error'), problems };
-  });
-  const validCount = items.filter(({ valid }) => valid).length;
-  if (validCount < items.length) process.exitCode = 1;
-  if (createSession(command).format === 'json') return printJson({ items });
-  for (const { file, problems } of items)
-    for (const { line, column, severity, path, message } of problems)
-      printLine([`${file}:${line}:${column}`, severity, path, message].filter(Boolean).join(': '));
-  printLine(`${validCount} of ${items.length} runbooks are valid.`);
-}
+/** The `runbooks` subcommands that check and run runbooks. */
+export const runbookRunCommands = [
+  defineCommand({
+    usage: 'validate <paths...>',
+    description: 'Check YAML files or folders, without a server',
+    options: [new Option('--rules <file>', 'JSON file with a `guard` settings document')],
+    examples: ['runbooks validate examples/runbooks'],
+    async run({ args: { paths } }, { rules }: { rules?: string }) {
+      const { parseRunbook } = await import('../../runtime/local/runbooks.ts');
+      const guard = await loadCommandGuard(readGuardSettings(rules));
+      const items = paths.flatMap(listYamlFiles).map((file) => {
+        const { problems } = parseRunbook(readInputText(file), guard);
+        return { file, valid: problems.every(({ severity }) => severity !== 'error'), problems };
+      });
+      const validCount = items.filter(({ valid }) => valid).length;
+      if (validCount < items.length) process.exitCode = 1;
+      return { items, validCount };
+    },
+    print({ items, validCount }) {
+      for (const { file, problems } of items)
+        for (const { line, column, severity, path, message } of problems)
+          printLine([`${file}:${line}:${column}`, severity, path, message].filter(Boolean).join(': '));
+      printLine(`${validCount} of ${items.length} runbooks are valid.`);
+    },
+    toJson: ({ items }) => ({ items }),
+  }),
+  defineCommand({
+    usage: 'schema',
+    description: 'Print the JSON Schema of the runbook format',
+    examples: ['runbooks schema'],
+    run: () => buildRunbookJsonSchema(),
+  }),
+  defineCommand({
+    usage: 'run <name> [values...]',
+    description: 'Run the active version with NAME=VALUE parameters, until it ends or needs a decision',
+    options: [
+      new Option('--incident <id>', 'Take values from this incident and withdraw its pending plans'),
+      new Option('--cluster <id>', 'The cluster of catalog actions'),
+      new Option('--project <name>', 'The project that the run belongs to'),
+      new Option('--dry-run', 'Show the plan, its diff and the result of its dry run, and change nothing'),
+      new Option('--no-wait', 'Print the incident ID and return'),
+    ],
+    examples: ['runbooks run systemd-restart-unit connection=web-1 unit=nginx'],
+    async run(
+      { args: { name: runbook, values }, ...session },
+      options: { incident?: string; cluster?: string; project?: string; dryRun?: boolean; wait: boolean },
+    ) {
+      const params = Object.fromEntries(values.map(parseValue));
+      const incident = options.incident && (await findIncident(session.client, options.incident)).id;
+      const request = {
+        runbook,
+        params,
+        incident,
+        cluster: options.cluster,
+        project: options.project,
+        dryRun: options.dryRun,
+      };
+      const body = await session.client.call('start-execution', { body: request });
+      if (session.format !== 'json') printLine(`Requested ${runbook} in incident ${body.incident}.`);
+      if (options.wait && options.dryRun) await printDryRun(session, body.incident);
+      else if (options.wait)
+        await printExecution(
+          session,
+          { incident: body.incident, id: await waitForPlan(session.client, body.incident) },
+          true,
+        );
+      else if (session.format === 'json') printJson(body);
+    },
+  }),
+  defineCommand({
+    usage: 'executions',
+    description: 'List executions, newest first',
+    options: [
+      new Option('--runbook <name>', 'Only those of this runbook'),
+      new Option('--incident <id>', 'Only those of this incident'),
+      new Option('--limit <n>', 'Maximum number of executions').default('50'),
+    ],
+    examples: ['runbooks executions --runbook systemd-restart-unit'],
+    run: ({ client }, options: ListOptions<'list-executions'>) => fetchMatches(client, 'list-executions', options),
+    print(page) {
+      if (page.items.length === 0) return printLine('No executions found.');
+      printTable(
+        ['INCIDENT', 'RUNBOOK', 'VERSION', 'STARTED', 'STATUS'],
+        page.items.map((item) => [
+          item.incident,
+          item.runbook?.name ?? '',
+          String(item.runbook?.version),
+          formatTimestamp(item.openedAt),
+          formatExecutionStatus(item),
+        ]),
+      );
+    },
+  }),
+  defineCommand({
+    usage: 'logs <incident>',
+    description: "Show the commands and output of an incident's latest execution",
+    options: [new Option('--follow', 'Keep printing until it ends or needs a decision')],
+    examples: ['runbooks logs 01KJM6Q8 --follow'],
+    async run({ args: { incident: prefix }, ...session }, { follow = false }: { follow?: boolean }) {
+      const query = { incident: (await findIncident(session.client, prefix)).id, limit: '1' };
+      const [latest] = (await fetchMatches(session.client, 'list-executions', query)).items;
+      if (latest === undefined)
+        throw new MendgateError(
+          'NotFound',
+          `incident ${query.incident} ran no runbook`,
+          'See `mendgate runbooks executions`.',
+        );
+      await printExecution(session, latest, follow);
+    },
+  }),
+];
 
 /** Returns a file, or the YAML files below a folder. */
 export function listYamlFiles(path: string): string[] {
@@ -80,39 +143,13 @@ export function listYamlFiles(path: string): string[] {
   throw new MendgateError('NotFound', `no YAML files found at ${path}`, 'Name a file, or a folder with .yaml files.');
 }
 
-async function run(
-  runbook: string,
-  values: string[],
-  options: { incident?: string; cluster?: string; project?: string; dryRun?: boolean; wait: boolean },
-  command: Command,
-): Promise<void> {
-  const params = Object.fromEntries(values.map(parseValue));
-  const session = createSession(command);
-  const client = session.client();
-  const incident = options.incident && (await findIncident(client, options.incident)).id;
-  const request = {
-    runbook,
-    params,
-    incident,
-    cluster: options.cluster,
-    project: options.project,
-    dryRun: options.dryRun,
-  };
-  const { body } = await client.send<StartExecutionResponse>('POST', '/api/v1/executions', request);
-  if (session.format !== 'json') printLine(`Requested ${runbook} in incident ${body.incident}.`);
-  if (options.wait && options.dryRun) await printDryRun(session, body.incident);
-  else if (options.wait)
-    await printExecution(session, { incident: body.incident, id: await waitForPlan(client, body.incident) }, true);
-  else if (session.format === 'json') printJson(body);
-}
-
 function parseValue(text: string): [string, string] {
   const at = text.indexOf('=');
   if (at < 1) throw new MendgateError('InvalidInput', `cannot parse ${text}`, 'Write each parameter as NAME=VALUE.');
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
-const fetchIncident = (client: ApiClient, id: string) => client.get<IncidentDetails>(`/api/v1/incidents/${id}`);
+const fetchIncident = (client: ApiClient, id: string) => client.call('get-incident', { params: { incident: id } });
 
 async function waitForPlan(client: ApiClient, id: string): Promise<string> {
   for (;;) {
@@ -124,9 +161,9 @@ async function waitForPlan(client: ApiClient, id: string): Promise<string> {
 }
 
 async function printDryRun(session: Session, id: string): Promise<void> {
-  await waitForPlan(session.client(), id);
+  await waitForPlan(session.client, id);
   for (;;) {
-    const { proposals, remediations } = await fetchIncident(session.client(), id);
+    const { proposals, remediations } = await fetchIncident(session.client, id);
     const [proposal, remediation] = [proposals[0], remediations[0]];
     if (proposal !== undefined && remediation?.status === 'ended') {
       const { plan, dryRun = null } = proposal;
@@ -138,19 +175,6 @@ async function printDryRun(session: Session, id: string): Promise<void> {
   }
 }
 
-async function showLogs(prefix: string, { follow = false }: { follow?: boolean }, command: Command): Promise<void> {
-  const session = createSession(command);
-  const query = { incident: (await findIncident(session.client(), prefix)).id, limit: '1' };
-  const [latest] = (await fetchMatches<Remediation>(session.client(), '/api/v1/executions', query)).items;
-  if (latest === undefined)
-    throw new MendgateError(
-      'NotFound',
-      `incident ${query.incident} ran no runbook`,
-      'See `mendgate runbooks executions`.',
-    );
-  await printExecution(session, latest, follow);
-}
-
 async function printExecution(
   session: Session,
   { incident, id }: Pick<Remediation, 'incident' | 'id'>,
@@ -158,9 +182,9 @@ async function printExecution(
 ): Promise<void> {
   const printed = new Set<string>();
   for (;;) {
-    const { approvalRequests } = await fetchIncident(session.client(), incident);
+    const { approvalRequests } = await fetchIncident(session.client, incident);
     const pending = approvalRequests.find(({ remediation, status }) => remediation === id && status === 'pending');
-    const execution = await session.client().get<Execution>(`/api/v1/incidents/${incident}/executions/${id}`);
+    const execution = await session.client.call('get-execution', { params: { incident, execution: id } });
     const { remediation } = execution;
     if (session.format !== 'json') printNewLines(execution, printed);
     if (follow && pending === undefined && remediation.status !== 'ended') {
@@ -193,21 +217,4 @@ function printNewLines({ steps }: Execution, printed: Set<string>): void {
       printed.add(key);
     }
   }
-}
-
-async function listExecutions(options: { limit: string }, command: Command): Promise<void> {
-  const session = createSession(command);
-  const page = await fetchMatches<Remediation>(session.client(), '/api/v1/executions', options);
-  if (session.format === 'json') return printJson(page);
-  if (page.items.length === 0) return printLine('No executions found.');
-  printTable(
-    ['INCIDENT', 'RUNBOOK', 'VERSION', 'STARTED', 'STATUS'],
-    page.items.map((item) => [
-      item.incident,
-      item.runbook?.name ?? '',
-      String(item.runbook?.version),
-      formatTimestamp(item.openedAt),
-      formatExecutionStatus(item),
-    ]),
-  );
 }

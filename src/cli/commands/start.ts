@@ -21,11 +21,11 @@ import {
   startServer,
 } from '../../runtime/local/start.ts';
 import { type LogOptions, logLevels, openServerLog } from '../../runtime/local/telemetry/logs.ts';
-import { addEvidenceOptions, collectValues, formatExamples } from '../options.ts';
+import { defineCommand } from '../define-command.ts';
+import { collectValues, defaultKubeconfig, evidenceOptions } from '../options.ts';
 import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
 import { applyServerConfig, type ConfigEntry, explainSource, findMisspelledVariables } from '../server-config.ts';
-import { createSession, type Session } from '../session.ts';
-import { defaultKubeconfig } from './diagnose.ts';
+import type { Session } from '../session.ts';
 
 interface StartOptions extends LogOptions, AwsOptions, HostAccess, SearchModelOptions, NetworkOptions, EvidenceOptions {
   config?: string;
@@ -57,96 +57,101 @@ interface StartOptions extends LogOptions, AwsOptions, HostAccess, SearchModelOp
   oidcScope?: string;
 }
 
-/** Registers `start`, which runs the server in local mode until SIGINT or SIGTERM. */
-export function registerStartCommand(program: Command): Command {
-  return addEvidenceOptions(program.command('start'))
-    .description('Start the server (API, workers and web console)')
-    .addHelpText(
-      'after',
-      formatExamples(
-        'start --demo',
-        'start --config mendgate.yaml --check',
-        'start --host 0.0.0.0 --url https://mendgate.example.com',
-        'start --aws-region eu-west-1 --aws-profile prod-reader',
-        'start --embeddings openai --embedding-url http://localhost:11434/v1 --embedding-model all-minilm',
-        'start --context prod-reader --dry-run-context prod-dry-run --executor-context prod-executor',
-      ),
-    )
-    .option('--config <file>', 'YAML file with these options in camelCase. Variables such as MENDGATE_PORT override it')
-    .option('--check', 'Validate the configuration, print each value with its source, and exit')
-    .option('--host <address>', 'IP address to listen on (0.0.0.0 for all interfaces)', '127.0.0.1')
-    .option('--port <port>', 'Port to listen on (0 picks a free port)', '4650')
-    .option('--allowed-host <name>', 'Host name to accept besides that of --url (repeatable)', collectValues)
-    .option(
+/** The `start` command, which runs the server in local mode until SIGINT or SIGTERM. */
+export const startCommand = defineCommand({
+  usage: 'start',
+  options: [
+    ...evidenceOptions,
+    new Option(
+      '--config <file>',
+      'YAML file with these options in camelCase. Variables such as MENDGATE_PORT override it',
+    ),
+    new Option('--check', 'Validate the configuration, print each value with its source, and exit'),
+    new Option('--host <address>', 'IP address to listen on (0.0.0.0 for all interfaces)').default('127.0.0.1'),
+    new Option('--port <port>', 'Port to listen on (0 picks a free port)').default('4650'),
+    new Option('--allowed-host <name>', 'Host name to accept besides that of --url (repeatable)').argParser(
+      collectValues,
+    ),
+    new Option(
       '--trusted-proxy <range>',
       'Address or CIDR range whose X-Forwarded-Host is used (repeatable)',
-      collectValues,
-    )
-    .option('--shutdown-timeout <seconds>', 'How long to wait for running jobs, and then for requests', '5')
-    .option(
+    ).argParser(collectValues),
+    new Option('--shutdown-timeout <seconds>', 'How long to wait for running jobs, and then for requests').default('5'),
+    new Option(
       '--demo',
       'Simulate an outage in the built-in demo cluster (default without a cluster, --config, --host, --aws-region or --docker)',
-    )
-    .option('--demo-reset', 'Reset the demo cluster and restart its outage')
-    .option('--kubeconfig <file>', 'Path to the kubeconfig file')
-    .option('--context <name>', 'Kubeconfig context for read-only access')
-    .option('--dry-run-context <name>', 'Kubeconfig context for dry runs')
-    .option('--executor-context <name>', 'Kubeconfig context for executing approved plans')
-    .option('--cluster <name>', 'Cluster name used in alerts (default: the context name)')
-    .option('--in-cluster', 'Use the ServiceAccount of this pod')
-    .option('--clusters <file>', 'YAML file with more clusters, besides those from "clusters connect"')
-    .option('--aws-region <region>', 'Investigate alarms on AWS resources in this Region (repeatable)', collectValues)
-    .option('--aws-profile <name>', 'AWS profile for read-only access (default: the SDK credential chain)')
-    .option('--aws-action <id>', 'Enable an AWS action, such as ecs.scale (repeatable)', collectValues)
-    .option('--aws-executor-profile <name>', 'AWS profile for executing approved plans')
-    .option('--docker', 'Let probes read containers (env: DOCKER_HOST)')
-    .option(
+    ),
+    new Option('--demo-reset', 'Reset the demo cluster and restart its outage'),
+    new Option('--kubeconfig <file>', 'Path to the kubeconfig file'),
+    new Option('--context <name>', 'Kubeconfig context for read-only access'),
+    new Option('--dry-run-context <name>', 'Kubeconfig context for dry runs'),
+    new Option('--executor-context <name>', 'Kubeconfig context for executing approved plans'),
+    new Option('--cluster <name>', 'Cluster name used in alerts (default: the context name)'),
+    new Option('--in-cluster', 'Use the ServiceAccount of this pod'),
+    new Option('--clusters <file>', 'YAML file with more clusters, besides those from "clusters connect"'),
+    new Option('--aws-region <region>', 'Investigate alarms on AWS resources in this Region (repeatable)').argParser(
+      collectValues,
+    ),
+    new Option('--aws-profile <name>', 'AWS profile for read-only access (default: the SDK credential chain)'),
+    new Option('--aws-action <id>', 'Enable an AWS action, such as ecs.scale (repeatable)').argParser(collectValues),
+    new Option('--aws-executor-profile <name>', 'AWS profile for executing approved plans'),
+    new Option('--docker', 'Let probes read containers (env: DOCKER_HOST)'),
+    new Option(
       '--docker-executor [host]',
       'Also let approved plans change containers, optionally through another endpoint',
-    )
-    .option('--probe-commands', 'Let probes run read-only commands on this host')
-    .addOption(new Option('--llm-provider <name>', 'LLM provider: openai, anthropic or bedrock').env('LLM_PROVIDER'))
-    .addOption(new Option('--llm-base-url <url>', 'Base URL of the LLM API (key: LLM_API_KEY)').env('LLM_BASE_URL'))
-    .addOption(new Option('--llm-model <name>', 'Model for investigation and planning').env('LLM_MODEL'))
-    .addOption(new Option('--llm-cheap-model <name>', 'Model for triage and summaries').env('LLM_CHEAP_MODEL'))
-    .option('--embeddings <provider>', 'Embeddings for knowledge search: local, bedrock, openai or off', 'local')
-    .option('--embedding-model <name>', 'Embedding model; a local one is a Hugging Face name or a folder')
-    .option('--embedding-url <url>', 'OpenAI-compatible base URL (key: MENDGATE_EMBEDDING_API_KEY)')
-    .option('--rerank-model <name>', 'Local cross-encoder that reranks search results, by name or folder')
-    .option('--default-config <dir>', 'Directory that overrides the default configuration')
-    .option(
+    ),
+    new Option('--probe-commands', 'Let probes run read-only commands on this host'),
+    new Option('--llm-provider <name>', 'LLM provider: openai, anthropic or bedrock').env('LLM_PROVIDER'),
+    new Option('--llm-base-url <url>', 'Base URL of the LLM API (key: LLM_API_KEY)').env('LLM_BASE_URL'),
+    new Option('--llm-model <name>', 'Model for investigation and planning').env('LLM_MODEL'),
+    new Option('--llm-cheap-model <name>', 'Model for triage and summaries').env('LLM_CHEAP_MODEL'),
+    new Option('--embeddings <provider>', 'Embeddings for knowledge search: local, bedrock, openai or off').default(
+      'local',
+    ),
+    new Option('--embedding-model <name>', 'Embedding model; a local one is a Hugging Face name or a folder'),
+    new Option('--embedding-url <url>', 'OpenAI-compatible base URL (key: MENDGATE_EMBEDDING_API_KEY)'),
+    new Option('--rerank-model <name>', 'Local cross-encoder that reranks search results, by name or folder'),
+    new Option('--default-config <dir>', 'Directory that overrides the default configuration'),
+    new Option(
       '--smtp <url>',
       'SMTP server, as smtp://user@host:587 or smtps://user@host (password: MENDGATE_SMTP_PASSWORD)',
-    )
-    .option('--oidc-issuer <url>', 'OIDC provider for single sign-on')
-    .option('--oidc-client-id <id>', 'OIDC client ID (secret: MENDGATE_OIDC_CLIENT_SECRET)')
-    .option('--oidc-role <group=role>', 'Give the members of a group a role (repeatable)', collectValues)
-    .option('--oidc-groups-claim <name>', 'Claim that lists the groups (default: groups)')
-    .option('--oidc-scope <scopes>', 'Scopes to request (default: "openid email profile")')
-    .option('--email-from <address>', 'Sender address for email notifications')
-    .option('--url <url>', 'External URL when running behind a proxy, such as https://mendgate.example.com')
-    .addOption(new Option('--log-level <level>', 'Least severe level to log').choices(logLevels).default('info'))
-    .addOption(
-      new Option('--log-format <format>', 'Format of the log on standard error')
-        .choices(['text', 'json'])
-        .default('text'),
-    )
-    .option('--log-file <file>', 'Also append JSON logs to this file')
-    .option('--log-dir <dir>', 'Also write JSON logs to one file per day, and keep 30')
-    .action(async (_options: object, command: Command) => {
-      const entries = applyServerConfig(command, process.env);
-      for (const warning of findMisspelledVariables(command, process.env)) printStderr(`Warning: ${warning}`);
-      const options = command.opts<StartOptions>();
-      const run = options.check ? checkConfig : runServer;
-      await run(options, createSession(command), entries).catch((error: unknown) => {
-        throw explainSource(error, command, entries);
-      });
+    ),
+    new Option('--oidc-issuer <url>', 'OIDC provider for single sign-on'),
+    new Option('--oidc-client-id <id>', 'OIDC client ID (secret: MENDGATE_OIDC_CLIENT_SECRET)'),
+    new Option('--oidc-role <group=role>', 'Give the members of a group a role (repeatable)').argParser(collectValues),
+    new Option('--oidc-groups-claim <name>', 'Claim that lists the groups (default: groups)'),
+    new Option('--oidc-scope <scopes>', 'Scopes to request (default: "openid email profile")'),
+    new Option('--email-from <address>', 'Sender address for email notifications'),
+    new Option('--url <url>', 'External URL when running behind a proxy, such as https://mendgate.example.com'),
+    new Option('--log-level <level>', 'Least severe level to log').choices(logLevels).default('info'),
+    new Option('--log-format <format>', 'Format of the log on standard error')
+      .choices(['text', 'json'])
+      .default('text'),
+    new Option('--log-file <file>', 'Also append JSON logs to this file'),
+    new Option('--log-dir <dir>', 'Also write JSON logs to one file per day, and keep 30'),
+  ],
+  examples: [
+    'start --demo',
+    'start --config mendgate.yaml --check',
+    'start --host 0.0.0.0 --url https://mendgate.example.com',
+    'start --aws-region eu-west-1 --aws-profile prod-reader',
+    'start --embeddings openai --embedding-url http://localhost:11434/v1 --embedding-model all-minilm',
+    'start --context prod-reader --dry-run-context prod-dry-run --executor-context prod-executor',
+  ],
+  async run({ command, ...session }) {
+    const entries = applyServerConfig(command, process.env);
+    for (const warning of findMisspelledVariables(command, process.env)) printStderr(`Warning: ${warning}`);
+    const options = command.opts<StartOptions>();
+    const run = options.check ? checkConfig : runServer;
+    await run(options, session, entries).catch((error: unknown) => {
+      throw explainSource(error, command, entries);
     });
-}
+  },
+});
 
 /** Resolves and validates the options that `start` would use. `overrides` take the place of its command line. */
 export async function readServerOptions(session: Session, overrides: object): Promise<ServerOptions> {
-  const command = registerStartCommand(new Command());
+  const command = startCommand(new Command());
   for (const [key, value] of Object.entries(overrides)) command.setOptionValueWithSource(key, value, 'cli');
   const entries = applyServerConfig(command, process.env);
   try {

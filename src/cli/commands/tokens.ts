@@ -1,95 +1,94 @@
-import type { Command } from 'commander';
-import type { CreateTokenResponse, RevokeTokenResponse, TokenView } from '../../contracts/api/auth.ts';
+import { Option } from 'commander';
 import { scopeDescriptions, TokenScope } from '../../contracts/auth/scopes.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { type ApiClient, fetchAllPages } from '../client/api-client.ts';
-import { collectValues, formatExamples } from '../options.ts';
-import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
-import { createSession } from '../session.ts';
+import { defineCommand } from '../define-command.ts';
+import { collectValues } from '../options.ts';
+import { printLine, printStderr, printTable } from '../output/terminal.ts';
 
 const tokenTypes = { start: 'server', user: 'login', 'sign-in': 'session', service: 'service' } as const;
 const scopeHelp = TokenScope.options.map((scope) => `  ${scope.padEnd(10)} ${scopeDescriptions[scope]}`);
 
 interface AddTokenOptions {
-  scope?: string[];
+  scope?: TokenScope[];
   project?: string[];
   days: string;
 }
 
-/** Registers `tokens list`, `add` and `revoke`. */
-export function registerTokenCommands(program: Command): void {
-  const tokens = program
-    .command('tokens')
-    .description('Manage service tokens, CLI logins and browser sessions')
-    .addHelpText('after', formatExamples('tokens list'));
-  tokens
-    .command('list')
-    .description('List active tokens and sessions without their secrets')
-    .addHelpText('after', formatExamples('tokens list'))
-    .action(async (_options: object, command: Command) => {
-      const session = createSession(command);
-      const items = await listTokens(session.client());
-      if (session.format === 'json') return printJson({ items, cursor: null });
-      const rows = items.map((token) => [
-        token.id.slice(0, 12),
-        tokenTypes[token.origin],
-        token.user,
-        token.name ?? '-',
-        token.scopes?.join(', ') ?? '-',
-        token.projects?.join(', ') ?? '-',
-        token.expiresAt ?? '-',
-      ]);
-      printTable(
-        ['ID', 'TYPE', 'USER', 'NAME', 'SCOPES', 'PROJECTS', 'EXPIRES'],
-        rows.map((row) => row.map(sanitizeLine)),
-      );
-    });
-  tokens
-    .command('add <name>')
-    .description('Create a service token for a script or agent; it cannot vote')
-    .addHelpText('after', `\nScopes:\n${scopeHelp.join('\n')}`)
-    .addHelpText('after', formatExamples('tokens add ci --scope propose --days 30'))
-    .option('--scope <scope>', 'What the token may do besides reading (repeatable)', collectValues)
-    .option('--project <id>', 'Limit the token to a project (repeatable)', collectValues)
-    .option('--days <days>', 'Days until the token expires (1-366)', '90')
-    .action(async (name: string, { scope, project, days }: AddTokenOptions, command: Command) => {
-      const session = createSession(command);
-      const request = { name, scopes: scope, projects: project, days: parseDays(days) };
-      const { body } = await session.client().send<CreateTokenResponse>('POST', '/api/v1/tokens', request);
-      if (session.format === 'json') return printJson(body);
-      printLine(body.token);
-      printStderr(`Scopes: ${body.scopes.join(', ')}. Valid until ${body.expiresAt}. It is not shown again.`);
-    });
-  tokens
-    .command('revoke <id>')
-    .description('Revoke a token or session by ID or ID prefix')
-    .addHelpText('after', formatExamples('tokens revoke 3fa85f645717'))
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = createSession(command);
-      const client = session.client();
-      const [match, ...others] = (await listTokens(client)).filter((token) => token.id.startsWith(id.toLowerCase()));
-      if (match === undefined)
-        throw new MendgateError(
-          'NotFound',
-          `token "${id}" not found`,
-          `To list tokens: ${session.commandPrefix} tokens list`,
+/** The `tokens` commands. */
+export const tokensCommand = defineCommand({
+  usage: 'tokens',
+  examples: ['tokens list'],
+  commands: [
+    defineCommand({
+      usage: 'list',
+      description: 'List active tokens and sessions without their secrets',
+      examples: ['tokens list'],
+      run: async ({ client }) => ({ items: await client.listAll('list-tokens'), cursor: null }),
+      print({ items }) {
+        const rows = items.map((token) => [
+          token.id.slice(0, 12),
+          tokenTypes[token.origin],
+          token.user,
+          token.name ?? '-',
+          token.scopes?.join(', ') ?? '-',
+          token.projects?.join(', ') ?? '-',
+          token.expiresAt ?? '-',
+        ]);
+        printTable(
+          ['ID', 'TYPE', 'USER', 'NAME', 'SCOPES', 'PROJECTS', 'EXPIRES'],
+          rows.map((row) => row.map(sanitizeLine)),
         );
-      if (others.length > 0)
-        throw new MendgateError(
-          'InvalidInput',
-          `"${id}" matches ${others.length + 1} tokens`,
-          'Use a longer ID prefix.',
+      },
+    }),
+    defineCommand({
+      usage: 'add <name>',
+      description: 'Create a service token for a script or agent; it cannot vote',
+      options: [
+        new Option('--scope <scope>', 'What the token may do besides reading (repeatable)').argParser(collectValues),
+        new Option('--project <id>', 'Limit the token to a project (repeatable)').argParser(collectValues),
+        new Option('--days <days>', 'Days until the token expires (1-366)').default('90'),
+      ],
+      notes: `Scopes:\n${scopeHelp.join('\n')}`,
+      examples: ['tokens add ci --scope propose --days 30'],
+      run({ client, args: { name } }, { scope, project, days }: AddTokenOptions) {
+        const request = { name, scopes: scope, projects: project, days: parseDays(days) };
+        return client.call('create-token', { body: request });
+      },
+      print({ token, scopes, expiresAt }) {
+        printLine(token);
+        printStderr(`Scopes: ${scopes.join(', ')}. Valid until ${expiresAt}. It is not shown again.`);
+      },
+    }),
+    defineCommand({
+      usage: 'revoke <id>',
+      description: 'Revoke a token or session by ID or ID prefix',
+      examples: ['tokens revoke 3fa85f645717'],
+      async run({ client, commandPrefix, args: { id } }) {
+        const [match, ...others] = (await client.listAll('list-tokens')).filter((token) =>
+          token.id.startsWith(id.toLowerCase()),
         );
-      const { body } = await client.send<RevokeTokenResponse>('DELETE', `/api/v1/tokens/${match.id}`);
-      if (session.format === 'json') return printJson(body);
-      printLine(`Revoked ${tokenTypes[match.origin]} ${match.id.slice(0, 12)} for ${body.user}.`);
-    });
-}
-
-async function listTokens(client: ApiClient): Promise<TokenView[]> {
-  return fetchAllPages(client, '/api/v1/tokens');
-}
+        if (match === undefined)
+          throw new MendgateError(
+            'NotFound',
+            `token "${id}" not found`,
+            `To list tokens: ${commandPrefix} tokens list`,
+          );
+        if (others.length > 0)
+          throw new MendgateError(
+            'InvalidInput',
+            `"${id}" matches ${others.length + 1} tokens`,
+            'Use a longer ID prefix.',
+          );
+        const body = await client.call('revoke-token', { params: { token: match.id } });
+        return { match, body };
+      },
+      print: ({ match, body }) =>
+        printLine(`Revoked ${tokenTypes[match.origin]} ${match.id.slice(0, 12)} for ${body.user}.`),
+      toJson: ({ body }) => body,
+    }),
+  ],
+});
 
 function parseDays(text: string): number {
   const days = Number(text);

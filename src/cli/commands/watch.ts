@@ -1,38 +1,33 @@
-import type { Command } from 'commander';
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { ApiClient, IncidentResponse, ListResponse } from '../client/api-client.ts';
+import type { ApiClient } from '../client/api-client.ts';
 import { createLogReader, fetchLogPage, type LogReader } from '../client/log-reader.ts';
 import { findIncident } from '../client/lookup.ts';
 import { type IncidentChanges, type WatchOptions, watchServer } from '../client/watcher.ts';
-import { formatExamples } from '../options.ts';
+import { defineCommand } from '../define-command.ts';
 import { formatLogEntry } from '../output/log-entry.ts';
 import { colorize, printLine, printStderr } from '../output/terminal.ts';
-import { createSession, type Session } from '../session.ts';
+import type { Session } from '../session.ts';
 
 const terminalStatuses = new Set(['recovered', 'escalated', 'closed']);
 /** How long to wait for the server to close the connection after Ctrl+C. */
 const shutdownTimeoutMs = 1_000;
 
-/** Registers `watch`. */
-export function registerWatchCommand(program: Command): void {
-  program
-    .command('watch [id]')
-    .summary('Stream incident events')
-    .description(
-      'Stream events for one incident until it ends, or for all incidents until Ctrl+C ' +
-        '(JSON Lines with --format json)',
-    )
-    .addHelpText('after', formatExamples('watch', 'watch 01KJM6Q8Z3T4 --format json'))
-    .action(async (id: string | undefined, _options: object, command: Command) => {
-      const session = createSession(command);
-      const incident = id === undefined ? undefined : await findIncident(session.client(), id);
-      const sync = incident === undefined ? createGlobalSync(session) : createIncidentSync(session, incident.id);
-      await runUntilInterrupted((signal) =>
-        watchServer({ createClient: () => session.client(), signal, sync, onDisconnect: reportDisconnect }),
-      );
-    });
-}
+/** The `watch` command. */
+export const watchCommand = defineCommand({
+  usage: 'watch [id]',
+  description:
+    'Stream events for one incident until it ends, or for all incidents until Ctrl+C ' +
+    '(JSON Lines with --format json)',
+  examples: ['watch', 'watch 01KJM6Q8Z3T4 --format json'],
+  async run({ args: { id }, ...session }) {
+    const incident = id === undefined ? undefined : await findIncident(session.client, id);
+    const sync = incident === undefined ? createGlobalSync(session) : createIncidentSync(session, incident.id);
+    await runUntilInterrupted((signal) =>
+      watchServer({ client: session.client, signal, sync, onDisconnect: reportDisconnect }),
+    );
+  },
+});
 
 const reportDisconnect = (reason: string): void => printStderr(`${reason}; retrying`);
 
@@ -58,7 +53,7 @@ function createIncidentSync(session: Session, id: string): WatchOptions['sync'] 
   return async (client, changes) => {
     if (changes !== undefined && !changes.has(id)) return false;
     // Read the status first, so that the log of a finished incident includes its final entries.
-    const { incident } = await client.get<IncidentResponse>(`/api/v1/incidents/${id}`);
+    const { incident } = await client.call('get-incident', { params: { incident: id } });
     await log.readNew(client, id);
     return terminalStatuses.has(incident.status);
   };
@@ -83,7 +78,7 @@ function createGlobalSync({ format }: Session): WatchOptions['sync'] {
 }
 
 const listIncidents = async (client: ApiClient): Promise<Incident[]> =>
-  (await client.get<ListResponse<Incident>>('/api/v1/incidents?limit=200')).items;
+  (await client.call('list-incidents', { query: { limit: 200 } })).items;
 
 /**
  * Skips existing log entries, except those of the newest incident, which provide context.

@@ -1,7 +1,6 @@
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 import { AlertSource } from '../../contracts/alerts/alert.ts';
 import { alertSources } from '../../contracts/alerts/sources.ts';
-import type { SiteConfig } from '../../contracts/api/system.ts';
 import type {
   CreateWebhookRequest,
   UpdateWebhookRequest,
@@ -10,10 +9,10 @@ import type {
 } from '../../contracts/api/webhooks.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { getWebhookEndpoint, readWebhookSecret } from '../../runtime/local/webhook-client.ts';
-import { fetchAllPages } from '../client/api-client.ts';
-import { collectValues, formatExamples, readInputText } from '../options.ts';
-import { colorize, printJson, printLine } from '../output/terminal.ts';
-import { createSession, type Session } from '../session.ts';
+import { defineCommand } from '../define-command.ts';
+import { collectValues, readInputText } from '../options.ts';
+import { colorize, printLine } from '../output/terminal.ts';
+import type { Session } from '../session.ts';
 
 interface SettingOptions {
   /** False for `--no-cluster`. */
@@ -31,105 +30,127 @@ interface AddWebhookOptions extends SettingOptions {
   sns?: string[];
 }
 
-/** Registers `webhooks list`, `add`, `update` and `rotate`. */
-export function registerWebhookCommands(program: Command): void {
-  const webhooks = program
-    .command('webhooks')
-    .description('Manage alert webhooks')
-    .addHelpText('after', formatExamples('webhooks list'));
-  webhooks
-    .command('list', { isDefault: true })
-    .description('List webhooks (with authentication headers for the local server)')
-    .addHelpText('after', formatExamples('webhooks list'))
-    .action(async (_options: object, command: Command) => {
-      const session = createSession(command);
-      const client = session.client();
-      const registered = await fetchAllPages<WebhookView>(client, '/api/v1/webhooks');
-      const address = await getPublicAddress(session);
-      const items = await Promise.all(
-        registered.map(async (webhook) => {
-          if (!session.isLocal) return { ...webhook, url: client.address + webhook.path, headers: undefined };
-          const secret = await readWebhookSecret(session.data, webhook.id);
-          return { ...webhook, ...getWebhookEndpoint({ address, webhook, secret }) };
-        }),
-      );
-      if (session.format === 'json') return printJson({ items, cursor: null });
-      for (const webhook of items) {
-        printLine(`${colorize('bold', webhook.id)}  ${webhook.source}  POST ${webhook.url}`);
-        if (webhook.auth.kind === 'sns') for (const topic of webhook.auth.topics) printLine(`  ${topic}`);
-        else if (webhook.auth.kind === 'signature')
-          printLine(
-            `  signed. To set the secret: ${session.commandPrefix} webhooks update ${webhook.id} --secret-file FILE`,
-          );
-        else if (webhook.headers) printHeaders(webhook.headers);
-        else
-          printLine(
-            `  ${webhook.auth.kind}: secret hidden. To create a new one: ${session.commandPrefix} webhooks rotate ${webhook.id}`,
-          );
-      }
-    });
-  addSettingOptions(webhooks.command('add <id>'))
-    .description('Create a webhook and print its secret')
-    .addHelpText(
-      'after',
-      formatExamples(
+const settingOptions = [
+  new Option(
+    '--allow-cluster <cluster>',
+    'Cluster that alerts may name (repeatable; default: those of all webhooks)',
+  ).argParser(collectValues),
+  new Option('--mapping <file>', 'File containing a CEL expression that converts the payload'),
+  new Option('--secret-file <file>', 'File containing a secret that the source issued (use - for stdin)'),
+];
+
+/** The `webhooks` commands. */
+export const webhooksCommand = defineCommand({
+  usage: 'webhooks',
+  examples: ['webhooks list'],
+  commands: [
+    defineCommand({
+      usage: 'list',
+      description: 'List webhooks (with authentication headers for the local server)',
+      isDefault: true,
+      examples: ['webhooks list'],
+      async run(session) {
+        const registered = await session.client.listAll('list-webhooks');
+        const address = await getPublicAddress(session);
+        const items = await Promise.all(
+          registered.map(async (webhook) => {
+            if (!session.isLocal) return { ...webhook, url: session.client.address + webhook.path, headers: undefined };
+            const secret = await readWebhookSecret(session.data, webhook.id);
+            return { ...webhook, ...getWebhookEndpoint({ address, webhook, secret }) };
+          }),
+        );
+        return { items, cursor: null };
+      },
+      print({ items }, { commandPrefix }) {
+        for (const webhook of items) {
+          printLine(`${colorize('bold', webhook.id)}  ${webhook.source}  POST ${webhook.url}`);
+          if (webhook.auth.kind === 'sns') for (const topic of webhook.auth.topics) printLine(`  ${topic}`);
+          else if (webhook.auth.kind === 'signature')
+            printLine(`  signed. To set the secret: ${commandPrefix} webhooks update ${webhook.id} --secret-file FILE`);
+          else if (webhook.headers) printHeaders(webhook.headers);
+          else
+            printLine(
+              `  ${webhook.auth.kind}: secret hidden. To create a new one: ${commandPrefix} webhooks rotate ${webhook.id}`,
+            );
+        }
+      },
+    }),
+    defineCommand({
+      usage: 'add <id>',
+      description: 'Create a webhook and print its secret',
+      options: [
+        ...settingOptions,
+        new Option('--source <source>', `Alert source: ${AlertSource.options.join(', ')}`).makeOptionMandatory(),
+        new Option('--cluster <cluster>', 'Default cluster for alerts that do not specify one'),
+        new Option('--auth <method>', 'Authentication method (default: depends on the source)').choices([
+          'bearer',
+          'query',
+          'signature',
+        ]),
+        new Option('--header <name>', 'Authenticate with a custom header'),
+        new Option('--basic <user>', 'Authenticate with HTTP basic auth as this user'),
+        new Option('--sns <topic>', 'ARN of an allowed Amazon SNS topic (repeatable)').argParser(collectValues),
+      ],
+      examples: [
         'webhooks add prod-alerts --source alertmanager --cluster prod',
         'webhooks add pager --source pagerduty',
-      ),
-    )
-    .requiredOption('--source <source>', `Alert source: ${AlertSource.options.join(', ')}`)
-    .option('--cluster <cluster>', 'Default cluster for alerts that do not specify one')
-    .addOption(
-      new Option('--auth <method>', 'Authentication method (default: depends on the source)').choices([
-        'bearer',
-        'query',
-        'signature',
-      ]),
-    )
-    .option('--header <name>', 'Authenticate with a custom header')
-    .option('--basic <user>', 'Authenticate with HTTP basic auth as this user')
-    .option('--sns <topic>', 'ARN of an allowed Amazon SNS topic (repeatable)', collectValues)
-    .action(async (id: string, options: AddWebhookOptions, command: Command) => {
-      const session = createSession(command);
-      const client = session.client();
-      const request = { id, source: options.source, ...readSettings(options), auth: parseAuthOptions(options) };
-      const { body } = await client.send<WebhookCredentials>('POST', '/api/v1/webhooks', request);
-      if (session.format === 'json') return printJson(body);
-      printSecret(await getPublicAddress(session), body);
-      printWarning(body.webhook);
-    });
-  addSettingOptions(webhooks.command('update <id>'))
-    .description('Change the clusters, mapping or secret of a webhook')
-    .addHelpText('after', formatExamples('webhooks update pagerduty --secret-file secret.txt'))
-    .option('--cluster <cluster>', 'Default cluster for alerts that do not specify one')
-    .option('--no-cluster', 'Remove the default cluster')
-    .action(updateWebhook);
-  webhooks
-    .command('test <id>')
-    .description('Send a test alert through a webhook')
-    .addHelpText('after', formatExamples('webhooks test prod-alerts'))
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = createSession(command);
-      const { body } = await session
-        .client()
-        .send<object>('POST', `/api/v1/webhooks/${encodeURIComponent(id)}/test`, {});
-      if (session.format === 'json') return printJson(body);
-      printLine(`The test alert is queued. To see its incident: ${session.commandPrefix} incidents list`);
-    });
-  webhooks
-    .command('rotate <id>')
-    .description('Create a new secret; the previous one stays valid until the next rotation')
-    .addHelpText('after', formatExamples('webhooks rotate prod-alerts'))
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = createSession(command);
-      const client = session.client();
-      const path = `/api/v1/webhooks/${encodeURIComponent(id)}/secret`;
-      const { body } = await client.send<WebhookCredentials>('POST', path, '');
-      if (session.format === 'json') return printJson(body);
-      printSecret(await getPublicAddress(session), body);
-      printLine('The previous secret is still valid. On AWS, wait two minutes before updating the sender.');
-    });
-}
+      ],
+      run({ client, args: { id } }, options: AddWebhookOptions) {
+        const request = {
+          id,
+          source: options.source as AlertSource,
+          ...readSettings(options),
+          auth: parseAuthOptions(options),
+        };
+        return client.call('add-webhook', { body: request });
+      },
+      async print(result, session) {
+        printSecret(await getPublicAddress(session), result);
+        printWarning(result.webhook);
+      },
+    }),
+    defineCommand({
+      usage: 'update <id>',
+      description: 'Change the clusters, mapping or secret of a webhook',
+      options: [
+        ...settingOptions,
+        new Option('--cluster <cluster>', 'Default cluster for alerts that do not specify one'),
+        new Option('--no-cluster', 'Remove the default cluster'),
+      ],
+      examples: ['webhooks update pagerduty --secret-file secret.txt'],
+      async run({ client, args: { id } }, options: SettingOptions) {
+        const { body: current, etag } = await client.callWithEtag('get-webhook', { params: { webhook: id } });
+        const { cluster, clusters, mapping } = current;
+        const request = { cluster, clusters, mapping, ...readSettings(options) };
+        return client.call('update-webhook', { params: { webhook: id }, body: request, ifMatch: etag });
+      },
+      print(result, { args: { id } }) {
+        printLine(`Updated webhook ${id}.`);
+        printWarning(result);
+      },
+    }),
+    defineCommand({
+      usage: 'test <id>',
+      description: 'Send a test alert through a webhook',
+      examples: ['webhooks test prod-alerts'],
+      run: ({ client, args: { id } }) => client.call('test-webhook', { params: { webhook: id }, body: {} }),
+      print: (_, { commandPrefix }) =>
+        printLine(`The test alert is queued. To see its incident: ${commandPrefix} incidents list`),
+    }),
+    defineCommand({
+      usage: 'rotate <id>',
+      description: 'Create a new secret; the previous one stays valid until the next rotation',
+      examples: ['webhooks rotate prod-alerts'],
+      run({ client, args: { id } }) {
+        return client.call('rotate-webhook-secret', { params: { webhook: id } });
+      },
+      async print(result, session) {
+        printSecret(await getPublicAddress(session), result);
+        printLine('The previous secret is still valid. On AWS, wait two minutes before updating the sender.');
+      },
+    }),
+  ],
+});
 
 /**
  * Validates the value of `--source`.
@@ -146,17 +167,6 @@ export function parseSource(text: string): AlertSource {
   );
 }
 
-function addSettingOptions(command: Command): Command {
-  return command
-    .option(
-      '--allow-cluster <cluster>',
-      'Cluster that alerts may name (repeatable; default: those of all webhooks)',
-      collectValues,
-    )
-    .option('--mapping <file>', 'File containing a CEL expression that converts the payload')
-    .option('--secret-file <file>', 'File containing a secret that the source issued (use - for stdin)');
-}
-
 function readSettings({ cluster, allowCluster, mapping, secretFile }: SettingOptions): Partial<UpdateWebhookRequest> {
   return {
     ...(cluster !== undefined && { cluster: cluster || undefined }),
@@ -164,19 +174,6 @@ function readSettings({ cluster, allowCluster, mapping, secretFile }: SettingOpt
     ...(mapping && { mapping: readInputText(mapping) }),
     ...(secretFile && { secret: readInputText(secretFile).trim() }),
   };
-}
-
-async function updateWebhook(id: string, options: SettingOptions, command: Command): Promise<void> {
-  const session = createSession(command);
-  const client = session.client();
-  const path = `/api/v1/webhooks/${encodeURIComponent(id)}`;
-  const { body: current, headers } = await client.send<WebhookView>('GET', path);
-  const { cluster, clusters, mapping } = current;
-  const request = { cluster, clusters, mapping, ...readSettings(options) };
-  const { body } = await client.send<WebhookView>('PUT', path, request, { 'if-match': headers.get('etag') ?? '' });
-  if (session.format === 'json') return printJson(body);
-  printLine(`Updated webhook ${id}.`);
-  printWarning(body);
 }
 
 function printWarning({ warning }: WebhookView): void {
@@ -197,9 +194,8 @@ function parseAuthOptions({ source, auth, header, basic, sns }: AddWebhookOption
 }
 
 /** Senders cannot use the loopback address at which the CLI reaches a local server. */
-async function getPublicAddress(session: Session): Promise<string> {
-  const client = session.client();
-  const site = session.isLocal ? await client.get<SiteConfig>('/config.json') : undefined;
+async function getPublicAddress({ client, isLocal }: Session): Promise<string> {
+  const site = isLocal ? await client.call('get-config') : undefined;
   return site?.url ?? client.address;
 }
 

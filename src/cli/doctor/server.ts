@@ -2,11 +2,8 @@ import { once } from 'node:events';
 import pMap from 'p-map';
 import { WebSocket } from 'ws';
 import type * as z from 'zod';
-import type { WebSocketTicket } from '../../contracts/api/auth.ts';
 import { Readiness, SiteConfig } from '../../contracts/api/system.ts';
-import type { ClusterList, ClusterTest } from '../../contracts/api/tenancy.ts';
 import { MendgateError, Problem, toMendgateError } from '../../contracts/common/errors.ts';
-import type { ConnectionList, ConnectionTest } from '../../contracts/connectors/connection.ts';
 import { getIdentityName } from '../../contracts/deployment/clusters.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { type CheckResult, failCheck, runCheck, skipCheck } from './report.ts';
@@ -16,13 +13,10 @@ const concurrency = 4;
 
 /** Checks a running server, and has it test its clusters and connections. */
 export async function checkServer(client: ApiClient): Promise<CheckResult[]> {
+  const { address } = client;
   let readiness: Readiness;
   try {
-    readiness = await fetchPublic(
-      `${client.address}/readyz`,
-      Readiness,
-      'Check the address, and that the server is running.',
-    );
+    readiness = await fetchPublic(`${address}/readyz`, Readiness, 'Check the address, and that the server is running.');
   } catch (error) {
     return [failCheck('server', error)];
   }
@@ -77,11 +71,11 @@ function checkLastLlmCall({ degraded, dependencies }: Readiness): CheckResult {
 
 /** Reaches the API and the event stream as a browser does: through the public URL. */
 async function checkConsole(client: ApiClient): Promise<string> {
-  const { url = client.address } = await client.get<SiteConfig>('/config.json');
+  const { url = client.address } = await client.call('get-config');
   const hint = 'Check that --url is the public address, and that its proxy forwards every path to the server.';
   const { webSocketPath } = await fetchPublic(`${url}/config.json`, SiteConfig.loose(), hint);
   await fetchPublic(`${url}/api/v1/health`, Readiness, hint);
-  const { body } = await client.send<WebSocketTicket>('POST', '/api/v1/live/tickets', {});
+  const body = await client.call('create-websocket-ticket');
   const address = `${url.replace(/^http/, 'ws')}${webSocketPath}?ticket=${encodeURIComponent(body.ticket)}`;
   const socket = new WebSocket(address, { origin: url, handshakeTimeout: timeoutMs });
   await once(socket, 'open').catch((error) => {
@@ -97,11 +91,11 @@ async function checkConsole(client: ApiClient): Promise<string> {
 
 async function checkClusters(client: ApiClient): Promise<CheckResult[]> {
   const check = async ({ id }: { id: string }): Promise<CheckResult[]> => {
-    const { body } = await client.send<ClusterTest>('POST', `/api/v1/clusters/${encodeURIComponent(id)}/test`, {});
+    const body = await client.call('test-cluster', { params: { cluster: id }, body: {} });
     const fix = 'Check its address, credentials and RBAC. See docs/guides/connect-clusters.md.';
     return body.checks.map((test) => toResult(`cluster ${id} (${getIdentityName(test.identity)})`, test, fix));
   };
-  const { items } = await client.get<ClusterList>('/api/v1/clusters');
+  const { items } = await client.call('list-clusters');
   const results = await pMap(items, (item) => check(item).catch((error) => toApiFailure(`cluster ${item.id}`, error)), {
     concurrency,
   });
@@ -110,15 +104,11 @@ async function checkClusters(client: ApiClient): Promise<CheckResult[]> {
 
 async function checkConnections(client: ApiClient): Promise<CheckResult[]> {
   const check = async ({ name }: { name: string }): Promise<CheckResult> => {
-    const { body } = await client.send<ConnectionTest>(
-      'POST',
-      `/api/v1/connections/${encodeURIComponent(name)}/test`,
-      '',
-    );
+    const body = await client.call('test-connection', { params: { connection: name } });
     const fix = `Check that it is running, and its address and credential: ${client.commandPrefix} connections list`;
     return toResult(`connection ${name}`, body, fix);
   };
-  const { items } = await client.get<ConnectionList>('/api/v1/connections');
+  const { items } = await client.call('list-connections');
   return pMap(items, (item) => check(item).catch((error) => toApiFailure(`connection ${item.name}`, error)), {
     concurrency,
   });

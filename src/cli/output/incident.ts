@@ -1,7 +1,7 @@
+import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { findMatchingPage } from '../../contracts/incidents/matching-page.ts';
-import type { IncidentResponse } from '../client/api-client.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { formatFinding, formatSection, formatTarget } from './finding.ts';
 import { formatChoices, formatOperations, formatPlan } from './plan.ts';
@@ -10,7 +10,7 @@ import { colorize, getTerminalWidth, statusStyle } from './terminal.ts';
 import { formatTimestamp } from './time.ts';
 
 /** Formats an incident with its alerts, findings, plans and outcomes. */
-export function formatIncident(details: IncidentResponse, commandPrefix: string): string {
+export function formatIncident(details: IncidentDetails, commandPrefix: string): string {
   const { incident, alerts, draft } = details;
   const page = findMatchingPage(incident, details.reasoning)?.document;
   const { triage, diagnosis, status } = incident;
@@ -67,13 +67,13 @@ export function formatIncident(details: IncidentResponse, commandPrefix: string)
     .join('\n\n');
 }
 
-function summarizeAlerts(alerts: IncidentResponse['alerts'], total: number): string {
+function summarizeAlerts(alerts: IncidentDetails['alerts'], total: number): string {
   const groups = [...Map.groupBy(alerts, ({ alert }) => alert.title)];
   const titles = groups.map(([title, group]) => `${title} (${group.reduce((sum, { count }) => sum + count, 0)}x)`);
   return titles.join(', ') + (alerts.length > 0 && total > alerts.length ? ` and ${total - alerts.length} more` : '');
 }
 
-function formatUnrelated({ unrelated }: IncidentResponse['incident']): string[] {
+function formatUnrelated({ unrelated }: IncidentDetails['incident']): string[] {
   if (unrelated === undefined) return [];
   return [
     colorize('bold', `Unhealthy elsewhere, not the cause of this incident (${unrelated.count})`),
@@ -82,8 +82,8 @@ function formatUnrelated({ unrelated }: IncidentResponse['incident']): string[] 
 }
 
 function formatRemediation(
-  { proposals, approvalRequests, operations }: IncidentResponse,
-  { proposal: id, outcome, reason }: IncidentResponse['remediations'][number],
+  { proposals, approvalRequests, operations }: IncidentDetails,
+  { proposal: id, outcome, reason }: IncidentDetails['remediations'][number],
   commandPrefix: string,
 ): string[] {
   const state = `${colorize('bold', outcome === 'pending' ? 'In progress' : outcome)}: ${sanitizeLine(reason)}`;

@@ -1,3 +1,4 @@
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import { type DryRunResult, describeSteps, needsManualCommit, type Plan } from '../../contracts/remediation/plan.ts';
@@ -5,7 +6,6 @@ import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { compareOperations, type OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { describeTiming } from '../../contracts/remediation/timing.ts';
-import type { ApprovalDetails } from '../client/api-client.ts';
 import { formatEvidence, formatSection, formatTarget } from './finding.ts';
 import { colorize, colorizeDiff, getTerminalWidth, riskStyle } from './terminal.ts';
 

@@ -1,8 +1,8 @@
+import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import type { CitedText, LlmTriage } from '../../contracts/llm/reasoning.ts';
-import type { IncidentResponse } from '../client/api-client.ts';
 import { formatSection } from './finding.ts';
 import { getTerminalWidth } from './terminal.ts';
 
@@ -25,7 +25,7 @@ export const formatCitedText = (label: string, { text, sources, model }: CitedTe
 ];
 
 /** Formats what the knowledge base and the LLM added to an incident. */
-export function formatReasoning({ reasoning, summary }: IncidentResponse): string[] {
+export function formatReasoning({ reasoning, summary }: IncidentDetails): string[] {
   const { triage, investigation, citations = [], similarFixes = [], solutions = [], notes = [] } = reasoning ?? {};
   const related = citations.filter(({ id }) => !similarFixes.some((fix) => fix.id === id));
   return [

@@ -22,7 +22,7 @@ type QueryValues<Input> = {
 };
 
 /** The body of a successful response. A download is a `Blob`. */
-export type ResponseBody<Id extends RouteId> = RouteResponse<Id> extends Uint8Array ? Blob : RouteResponse<Id>;
+type ResponseBody<Id extends RouteId> = RouteResponse<Id> extends Uint8Array ? Blob : RouteResponse<Id>;
 
 /** The input of a route. A `Blob` body is sent unchanged, for uploads and for text that only the server validates. */
 export type RouteRequest<Id extends RouteId> = ([keyof RouteParams<Id>] extends [never]
@@ -39,7 +39,7 @@ export type RouteRequest<Id extends RouteId> = ([keyof RouteParams<Id>] extends 
   };
 
 /** The arguments after a route's ID. The request can be omitted if the route has no path parameters and no body. */
-export type RouteArguments<Id extends RouteId> =
+type RouteArguments<Id extends RouteId> =
   Record<never, never> extends RouteRequest<Id> ? [request?: RouteRequest<Id>] : [request: RouteRequest<Id>];
 
 /** The routes that return one page of a list. */
@@ -50,19 +50,21 @@ export type Page<Id extends PagedRouteId> = ResponseBody<Id> & { items: PageItem
 type PageItem<Id extends PagedRouteId> = RouteResponse<Id> extends { items: (infer Item)[] } ? Item : never;
 
 /** Calls the API by route ID. All types are derived from the route table. */
-export interface Client {
-  call<Id extends RouteId>(id: Id, ...request: RouteArguments<Id>): Promise<ResponseBody<Id>>;
+export interface Client<Known extends RouteId = RouteId> {
+  call<Id extends Known>(id: Id, ...request: RouteArguments<Id>): Promise<ResponseBody<Id>>;
   /** Also returns the ETag, for the `ifMatch` of a later update. */
-  callWithEtag<Id extends RouteId>(id: Id, ...request: RouteArguments<Id>): Promise<HttpResult<ResponseBody<Id>>>;
+  callWithEtag<Id extends Known>(id: Id, ...request: RouteArguments<Id>): Promise<HttpResult<ResponseBody<Id>>>;
   /** Fetches the pages of a list in order, from `query.cursor` if it is set. A filtered page can be short or empty. */
-  iteratePages<Id extends PagedRouteId>(id: Id, request: RouteRequest<Id>): AsyncGenerator<Page<Id>>;
+  iteratePages<Id extends Known & PagedRouteId>(id: Id, request: RouteRequest<Id>): AsyncGenerator<Page<Id>>;
   /** Fetches every item of a list, by default in pages of 200. */
-  listAll<Id extends PagedRouteId>(id: Id, ...request: RouteArguments<Id>): Promise<PageItem<Id>[]>;
+  listAll<Id extends Known & PagedRouteId>(id: Id, ...request: RouteArguments<Id>): Promise<PageItem<Id>[]>;
 }
 
 /** A request that lacks only the server's address and the credentials. */
 export interface HttpRequest {
   route: Route;
+  params: Record<string, string>;
+  query: Record<string, string>;
   /** The encoded path and query. */
   path: string;
   init: { method: string; headers: Record<string, string>; body?: string | Blob; signal?: AbortSignal };
@@ -121,6 +123,8 @@ function buildRequest(id: RouteId, request: UntypedRequest): HttpRequest {
   const path = route.path.replaceAll(/:(\w+)/g, (_, name: string) => encodeSegment(name, params[name]));
   return {
     route,
+    params,
+    query: Object.fromEntries(search),
     path: search.size > 0 ? `${path}?${search}` : path,
     init: {
       method: route.method,

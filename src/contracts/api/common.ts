@@ -19,6 +19,8 @@ export type PageQuery = z.infer<typeof PageQuery>;
 /** Builds the schema of a list response. `cursor` fetches the next page and is null on the last one. */
 export const pageSchema = <T extends z.ZodType>(item: T) =>
   z.strictObject({ items: z.array(item), cursor: z.string().nullable() });
+/** One page of a list. */
+export type ListResponse<Item> = { items: Item[]; cursor: string | null };
 
 /** The general meaning of each error code, for documentation. Responses have a more specific `detail` and `hint`. */
 export const errorDescriptions: Readonly<Record<ErrorCode, { readonly message: string; readonly hint: string }>> = {

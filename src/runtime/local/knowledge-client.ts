@@ -1,7 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join, normalize, sep } from 'node:path';
-import type { RouteIdInGroup, RouteResponse } from '../../contracts/api/routes/registry.ts';
+import type { Client } from '../../contracts/api/client.ts';
+import type { RouteIdInGroup } from '../../contracts/api/routes/registry.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import {
   createFileResult,
@@ -14,16 +15,8 @@ import {
   uploadPartBytes,
 } from '../../contracts/knowledge/ingestion.ts';
 
-/** The input of a knowledge route. A body is sent as JSON unless it is a byte array. */
-export interface KnowledgeRequest {
-  params?: Record<string, string>;
-  query?: Record<string, string>;
-  body?: object;
-}
-
 /** The knowledge API, over HTTP or in this process. */
-export interface KnowledgeClient {
-  call<Id extends RouteIdInGroup<'knowledge'>>(id: Id, request?: KnowledgeRequest): Promise<RouteResponse<Id>>;
+export interface KnowledgeClient extends Client<RouteIdInGroup<'knowledge'>> {
   /** Lets queued work advance. Call it between two polls. */
   wait(work: 'ingestion' | 'embedding'): Promise<void>;
 }
@@ -141,7 +134,7 @@ async function uploadFile(
   try {
     // `end` stops at the measured size of a log that is still growing.
     for await (const body of createReadStream(file.location, { highWaterMark: uploadPartBytes, end: file.size - 1 })) {
-      parts.push((await client.call('upload-knowledge-part', { body })).id);
+      parts.push((await client.call('upload-knowledge-part', { body: new Blob([body]) })).id);
       onPart();
     }
     return { parts };

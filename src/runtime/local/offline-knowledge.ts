@@ -10,6 +10,8 @@ import { systemClock as clock } from '../../adapters/shared/system-clock.ts';
 import { openDatabase } from '../../adapters/sqlite/database.ts';
 import { createSqliteKnowledgeIndex } from '../../adapters/sqlite/knowledge-index.ts';
 import { createSqliteStore } from '../../adapters/sqlite/store.ts';
+import { createClient } from '../../contracts/api/client.ts';
+import type { RouteIdInGroup } from '../../contracts/api/routes/registry.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Store } from '../../core/ports.ts';
 import type { RoutePorts } from '../../core/routes/handler.ts';
@@ -34,19 +36,17 @@ interface OfflineOptions {
 
 /** Creates a client that calls the route handlers in this process, as the owner. */
 export function createInProcessClient(ports: RoutePorts<'knowledge'>, wait: KnowledgeClient['wait']): KnowledgeClient {
-  return {
-    wait,
-    async call(id, { params = {}, query = {}, body } = {}) {
-      const response = await knowledgeHandlers.handle[id](ports, {
-        params,
-        query,
-        headers: { 'content-type': 'application/json' },
-        body: body instanceof Uint8Array ? body : new TextEncoder().encode(JSON.stringify(body)),
-        user: { id: ownerUserId, tenant: defaultTenant, name: ownerUserId, roles: ['owner'] },
-      });
-      return response.body;
-    },
-  };
+  const client = createClient(async ({ route, params, query, init }) => {
+    const { body } = await knowledgeHandlers.handle[route.id as RouteIdInGroup<'knowledge'>](ports, {
+      params,
+      query,
+      headers: init.headers,
+      body: new Uint8Array(await new Response(init.body).arrayBuffer()),
+      user: { id: ownerUserId, tenant: defaultTenant, name: ownerUserId, roles: ['owner'] },
+    });
+    return { body, etag: undefined };
+  });
+  return { ...client, wait };
 }
 
 /**

@@ -66,7 +66,10 @@ test('finds an unreachable connection, and a console that cannot reach the API',
   const proxy = await startApi(() => undefined);
   const { data } = await start({ url: proxy.spec.url });
   const client = createApiClient({ data, server: undefined, token: undefined });
-  await client.send('PUT', '/api/v1/connections/tools', { type: 'http', url: 'http://127.0.0.1:2' });
+  await client.call('put-connection', {
+    params: { connection: 'tools' },
+    body: { type: 'http', url: 'http://127.0.0.1:2' },
+  });
   expect(await findProblems(data)).toEqual({
     console: expect.stringContaining('HTTP 500'),
     'connection tools': expect.any(String),

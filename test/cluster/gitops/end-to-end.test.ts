@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
-import type { ApprovalDetails, IncidentResponse, ListResponse } from '../../../src/cli/client/api-client.ts';
+import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
+import type { ListResponse } from '../../../src/contracts/api/common.ts';
+import type { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import { type GitOpsKind, gitOpsKinds } from '../../../src/contracts/gitops/source.ts';
 import { ensureRenderers } from '../../../tools/gitops/install.ts';
 import {
@@ -181,7 +183,7 @@ function waitForRequest(namespace: string, kind: string): Promise<ApprovalDetail
 
 const approve = ({ name, planHash }: ApprovalDetails) =>
   server.send('POST', `/api/v1/approvals/${name}/decision`, { verdict: 'approved', planHash });
-const getIncident = ({ incident }: ApprovalDetails) => server.get<IncidentResponse>(`/api/v1/incidents/${incident}`);
+const getIncident = ({ incident }: ApprovalDetails) => server.get<IncidentDetails>(`/api/v1/incidents/${incident}`);
 const waitForEnd = (request: ApprovalDetails) =>
   pollUntil(
     'an outcome',

@@ -1,6 +1,6 @@
 import type { V1Pod } from '@kubernetes/client-node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { IncidentResponse } from '../../../src/cli/client/api-client.ts';
+import type { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import {
   type ControlPlane,
@@ -121,7 +121,7 @@ test('100 independent faults get 100 correct plans', async () => {
   expect(incidents.map(({ workload }) => workload).sort()).toEqual(names.sort());
 
   for (const { id, workload } of incidents) {
-    const { incident, proposals } = await server.get<IncidentResponse>(`/api/v1/incidents/${id}`);
+    const { incident, proposals } = await server.get<IncidentDetails>(`/api/v1/incidents/${id}`);
     expect(incident.status, incident.reason).toBe('waiting');
     const plan = {
       pattern: 'pod.memory-limit-exceeded',

@@ -1,7 +1,8 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { createDynamoStore } from '../../../src/adapters/dynamodb/store.ts';
-import type { ApprovalDetails, ListResponse } from '../../../src/cli/client/api-client.ts';
+import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
+import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { Role } from '../../../src/contracts/auth/user.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import { createKubeClient, pollUntil } from '../../../tools/k8s/kube.ts';

@@ -3,7 +3,8 @@ import { DescribeExecutionCommand, SendTaskFailureCommand, SFNClient, StopExecut
 import { beforeAll, describe, expect, inject, test } from 'vitest';
 import { createKmsEncryptor } from '../../../src/adapters/kms/encryptor.ts';
 import { getExecutionArn } from '../../../src/adapters/step-functions/workflows.ts';
-import type { ApprovalDetails, IncidentResponse } from '../../../src/cli/client/api-client.ts';
+import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
+import type { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import { keys } from '../../../src/core/store/keys.ts';
 import { requireItem } from '../../../src/core/store/read.ts';
 import { schemas } from '../../../src/core/store/schemas.ts';
@@ -48,7 +49,7 @@ const decide = (approvalRequest: ApprovalDetails, token: string, verdict: 'appro
   });
 const getRemediation = async (namespace: string) => {
   const incident = await deployment.findIncident(namespace, ada);
-  const { remediations } = await deployment.get<IncidentResponse>(`/api/v1/incidents/${incident?.id}`, ada);
+  const { remediations } = await deployment.get<IncidentDetails>(`/api/v1/incidents/${incident?.id}`, ada);
   const [first] = remediations;
   if (incident === undefined || first === undefined) throw new Error(`no remediation in ${namespace}`);
   return { incident: incident.id, remediation: first };

@@ -2,7 +2,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, inject, test } from 'vitest';
-import type { LogResponse } from '../../../src/cli/client/api-client.ts';
+import type { AuditLogPage } from '../../../src/contracts/api/incidents.ts';
 import { createWorkloadClient, pollUntil, readAudit } from '../../../tools/k8s/kube.ts';
 import { readText } from '../../architecture/source-files.ts';
 import { CONTAINER, faults } from '../../cluster/faults.ts';
@@ -88,7 +88,7 @@ describe('end to end on the deployed stack', () => {
       { user: 'mendgate-executor', verb: 'patch', resource: 'deployments', code: 200 },
     ]);
 
-    const log = await deployment.get<LogResponse>(`/api/v1/incidents/${incident.id}/log`, approver);
+    const log = await deployment.get<AuditLogPage>(`/api/v1/incidents/${incident.id}/log`, approver);
     const file = join(mkdtempSync(join(tmpdir(), 'mendgate-log-')), 'log.jsonl');
     writeFileSync(file, log.items.map((entry) => `${JSON.stringify(entry)}\n`).join(''));
     const verified = await runCli(['audit', 'verify', file, '--format', 'json']);

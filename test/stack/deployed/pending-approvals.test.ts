@@ -1,7 +1,8 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, inject, onTestFinished, test } from 'vitest';
-import type { ApprovalDetails, LogResponse } from '../../../src/cli/client/api-client.ts';
+import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
+import type { AuditLogPage } from '../../../src/contracts/api/incidents.ts';
 import { createWorkloadClient, pollUntil, readAudit } from '../../../tools/k8s/kube.ts';
 import { deploy } from '../../../tools/stack/deploy.ts';
 import { faults } from '../../cluster/faults.ts';
@@ -79,7 +80,7 @@ test('an unanswered request goes to the next level and can still be decided', as
   await pollUntil(
     'the escalation',
     async () => {
-      const { items } = await deployment.get<LogResponse>(`/api/v1/incidents/${incident?.id}/log`, token);
+      const { items } = await deployment.get<AuditLogPage>(`/api/v1/incidents/${incident?.id}/log`, token);
       return items.some(({ event }) => event === 'approval_escalated');
     },
     polling,

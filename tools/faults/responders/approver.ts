@@ -37,18 +37,18 @@ async function decide(
   request: ApprovalRequestView,
   plan: Plan,
 ): Promise<OfferedPlan['decision']> {
-  const path = `/api/v1/approvals/${request.incident}.${request.id}`;
+  const params = { approvalRequest: `${request.incident}.${request.id}` };
   const { planHash } = request;
   const { namespaces } = outage.installation;
   if (listChangedResources(plan).some(({ namespace = '' }) => !namespaces.includes(namespace))) return 'outside';
   if (plan.inputs === undefined) {
-    await api.send('POST', `${path}/decision`, { verdict: 'approved', planHash });
+    await api.call('submit-decision', { params, body: { verdict: 'approved', planHash } });
     return 'approved';
   }
   const inputs = findAnswer(outage, plan);
   if (inputs === undefined) return 'unanswered';
   try {
-    await api.send('POST', `${path}/alternative`, { action: plan.action.id, inputs, planHash });
+    await api.call('select-alternative', { params, body: { action: plan.action.id, inputs, planHash } });
     return 'typed';
   } catch (error) {
     if (error instanceof MendgateError && error.code === 'InvalidInput') return 'unanswered';
@@ -108,7 +108,7 @@ export async function approvePlans(server: MendgateServer, outage: Outage, snaps
     const active = incidents.filter(({ id, status }) => activeStatuses.includes(status) || statuses.get(id) !== status);
     for (const { id, status } of incidents) statuses.set(id, status);
     const details = await Promise.all(
-      active.map(({ id }) => server.api.get<IncidentDetails>(`/api/v1/incidents/${id}`)),
+      active.map(({ id }) => server.api.call('get-incident', { params: { incident: id } })),
     );
     for (const { id, outcome } of details.flatMap(({ remediations }) => remediations))
       if (outcome === 'recovered' && !recovered.has(id)) {

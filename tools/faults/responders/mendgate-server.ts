@@ -2,7 +2,8 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type ApiClient, createApiClient, type ListResponse } from '../../../src/cli/client/api-client.ts';
+import { type ApiClient, createApiClient } from '../../../src/cli/client/api-client.ts';
+import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import { pollUntil } from '../../k8s/poll.ts';
@@ -28,10 +29,13 @@ export interface MendgateServer extends AsyncDisposable {
 
 /** One approver is enough for every plan. All other settings are the defaults. */
 async function requireOneApproval(api: ApiClient): Promise<void> {
-  const path = '/api/v1/settings/workflow';
-  const { version, document } = await api.get<{ version: number; document: object }>(path);
+  const { version, document } = await api.call('get-setting', { params: { name: 'workflow' } });
   const approvals = { low: 1, medium: 1, high: 1, critical: 1 };
-  await api.send('PUT', path, { ...document, approvals }, { 'if-match': `"${version}"` });
+  await api.call('put-setting', {
+    params: { name: 'workflow' },
+    body: new Blob([JSON.stringify({ ...(document as object), approvals })]),
+    ifMatch: `"${version}"`,
+  });
 }
 
 /**
@@ -51,8 +55,8 @@ export async function startMendgate(directory: string, kubeconfig: string, usesL
   if (usesLlm) await run(process.execPath, [launcher, 'llm', 'check'], { env });
   const command = [process.execPath, launcher, 'start', `--data=${data}`, '--port=0', '--embeddings=off'];
   cleanups.use(startServer(command, `${data}.log`, env));
-  const connect = async () => createApiClient({ data, server: undefined, token: undefined });
-  const api = await pollUntil('Mendgate', connect, { timeoutMs: 120_000, intervalMs: 250 });
+  const api = createApiClient({ data, server: undefined, token: undefined });
+  await pollUntil('Mendgate', async () => api.address, { timeoutMs: 120_000, intervalMs: 250 });
   await requireOneApproval(api);
   const added = await mendgate('webhooks', 'add', 'prod', '--source=alertmanager', '--cluster=prod', '--format=json');
   const { webhook, secret = '' }: WebhookCredentials = JSON.parse(added.stdout);
@@ -65,7 +69,7 @@ export async function startMendgate(directory: string, kubeconfig: string, usesL
     webhook: { url: api.address + webhook.path, token: secret },
     async listIncidents(namespaces) {
       if (latest === undefined || Date.now() - latest.at > pollIntervalMs)
-        latest = { at: Date.now(), page: api.get('/api/v1/incidents?limit=100') };
+        latest = { at: Date.now(), page: api.call('list-incidents', { query: { limit: 100 } }) };
       return (await latest.page).items.filter(({ namespace = '' }) => namespaces.includes(namespace)).reverse();
     },
     async saveSnapshot(namespaces, path) {
