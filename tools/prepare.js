@@ -17,8 +17,39 @@ export function prepare(root, { bundle = true } = {}) {
       if (!isInstalled(root)) install(root);
     });
   if (!bundle) return;
-  if (!isBundleFresh(root)) build(root, 'bundle');
-  if (!isConsoleFresh(root)) build(root, 'console');
+  // Reading every source takes longer than most commands, so it is skipped if no file has changed since the last check.
+  const checkedPath = join(root, 'node_modules', '.mendgate-checked');
+  const state = describeFiles(root);
+  if (existsSync(checkedPath) && readFileSync(checkedPath, 'utf8') === state) return;
+  const [hasBundle, hasConsole] = [isBundleFresh(root), isConsoleFresh(root)];
+  if (!hasBundle) build(root, 'bundle');
+  if (!hasConsole) build(root, 'console');
+  // `state` describes the files from before the build, which must not count as checked.
+  if (!hasBundle || !hasConsole) return;
+  try {
+    writeFileSync(checkedPath, state);
+  } catch {
+    // A read-only checkout is checked in full each time.
+  }
+}
+
+/**
+ * Returns a hash of the path, size and change time of the builds' inputs and stamps. Unlike the modification time, the
+ * change time cannot be set back.
+ * @param {string} root
+ */
+function describeFiles(root) {
+  let text = '';
+  /** @param {string} path */
+  const visit = (path) => {
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats?.isDirectory()) for (const name of readdirSync(path)) visit(`${path}/${name}`);
+    else text += `${path} ${stats?.size} ${stats?.ctimeMs}\n`;
+  };
+  const inputs = new Set([...sources, ...consoleSources].filter((path) => !path.startsWith('src/')));
+  for (const path of [...inputs, 'dist/mendgate.js']) visit(join(root, path));
+  visit(consoleStampPath(root));
+  return sha256(text);
 }
 
 /** @param {string} text */

@@ -68,6 +68,14 @@ test('installs and builds a fresh clone only once', () => {
   expect(runPrepare()).toEqual([]);
 });
 
+test('rebuilds after a check that found nothing to do, and again if the result is deleted', () => {
+  expect([runPrepare(), runPrepare()]).toEqual([allSteps, []]);
+  for (let round = 0; round < 2; round++) {
+    rmSync(resolvePath('dist'), { recursive: true });
+    expect(runPrepare()).toEqual(['bundle', 'console']);
+  }
+});
+
 describe('rebuilds when', () => {
   // Preparation is slow, so run it once and copy the result.
   let preparedCopy: string | undefined;
