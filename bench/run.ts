@@ -22,12 +22,13 @@ import { benchmarkProbes } from './probes.ts';
 import { benchmarkSearchLatency } from './retrieval/latency.ts';
 import { benchmarkRetrievalQuality } from './retrieval/quality.ts';
 import { benchmarkRunbookExecutions } from './runbook-executions.ts';
-import { benchmarkStartup } from './startup.ts';
+import { benchmarkHelp, benchmarkStartup } from './startup.ts';
 import type { Measurement } from './support/measurement.ts';
 import { createReport, formatReport } from './support/report.ts';
 
 /** The benchmarks most sensitive to earlier load run first. */
 const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>> = {
+  help: async () => [await benchmarkHelp()],
   ready: async () => [await benchmarkStartup()],
   memory: async () => [await benchmarkIdleMemory()],
   alerts: benchmarkAlertIngestion,
