@@ -36,7 +36,7 @@ export const SignInEmailResponse = z.strictObject({ accepted: z.literal(true) })
 nameSchema({ SignInEmailResponse }, 'The same whether or not the address belongs to a user.');
 
 /** The page of the OIDC provider that the browser must open. */
-export const SsoRedirect = z.strictObject({ url: z.url({ protocol: /^https?$/ }) });
+const SsoRedirect = z.strictObject({ url: z.url({ protocol: /^https?$/ }) });
 nameSchema({ SsoRedirect }, 'The sign-in page of the OIDC provider.');
 /** The query string with which the OIDC provider returned the browser to `/sign-in`. */
 export const SsoCallbackRequest = z.strictObject({ query: z.string().startsWith('?').max(8192) });

@@ -25,8 +25,7 @@ export type StartDemoRequest = z.infer<typeof StartDemoRequest>;
 nameSchema({ StartDemoRequest }, 'The outage to start in the demo cluster.');
 
 /** The outage that was started, and the namespace that it runs in. */
-export const StartDemoResponse = z.strictObject({ scenario: DemoScenario, namespace: z.string() });
-export type StartDemoResponse = z.infer<typeof StartDemoResponse>;
+const StartDemoResponse = z.strictObject({ scenario: DemoScenario, namespace: z.string() });
 nameSchema({ StartDemoResponse }, 'The outage that was started and its namespace.');
 
 /** Routes for demo outages and sample history. */

@@ -26,8 +26,7 @@ export type StartExecutionRequest = z.infer<typeof StartExecutionRequest>;
 nameSchema({ StartExecutionRequest }, 'The runbook to run and its parameters.');
 
 /** The incident that the runbook will run for. */
-export const StartExecutionResponse = z.strictObject({ incident: z.string() });
-export type StartExecutionResponse = z.infer<typeof StartExecutionResponse>;
+const StartExecutionResponse = z.strictObject({ incident: z.string() });
 nameSchema({ StartExecutionResponse }, 'The incident that a runbook will run for.');
 
 /** Filters the list of executions. */

@@ -15,7 +15,7 @@ import { SearchRequest, SearchResult } from '../knowledge/search.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { defineRoutes } from './routes/route.ts';
 
-export const UploadedPart = z.strictObject({ id: z.string() });
+const UploadedPart = z.strictObject({ id: z.string() });
 nameSchema({ UploadedPart }, 'A stored part of a file.');
 
 /** The files to ingest. */
@@ -54,7 +54,7 @@ nameSchema({ DocumentList }, 'A page of documents.');
 export const ChunkList = pageSchema(DocumentChunk);
 nameSchema({ ChunkList }, 'A page of the chunks of a document.');
 /** A page of ingestion jobs. */
-export const KnowledgeJobList = pageSchema(KnowledgeJob);
+const KnowledgeJobList = pageSchema(KnowledgeJob);
 nameSchema({ KnowledgeJobList }, 'A page of ingestion jobs, newest first.');
 
 const uploadHint = 'Upload the file in parts of 900 KB to /api/v1/knowledge/uploads, or use `mendgate knowledge add`.';

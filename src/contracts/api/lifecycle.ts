@@ -59,13 +59,11 @@ export const CreateSilenceRequest = z.strictObject({
 export type CreateSilenceRequest = z.infer<typeof CreateSilenceRequest>;
 nameSchema({ CreateSilenceRequest }, 'A new silence.');
 
-export const SilenceList = pageSchema(Silence);
-export type SilenceList = z.infer<typeof SilenceList>;
+const SilenceList = pageSchema(Silence);
 nameSchema({ SilenceList }, 'The active and scheduled silences.');
 
 /** A page of suppressed alerts, in no particular order. */
-export const SuppressedAlertList = pageSchema(SuppressedAlert);
-export type SuppressedAlertList = z.infer<typeof SuppressedAlertList>;
+const SuppressedAlertList = pageSchema(SuppressedAlert);
 nameSchema({ SuppressedAlertList }, 'A page of suppressed alerts.');
 
 /** Routes for managing incidents and silences. */

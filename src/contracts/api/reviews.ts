@@ -26,8 +26,7 @@ export const EditIssue = z.strictObject({ field: z.string(), message: z.string()
 export type EditIssue = z.infer<typeof EditIssue>;
 
 /** The result of validating an edit. */
-export const EditCheck = z.strictObject({ issues: z.array(EditIssue) });
-export type EditCheck = z.infer<typeof EditCheck>;
+const EditCheck = z.strictObject({ issues: z.array(EditIssue) });
 nameSchema({ EditCheck }, 'The problems with an edit, if any.');
 
 /** Cancels an approved plan that has not started. */
@@ -55,8 +54,7 @@ export const PendingAction = z.discriminatedUnion('name', [
 export type PendingAction = z.infer<typeof PendingAction>;
 
 /** An incident's pending actions. `cursor` is always null. */
-export const PendingActionList = pageSchema(PendingAction);
-export type PendingActionList = z.infer<typeof PendingActionList>;
+const PendingActionList = pageSchema(PendingAction);
 nameSchema({ PendingActionList }, 'What an incident needs from users.');
 
 /** The answer to the pending action with this name. `approvalRequest` is the name of the request that was reviewed. */

@@ -31,15 +31,14 @@ nameSchema({ RunbookDetails }, 'A version of a runbook, with its problems and hi
 export const RunbookDiffQuery = z.strictObject({ from: VersionParam.optional(), to: VersionParam.optional() });
 
 /** A unified diff, which is empty if the versions are equal. */
-export const RunbookDiff = z.strictObject({ from: z.int(), to: z.int(), diff: z.string() });
-export type RunbookDiff = z.infer<typeof RunbookDiff>;
+const RunbookDiff = z.strictObject({ from: z.int(), to: z.int(), diff: z.string() });
 nameSchema({ RunbookDiff }, 'The differences between two versions.');
 
 export const RunbookSource = z.strictObject({ source: z.string() });
 nameSchema({ RunbookSource }, 'A runbook as YAML.');
 
 /** The problems of a runbook's source. */
-export const RunbookValidation = z.strictObject({ problems: z.array(RunbookProblem) });
+const RunbookValidation = z.strictObject({ problems: z.array(RunbookProblem) });
 nameSchema({ RunbookValidation }, 'The problems of a runbook.');
 
 /** Saves YAML as the next version of the runbook that it names. */

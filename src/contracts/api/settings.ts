@@ -57,10 +57,9 @@ export const SettingDocument = z.union([
 export type SettingDocument = z.infer<typeof SettingDocument>;
 nameSchema({ SettingDocument }, 'The complete document of the setting named in the path.');
 
-export const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true }).extend({
+const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true }).extend({
   name: SettingName,
 });
-export type UpdateSettingResponse = z.infer<typeof UpdateSettingResponse>;
 nameSchema({ UpdateSettingResponse }, 'The version created by an update.');
 
 /** Turns the kill switch on or off. */
@@ -69,8 +68,7 @@ export type KillSwitchRequest = z.infer<typeof KillSwitchRequest>;
 nameSchema({ KillSwitchRequest }, 'The desired state of the kill switch.');
 
 /** The state of the kill switch. `by` and `at` are omitted if it has never been changed. */
-export const KillSwitchState = KillSwitch.partial({ by: true, at: true });
-export type KillSwitchState = z.infer<typeof KillSwitchState>;
+const KillSwitchState = KillSwitch.partial({ by: true, at: true });
 nameSchema({ KillSwitchState }, 'The state of the kill switch and its last change.');
 
 /** Routes for reading and replacing settings, and for trying out a policy. */

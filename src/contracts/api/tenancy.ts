@@ -13,8 +13,7 @@ nameSchema({ CreateProjectRequest }, 'A new project.');
 /** Replaces what a project owns. */
 export const UpdateProjectRequest = Project.omit({ id: true });
 nameSchema({ UpdateProjectRequest }, 'What a project owns.');
-export const ProjectList = z.strictObject({ items: z.array(Project) });
-export type ProjectList = z.infer<typeof ProjectList>;
+const ProjectList = z.strictObject({ items: z.array(Project) });
 nameSchema({ ProjectList }, 'The projects that the caller can access.');
 
 export const CreateTenantRequest = Tenant.extend({
@@ -28,13 +27,11 @@ nameSchema({ CreatedTenant }, 'A tenant and the sign-in link of its owner.');
 /** Replaces a tenant's clusters. */
 export const UpdateTenantRequest = Tenant.omit({ id: true });
 nameSchema({ UpdateTenantRequest }, 'The clusters of a tenant.');
-export const TenantList = z.strictObject({ items: z.array(Tenant) });
-export type TenantList = z.infer<typeof TenantList>;
+const TenantList = z.strictObject({ items: z.array(Tenant) });
 nameSchema({ TenantList }, 'The tenants other than the primary one.');
 
 /** The caller's clusters, each with the projects that own it or some of its namespaces. */
-export const ClusterList = z.strictObject({ items: z.array(ClusterInfo.extend({ projects: z.array(z.string()) })) });
-export type ClusterList = z.infer<typeof ClusterList>;
+const ClusterList = z.strictObject({ items: z.array(ClusterInfo.extend({ projects: z.array(z.string()) })) });
 nameSchema({ ClusterList }, 'The clusters that the caller can access.');
 /** Selects the namespace that a connection test reads. */
 export const TestClusterRequest = z.strictObject({ namespace: NamespaceName.optional() });

@@ -26,8 +26,7 @@ export type DeadLetterDetails = z.infer<typeof DeadLetterDetails>;
 nameSchema({ DeadLetterDetails }, 'A dead letter with its payload as text.');
 
 /** The new delivery created by replaying a dead letter. */
-export const ReplayResponse = DeliveryResponse.pick({ delivery: true, alerts: true });
-export type ReplayResponse = z.infer<typeof ReplayResponse>;
+const ReplayResponse = DeliveryResponse.pick({ delivery: true, alerts: true });
 nameSchema({ ReplayResponse }, 'The delivery created by replaying a dead letter.');
 
 /** Replaces the settings of a webhook. The secret changes only if one is given. */
@@ -68,8 +67,7 @@ export const WebhookView = Webhook.omit({ secret: true }).extend({
 });
 export type WebhookView = z.infer<typeof WebhookView>;
 nameSchema({ WebhookView }, 'A webhook, without its secret.');
-export const WebhookList = pageSchema(WebhookView);
-export type WebhookList = z.infer<typeof WebhookList>;
+const WebhookList = pageSchema(WebhookView);
 nameSchema({ WebhookList }, 'A page of webhooks.');
 
 /**
