@@ -1,8 +1,10 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Dataset, Episode } from '../learning/episode.ts';
 import { Strategy } from '../learning/strategy.ts';
 import { PageQuery, pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const Filter = z.string().min(1).max(300).optional();
 /** Null if there is nothing to compute it from. */
@@ -25,6 +27,7 @@ export type EpisodeQuery = z.infer<typeof EpisodeQuery>;
 
 /** A page of episodes, newest first. */
 export const EpisodeList = pageSchema(Episode);
+nameSchema({ EpisodeList }, 'A page of attempted fixes.');
 
 /** Selects the strategies of one scope level. */
 export const StrategyQuery = PageQuery.extend({
@@ -36,9 +39,10 @@ export const StrategyQuery = PageQuery.extend({
 /** A strategy with its current estimated success rate. */
 export const StrategyView = Strategy.extend({ confidence: z.number(), medianSeconds: Metric });
 export type StrategyView = z.infer<typeof StrategyView>;
+nameSchema({ StrategyView }, 'A strategy with its confidence.');
 
-/** A page of strategies. */
 export const StrategyList = pageSchema(StrategyView);
+nameSchema({ StrategyList }, 'A page of strategies.');
 
 /** The parts of the time to recovery. `other` is the rest: earlier attempts, queueing and manual work. */
 export const Phase = z.enum(['diagnosis', 'approval', 'execution', 'verification', 'other']);
@@ -92,6 +96,7 @@ export const MetricsReport = PeriodMetrics.extend({
   series: z.array(PeriodMetrics.extend({ day: z.iso.date() })),
 });
 export type MetricsReport = z.infer<typeof MetricsReport>;
+nameSchema({ MetricsReport }, 'Outcome and learning metrics of a period.');
 
 const TestResult = z.strictObject({
   cause: z.string(),
@@ -153,6 +158,7 @@ export const PatternReport = z.strictObject({
   ),
 });
 export type PatternReport = z.infer<typeof PatternReport>;
+nameSchema({ PatternReport }, 'Significant patterns and strategy comparisons.');
 
 /** The seconds from the first alert to each milestone. Null if the incident has not reached it. */
 export const IncidentDurations = z.strictObject({
@@ -164,11 +170,67 @@ export const IncidentDurations = z.strictObject({
   recoverySeconds: Metric,
 });
 export type IncidentDurations = z.infer<typeof IncidentDurations>;
+nameSchema({ IncidentDurations }, 'The time from the first alert to each milestone.');
 
 /** A draft built from an incident's record. */
 export const Postmortem = z.strictObject({ incident: z.string(), markdown: z.string() });
 export type Postmortem = z.infer<typeof Postmortem>;
+nameSchema({ Postmortem }, 'A postmortem draft in Markdown.');
 
 /** How many generated episodes were added. */
 export const SampleHistoryResponse = z.strictObject({ added: z.int() });
 export type SampleHistoryResponse = z.infer<typeof SampleHistoryResponse>;
+nameSchema({ SampleHistoryResponse }, 'The number of generated episodes.');
+
+/** Routes that report on past incidents and on what was learned from them. */
+export const analyticsRoutes = defineRoutes('analytics', ['clock', 'store', 'settings', 'site'], {
+  'list-strategies': {
+    endpoint: 'GET /api/v1/strategies',
+    summary: 'List strategies with their records',
+    access: { role: 'viewer', scope: 'read' },
+    query: StrategyQuery,
+    response: StrategyList,
+  },
+  'get-strategy': {
+    endpoint: 'GET /api/v1/strategies/:strategy',
+    summary: 'Get a strategy',
+    access: { role: 'viewer', scope: 'read' },
+    response: StrategyView,
+    errors: ['NotFound'],
+  },
+  'list-episodes': {
+    endpoint: 'GET /api/v1/episodes',
+    summary: 'List attempted fixes, newest first',
+    access: { role: 'viewer', scope: 'read' },
+    query: EpisodeQuery,
+    response: EpisodeList,
+  },
+  'get-learning-metrics': {
+    endpoint: 'GET /api/v1/analytics/metrics',
+    summary: 'Get the success rate, MTTR, calibration and learning trends',
+    access: { role: 'viewer', scope: 'read' },
+    query: AnalyticsQuery,
+    response: MetricsReport,
+  },
+  'get-patterns': {
+    endpoint: 'GET /api/v1/analytics/patterns',
+    summary: 'Find significant patterns and compare strategies',
+    access: { role: 'viewer', scope: 'read' },
+    query: AnalyticsQuery,
+    response: PatternReport,
+  },
+  'get-incident-durations': {
+    endpoint: 'GET /api/v1/incidents/:incident/durations',
+    summary: 'Get the time to triage, plan and recover',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: IncidentDurations,
+    errors: ['NotFound'],
+  },
+  'get-postmortem': {
+    endpoint: 'GET /api/v1/incidents/:incident/postmortem',
+    summary: 'Draft a postmortem in Markdown',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: Postmortem,
+    errors: ['NotFound'],
+  },
+});

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Problem } from '../common/errors.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { parseInstant } from '../common/time.ts';
-import { IncidentStatus } from '../incidents/incident.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
 import { Alternative, ApprovalStatus, Decision, Proposal } from '../remediation/remediation.ts';
@@ -9,14 +9,15 @@ import { Schedule } from '../remediation/timing.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { ApprovalRequestView } from './incidents.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** An answer to the open question on an approval request. It does not approve or reject the plan. */
 export const AnswerRequest = z.strictObject({
   message: z.string().trim().min(1, 'the answer must not be empty').max(2000),
 });
 export type AnswerRequest = z.infer<typeof AnswerRequest>;
+nameSchema({ AnswerRequest }, 'An answer to a question about a plan.');
 
-/** The state of an approval request after its question was answered. */
 export const AnswerResponse = z.strictObject({
   approvalRequest: z.string(),
   status: ApprovalStatus,
@@ -24,31 +25,7 @@ export const AnswerResponse = z.strictObject({
   by: z.string(),
 });
 export type AnswerResponse = z.infer<typeof AnswerResponse>;
-
-const count = z.int().min(0);
-/**
- * The approval status of an incident. `all_approved` and `any_rejected` ignore withdrawn and superseded requests, and
- * are both false if there are no requests.
- */
-export const ApprovalSummary = z.strictObject({
-  incident: z.string(),
-  status: IncidentStatus,
-  counts: z.record(ApprovalStatus, count),
-  all_approved: z.boolean(),
-  any_rejected: z.boolean(),
-  approvalRequests: z.array(
-    z.strictObject({
-      approvalRequest: z.string(),
-      proposal: z.string(),
-      title: z.string(),
-      status: ApprovalStatus,
-      approvals: count,
-      requiredApprovals: z.int().min(1),
-      expiresAt: z.string(),
-    }),
-  ),
-});
-export type ApprovalSummary = z.infer<typeof ApprovalSummary>;
+nameSchema({ AnswerResponse }, 'The state of an approval request after its question was answered.');
 
 /** The signed token after `/decide#` in an approval link. This schema does not verify the signature. */
 export const ApprovalLinkToken = z.string().min(1).max(2048);
@@ -89,8 +66,8 @@ export const DecisionRequest = z
     message: 'the question must not be empty',
   });
 export type DecisionRequest = z.infer<typeof DecisionRequest>;
+nameSchema({ DecisionRequest }, 'An approval, rejection or question for the plan with the given hash.');
 
-/** The state of an approval request after a decision. */
 export const DecisionResponse = z.strictObject({
   approvalRequest: z.string(),
   status: ApprovalStatus,
@@ -100,6 +77,7 @@ export const DecisionResponse = z.strictObject({
   by: z.string(),
 });
 export type DecisionResponse = z.infer<typeof DecisionResponse>;
+nameSchema({ DecisionResponse }, 'The state of an approval request after a decision.');
 
 /**
  * One decision for several plans of an incident. Each is listed with its hash, so that only reviewed plans are
@@ -118,6 +96,7 @@ export const BatchDecisionRequest = z.strictObject({
     ),
 });
 export type BatchDecisionRequest = z.infer<typeof BatchDecisionRequest>;
+nameSchema({ BatchDecisionRequest }, 'One decision for several plans, each identified by its hash.');
 
 /** Errors that skip one request in a batch without failing the others. */
 export const SkippableErrorCode = z.enum(['Conflict', 'PreconditionFailed', 'NotFound', 'Forbidden']);
@@ -128,6 +107,7 @@ export const BatchDecisionResponse = z.strictObject({
   skipped: z.array(z.strictObject({ approvalRequest: z.string(), code: SkippableErrorCode, reason: z.string() })),
 });
 export type BatchDecisionResponse = z.infer<typeof BatchDecisionResponse>;
+nameSchema({ BatchDecisionResponse }, 'The approval requests that a batch decided or skipped.');
 
 /** Selects an alternative to the plan with the given hash, or supplies the values that it asks for. */
 export const AlternativeRequest = z.strictObject({
@@ -137,10 +117,12 @@ export const AlternativeRequest = z.strictObject({
   inputs: z.record(z.string().max(100), z.string().max(4096)).optional(),
 });
 export type AlternativeRequest = z.infer<typeof AlternativeRequest>;
+nameSchema({ AlternativeRequest }, 'A request to plan an alternative fix.');
 
 /** Confirms that the approval request is closed. The plan for `action` gets a new one. */
 export const AlternativeResponse = z.strictObject({ approvalRequest: z.string(), action: z.string(), by: z.string() });
 export type AlternativeResponse = z.infer<typeof AlternativeResponse>;
+nameSchema({ AlternativeResponse }, 'The selected alternative, which gets a new approval request.');
 
 /**
  * An approval request with everything needed to review it. `name` (INCIDENT.APPROVAL) identifies it in URLs. `planHash`
@@ -161,6 +143,7 @@ export const ApprovalDetails = ApprovalRequestView.extend({
   policy: PolicyDecision.nullable(),
 });
 export type ApprovalDetails = z.infer<typeof ApprovalDetails>;
+nameSchema({ ApprovalDetails }, 'An approval request with its plan, dry run result and policy decision.');
 
 /** Whether a request can be decided in bulk. One that asks a question or needs a value cannot. */
 export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>
@@ -179,6 +162,7 @@ export const ApprovalQuery = z.strictObject({
 /** A page of pending requests: highest risk first, then by project, then oldest first. */
 export const ApprovalList = pageSchema(ApprovalDetails);
 export type ApprovalList = z.infer<typeof ApprovalList>;
+nameSchema({ ApprovalList }, 'All pending approval requests, highest risk first.');
 
 /** The route always returns an error, because approved plans run automatically. */
 export const RunProposalResponse = z.never();
@@ -194,3 +178,84 @@ export const ApprovalRequired = Problem.extend({
   incident_id: z.string(),
 });
 export type ApprovalRequired = z.infer<typeof ApprovalRequired>;
+nameSchema({ ApprovalRequired }, 'The error returned when a plan still needs approval.');
+
+/** Routes for reading approval requests. */
+export const approvalRoutes = defineRoutes('approvals', ['store', 'clock'], {
+  'list-approvals': {
+    endpoint: 'GET /api/v1/approvals',
+    summary: 'List pending approval requests, highest risk first',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: ApprovalQuery,
+    response: ApprovalList,
+  },
+  'get-approval': {
+    endpoint: 'GET /api/v1/approvals/:approvalRequest',
+    summary: 'Get an approval request and its plan',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    etag: true,
+    response: ApprovalDetails,
+    errors: ['NotFound'],
+  },
+});
+
+/** Routes for voting. They have no `scope`, because a service token must never vote. */
+export const decisionRoutes = defineRoutes('decisions', ['clock', 'store', 'secrets', 'settings'], {
+  'submit-decision': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/decision',
+    summary: 'Approve, reject or ask about a plan',
+    access: { role: 'approver', projectMembers: true },
+    body: DecisionRequest,
+    idempotency: 'receipt',
+    response: DecisionResponse,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+  'submit-batch-decision': {
+    endpoint: 'POST /api/v1/incidents/:incident/decisions',
+    summary: 'Approve or reject several plans of an incident',
+    access: { role: 'approver', projectMembers: true },
+    body: BatchDecisionRequest,
+    idempotency: 'response',
+    response: BatchDecisionResponse,
+    errors: ['NotFound'],
+  },
+});
+
+/** Routes for answering a question about a plan and for selecting an alternative. */
+export const feedbackRoutes = defineRoutes('feedback', ['clock', 'store'], {
+  'answer-question': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/answer',
+    summary: 'Answer a question about a plan',
+    access: { role: 'approver', scope: 'propose', projectMembers: true },
+    body: AnswerRequest,
+    idempotency: 'receipt',
+    response: AnswerResponse,
+    errors: ['NotFound', 'Conflict'],
+  },
+  'select-alternative': {
+    endpoint: 'POST /api/v1/approvals/:approvalRequest/alternative',
+    summary: 'Select an alternative fix',
+    description: 'Does not approve anything. The alternative is planned, dry-run and gets its own approval request.',
+    access: { role: 'approver', projectMembers: true },
+    body: AlternativeRequest,
+    idempotency: 'receipt',
+    response: AlternativeResponse,
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
+  },
+});
+
+/** The route that explains why a plan cannot be run directly. */
+export const proposalRoutes = defineRoutes('proposals', ['store'], {
+  'run-proposal': {
+    endpoint: 'POST /api/v1/proposals/:proposal/run',
+    summary: 'Request execution of a proposal',
+    description:
+      'Never starts an execution, because approved plans run automatically. The error response explains the state of the plan.',
+    access: { role: 'approver', projectMembers: true },
+    idempotency: 'inherent',
+    response: RunProposalResponse,
+    statuses: [],
+    errors: ['NotFound', 'Conflict'],
+    errorSchemas: { Forbidden: ApprovalRequired },
+  },
+});

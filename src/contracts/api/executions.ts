@@ -1,10 +1,12 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { ApprovalRequest, OperationRecord, type Remediation } from '../remediation/remediation.ts';
 import { RunbookName } from '../runbooks/definition.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { RemediationView } from './incidents.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const IncidentId = z.string().regex(/^\w{1,64}$/, 'must be an incident ID');
 
@@ -21,10 +23,11 @@ export const StartExecutionRequest = z.strictObject({
   dryRun: z.boolean().optional(),
 });
 export type StartExecutionRequest = z.infer<typeof StartExecutionRequest>;
+nameSchema({ StartExecutionRequest }, 'The runbook to run and its parameters.');
 
 /** The incident that the runbook will run for. */
-export const StartExecutionResponse = z.strictObject({ incident: z.string() });
-export type StartExecutionResponse = z.infer<typeof StartExecutionResponse>;
+const StartExecutionResponse = z.strictObject({ incident: z.string() });
+nameSchema({ StartExecutionResponse }, 'The incident that a runbook will run for.');
 
 /** Filters the list of executions. */
 export const ExecutionQuery = PageQuery.extend({ runbook: RunbookName.optional(), incident: IncidentId.optional() });
@@ -32,6 +35,7 @@ export const ExecutionQuery = PageQuery.extend({ runbook: RunbookName.optional()
 /** The remediations that run a runbook, newest first. */
 export const ExecutionList = pageSchema(RemediationView);
 export type ExecutionList = z.infer<typeof ExecutionList>;
+nameSchema({ ExecutionList }, 'A page of runbook executions, newest first.');
 
 /** A step or its rollback, with redacted output. */
 export const ExecutionStep = z.strictObject({
@@ -77,6 +81,7 @@ export const Execution = z.strictObject({
   steps: z.array(ExecutionStep),
 });
 export type Execution = z.infer<typeof Execution>;
+nameSchema({ Execution }, 'One run of a runbook, with the output of each step.');
 
 /** Returns an execution's status or, once it has ended, its outcome. */
 export const formatExecutionStatus = ({ status, outcome }: Remediation): string =>
@@ -85,3 +90,32 @@ export const formatExecutionStatus = ({ status, outcome }: Remediation): string 
 /** Formats a step as `2. Restart` or `Rollback of 2. Restart`. */
 export const formatStepTitle = ({ direction, number, title }: ExecutionStep): string =>
   `${direction === 'rollback' ? 'Rollback of ' : ''}${number}. ${title}`;
+
+/** Routes for running runbooks. */
+export const executionRoutes = defineRoutes('executions', ['inventory', 'clock', 'ids', 'store'], {
+  'start-execution': {
+    endpoint: 'POST /api/v1/executions',
+    summary: 'Run the active version of a runbook, subject to policy and approval',
+    access: { role: 'approver', scope: 'executions', projectMembers: true },
+    body: StartExecutionRequest,
+    maxBodyBytes: 32 * 1024,
+    idempotency: 'response',
+    response: StartExecutionResponse,
+    statuses: [202],
+    errors: ['NotFound', 'Conflict', 'Unprocessable'],
+  },
+  'list-executions': {
+    endpoint: 'GET /api/v1/executions',
+    summary: 'List runbook executions',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: ExecutionQuery,
+    response: ExecutionList,
+  },
+  'get-execution': {
+    endpoint: 'GET /api/v1/incidents/:incident/executions/:execution',
+    summary: 'Get the steps of an execution with their output so far',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: Execution,
+    errors: ['NotFound'],
+  },
+});

@@ -1,10 +1,12 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
-import { Dataset, Episode, FailureMode } from '../learning/episode.ts';
+import { Dataset, Episode, FailureMode, Reflection } from '../learning/episode.ts';
 import { Strategy, StrategyVersion } from '../learning/strategy.ts';
 import { StrategyChoice } from '../remediation/plan.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { CreateIncidentRequest } from './incidents.ts';
+import { defineRoutes } from './routes/route.ts';
 
 const KubernetesName = CreateIncidentRequest.shape.namespace.unwrap();
 const Token = z.string().regex(/^[\w.:-]{1,200}$/, 'must be 1 to 200 letters, digits or the characters _ . : -');
@@ -20,6 +22,7 @@ export const ProcessRequest = z.strictObject({
   thread: Token.optional(),
 });
 export type ProcessRequest = z.infer<typeof ProcessRequest>;
+nameSchema({ ProcessRequest }, 'A failing pod to fix.');
 
 /** The stages of an attempt, in order. */
 export const LoopStage = z.enum(['analyze', 'select', 'execute', 'observe', 'reflect', 'learn']);
@@ -51,6 +54,7 @@ export const LoopStatus = z.strictObject({
   }),
 });
 export type LoopStatus = z.infer<typeof LoopStatus>;
+nameSchema({ LoopStatus }, 'The progress and result of the attempts at an incident.');
 
 /** A hypothetical outcome to reflect on. */
 export const SimulateReflectionRequest = z.strictObject({
@@ -64,14 +68,17 @@ export const SimulateReflectionRequest = z.strictObject({
   dataset: Dataset.default('live'),
 });
 export type SimulateReflectionRequest = z.infer<typeof SimulateReflectionRequest>;
+nameSchema({ SimulateReflectionRequest }, 'A hypothetical outcome.');
 
 /** Selects one history. Without it, the list covers real targets and the demo cluster. */
 export const AutonomyQuery = z.object({ dataset: Dataset.optional() });
 /** The strategies for which autonomy is suggested, granted or revoked. */
 export const AutonomyList = pageSchema(Strategy);
 export type AutonomyList = z.infer<typeof AutonomyList>;
+nameSchema({ AutonomyList }, 'Strategies with suggested, granted or revoked autonomy.');
 /** Accepts a suggestion of autonomy, or revokes it. */
 export const AutonomyRequest = z.strictObject({ granted: z.boolean() });
+nameSchema({ AutonomyRequest }, 'Grants or revokes autonomy.');
 
 /** The cursor is the last version of the previous page. */
 export const StrategyVersionQuery = PageQuery.extend({
@@ -83,5 +90,62 @@ export const StrategyVersionQuery = PageQuery.extend({
 /** A page of a strategy's versions, newest first. */
 export const StrategyVersionList = pageSchema(StrategyVersion);
 export type StrategyVersionList = z.infer<typeof StrategyVersionList>;
+nameSchema({ StrategyVersionList }, 'A page of versions of a strategy.');
 /** The version to restore. 0 is the state before the first outcome. */
 export const StrategyRollbackRequest = z.strictObject({ version: z.int().min(0) });
+nameSchema({ StrategyRollbackRequest }, 'The version to restore.');
+
+/** Routes for the retry loop, strategy versions and earned autonomy. */
+export const reflexionRoutes = defineRoutes('reflexion', ['clock', 'store', 'settings'], {
+  'get-loop-status': {
+    endpoint: 'GET /api/v1/reflexion/workflows/:incident',
+    summary: "Get the stages and result of an incident's attempts",
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: LoopStatus,
+    errors: ['NotFound'],
+  },
+  'simulate-reflection': {
+    endpoint: 'POST /api/v1/reflexion/simulate',
+    summary: 'Reflect on a hypothetical outcome without storing anything',
+    access: { role: 'approver' },
+    body: SimulateReflectionRequest,
+    maxBodyBytes: 4 * 1024,
+    idempotency: 'inherent',
+    response: Reflection,
+  },
+  'list-strategy-versions': {
+    endpoint: 'GET /api/v1/strategies/:strategy/versions',
+    summary: "List a strategy's versions",
+    access: { role: 'viewer', scope: 'read' },
+    query: StrategyVersionQuery,
+    response: StrategyVersionList,
+    errors: ['NotFound'],
+  },
+  'roll-back-strategy': {
+    endpoint: 'POST /api/v1/strategies/:strategy/rollback',
+    summary: 'Restore the ranking of an earlier version of a strategy',
+    access: { role: 'owner' },
+    body: StrategyRollbackRequest,
+    maxBodyBytes: 4 * 1024,
+    idempotency: 'response',
+    response: Strategy,
+    errors: ['NotFound', 'Unprocessable'],
+  },
+  'list-autonomy': {
+    endpoint: 'GET /api/v1/autonomy',
+    summary: 'List suggested, granted and revoked autonomy',
+    access: { role: 'viewer', scope: 'read' },
+    query: AutonomyQuery,
+    response: AutonomyList,
+  },
+  'set-autonomy': {
+    endpoint: 'POST /api/v1/strategies/:strategy/autonomy',
+    summary: 'Grant or revoke auto-approval for a strategy in its scope',
+    access: { role: 'owner' },
+    body: AutonomyRequest,
+    maxBodyBytes: 4 * 1024,
+    idempotency: 'response',
+    response: Strategy,
+    errors: ['NotFound', 'Conflict'],
+  },
+});

@@ -1,43 +1,48 @@
 import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
 import { ClusterInfo, clusterIdentities } from '../deployment/clusters.ts';
 import { IncidentStatus } from '../incidents/incident.ts';
 import { ApprovalStatus, Proposal } from '../remediation/remediation.ts';
 import { NamespaceName, Project, ProjectId, ProjectScope } from '../tenancy/project.ts';
 import { Tenant } from '../tenancy/tenant.ts';
+import { defineRoutes } from './routes/route.ts';
 import { CreateUserRequest, SignInLink } from './users.ts';
 
-/** A new project. */
 export const CreateProjectRequest = z.strictObject(Project.shape);
+nameSchema({ CreateProjectRequest }, 'A new project.');
 /** Replaces what a project owns. */
 export const UpdateProjectRequest = Project.omit({ id: true });
-/** The projects that the caller can access. */
-export const ProjectList = z.strictObject({ items: z.array(Project) });
-export type ProjectList = z.infer<typeof ProjectList>;
+nameSchema({ UpdateProjectRequest }, 'What a project owns.');
+const ProjectList = z.strictObject({ items: z.array(Project) });
+nameSchema({ ProjectList }, 'The projects that the caller can access.');
 
-/** A new tenant and its first owner. */
 export const CreateTenantRequest = Tenant.extend({
   owner: z.strictObject(CreateUserRequest.shape).pick({ id: true, email: true, subject: true }),
 });
+nameSchema({ CreateTenantRequest }, 'A new tenant and its first owner.');
 /** A created tenant. `signIn` is absent if its owner signs in with OIDC. */
 export const CreatedTenant = z.strictObject({ tenant: Tenant, signIn: SignInLink.optional() });
 export type CreatedTenant = z.infer<typeof CreatedTenant>;
+nameSchema({ CreatedTenant }, 'A tenant and the sign-in link of its owner.');
 /** Replaces a tenant's clusters. */
 export const UpdateTenantRequest = Tenant.omit({ id: true });
-/** The tenants other than the primary one. */
-export const TenantList = z.strictObject({ items: z.array(Tenant) });
-export type TenantList = z.infer<typeof TenantList>;
+nameSchema({ UpdateTenantRequest }, 'The clusters of a tenant.');
+const TenantList = z.strictObject({ items: z.array(Tenant) });
+nameSchema({ TenantList }, 'The tenants other than the primary one.');
 
 /** The caller's clusters, each with the projects that own it or some of its namespaces. */
-export const ClusterList = z.strictObject({ items: z.array(ClusterInfo.extend({ projects: z.array(z.string()) })) });
-export type ClusterList = z.infer<typeof ClusterList>;
+const ClusterList = z.strictObject({ items: z.array(ClusterInfo.extend({ projects: z.array(z.string()) })) });
+nameSchema({ ClusterList }, 'The clusters that the caller can access.');
 /** Selects the namespace that a connection test reads. */
 export const TestClusterRequest = z.strictObject({ namespace: NamespaceName.optional() });
+nameSchema({ TestClusterRequest }, 'The namespace to read.');
 /** The result of reading from a cluster with each identity. */
 export const ClusterTest = z.strictObject({
   ok: z.boolean(),
   checks: z.array(z.strictObject({ identity: z.enum(clusterIdentities), ok: z.boolean(), message: z.string() })),
 });
 export type ClusterTest = z.infer<typeof ClusterTest>;
+nameSchema({ ClusterTest }, 'The result for each identity.');
 
 /** A namespace to investigate. The cluster can be omitted if the project or the tenant has only one. */
 export const InvestigateNamespaceRequest = z.strictObject({
@@ -46,6 +51,7 @@ export const InvestigateNamespaceRequest = z.strictObject({
   namespace: NamespaceName,
 });
 export type InvestigateNamespaceRequest = z.infer<typeof InvestigateNamespaceRequest>;
+nameSchema({ InvestigateNamespaceRequest }, 'A namespace to investigate.');
 
 /** What an incident's investigation has found so far. */
 export const InvestigationSummary = z.strictObject({
@@ -59,3 +65,121 @@ export const InvestigationSummary = z.strictObject({
   approvalStatus: ApprovalStatus.nullable(),
 });
 export type InvestigationSummary = z.infer<typeof InvestigationSummary>;
+nameSchema({ InvestigationSummary }, 'What an investigation has found so far.');
+
+/** Routes for managing projects. */
+export const projectRoutes = defineRoutes('projects', ['clock', 'store', 'inventory'], {
+  'list-projects': {
+    endpoint: 'GET /api/v1/projects',
+    summary: 'List projects',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: ProjectList,
+  },
+  'get-project': {
+    endpoint: 'GET /api/v1/projects/:project',
+    summary: 'Get a project',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    etag: true,
+    response: Project,
+    errors: ['NotFound'],
+  },
+  'create-project': {
+    endpoint: 'POST /api/v1/projects',
+    summary: 'Create a project',
+    access: { role: 'owner' },
+    body: CreateProjectRequest,
+    idempotency: 'response',
+    response: Project,
+    statuses: [201],
+    errors: ['NotFound', 'Conflict'],
+  },
+  'update-project': {
+    endpoint: 'PUT /api/v1/projects/:project',
+    summary: 'Replace what a project owns',
+    access: { role: 'owner' },
+    body: UpdateProjectRequest,
+    ifMatch: 'required',
+    etag: true,
+    response: Project,
+    errors: ['NotFound', 'Conflict'],
+  },
+  'delete-project': {
+    endpoint: 'DELETE /api/v1/projects/:project',
+    summary: 'Delete a project that owns no scopes or connections',
+    access: { role: 'owner' },
+    response: Project,
+    errors: ['NotFound', 'Conflict'],
+  },
+});
+
+/** Routes with which the primary tenant manages other tenants. */
+export const tenantRoutes = defineRoutes('tenants', ['clock', 'ids', 'store', 'inventory', 'site'], {
+  'list-tenants': {
+    endpoint: 'GET /api/v1/tenants',
+    summary: 'List tenants',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    response: TenantList,
+  },
+  'get-tenant': {
+    endpoint: 'GET /api/v1/tenants/:tenant',
+    summary: 'Get a tenant',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    etag: true,
+    response: Tenant,
+    errors: ['NotFound'],
+  },
+  'create-tenant': {
+    endpoint: 'POST /api/v1/tenants',
+    summary: 'Create a tenant and its first owner',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    body: CreateTenantRequest,
+    idempotency: 'marker',
+    response: CreatedTenant,
+    statuses: [201],
+    errors: ['NotFound', 'Conflict'],
+  },
+  'update-tenant': {
+    endpoint: 'PUT /api/v1/tenants/:tenant',
+    summary: 'Replace the clusters of a tenant',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    body: UpdateTenantRequest,
+    ifMatch: 'required',
+    etag: true,
+    response: Tenant,
+    errors: ['NotFound', 'Conflict'],
+  },
+  'replace-tenant-link': {
+    endpoint: 'POST /api/v1/tenants/:tenant/sign-in-link',
+    summary: 'Replace the sign-in link of a tenant that nobody has signed in to',
+    description: 'Only for owners of the primary tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    only: 'local',
+    idempotency: 'marker',
+    response: SignInLink,
+    statuses: [201],
+    errors: ['NotFound', 'Conflict'],
+  },
+});
+
+/** Routes for listing and testing clusters. */
+export const clusterRoutes = defineRoutes('clusters', ['clock', 'ids', 'store', 'inventory', 'clusters'], {
+  'list-clusters': {
+    endpoint: 'GET /api/v1/clusters',
+    summary: 'List clusters',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: ClusterList,
+  },
+  'test-cluster': {
+    endpoint: 'POST /api/v1/clusters/:cluster/test',
+    summary: 'Test the connection to a cluster',
+    access: { role: 'approver', projectMembers: true },
+    body: TestClusterRequest,
+    idempotency: 'inherent',
+    response: ClusterTest,
+    errors: ['NotFound'],
+  },
+});

@@ -1,10 +1,12 @@
 import * as z from 'zod';
 import { CallerCredential } from '../auth/principal.ts';
 import { Role, User } from '../auth/user.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { sanitizeLine } from '../common/text.ts';
 import { Instant } from '../common/time.ts';
 import { ProjectIds } from '../tenancy/project.ts';
-import { pageSchema } from './common.ts';
+import { PageQuery, pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** A user ID. It appears in URLs and keys, so it is limited to lowercase ASCII. */
 export const UserId = z
@@ -48,6 +50,7 @@ export const CreateUserRequest = z
     message: 'subject is required when issuer is set',
   });
 export type CreateUserRequest = z.infer<typeof CreateUserRequest>;
+nameSchema({ CreateUserRequest }, 'A request to create a user.');
 
 /** A partial update of a user. An empty `roles` list removes the user and revokes their tokens and sessions. */
 export const UpdateUserRequest = z
@@ -63,6 +66,7 @@ export const UpdateUserRequest = z
   })
   .refine((edit) => Object.values(edit).some((value) => value !== undefined), 'must change at least one field');
 export type UpdateUserRequest = z.infer<typeof UpdateUserRequest>;
+nameSchema({ UpdateUserRequest }, 'A partial update of a user.');
 
 /**
  * Whether and how a user can sign in:
@@ -83,19 +87,20 @@ export const UserView = User.omit({ tokensValidAfter: true, accessChanges: true 
   version: z.int().min(1),
 });
 export type UserView = z.infer<typeof UserView>;
-/** A page of users. */
+nameSchema({ UserView }, 'A user, with the version to send in `If-Match`.');
 export const UserList = pageSchema(UserView);
 export type UserList = z.infer<typeof UserList>;
+nameSchema({ UserList }, 'A page of users.');
 
 /** A single-use link that signs in as the user. It is returned only once and is not stored. */
 export const SignInLink = z.strictObject({ link: z.url(), user: z.string(), expiresAt: Instant });
 export type SignInLink = z.infer<typeof SignInLink>;
+nameSchema({ SignInLink }, 'A single-use sign-in link, which is returned only once.');
 
-/** The new user, with a sign-in link if the server uses them. */
 export const CreateUserResponse = z.strictObject({ user: UserView, signIn: SignInLink.optional() });
 export type CreateUserResponse = z.infer<typeof CreateUserResponse>;
+nameSchema({ CreateUserResponse }, 'The new user, with a sign-in link if the server uses them.');
 
-/** The signed-in user. */
 export const CurrentUser = User.pick({
   id: true,
   name: true,
@@ -105,3 +110,64 @@ export const CurrentUser = User.pick({
   projects: true,
 }).extend({ credential: CallerCredential.optional() });
 export type CurrentUser = z.infer<typeof CurrentUser>;
+nameSchema({ CurrentUser }, 'The signed-in user.');
+
+/** The route that describes the caller. */
+export const currentUserRoutes = defineRoutes('me', ['store'], {
+  'get-me': {
+    endpoint: 'GET /api/v1/me',
+    summary: 'Get the current user',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: CurrentUser,
+  },
+});
+
+/** Routes for managing users. */
+export const userRoutes = defineRoutes('users', ['clock', 'ids', 'store', 'site'], {
+  'list-users': {
+    endpoint: 'GET /api/v1/users',
+    summary: 'List users',
+    access: { role: 'owner' },
+    query: PageQuery,
+    response: UserList,
+  },
+  'get-user': {
+    endpoint: 'GET /api/v1/users/:user',
+    summary: 'Get a user',
+    access: { role: 'owner' },
+    etag: true,
+    response: UserView,
+    errors: ['NotFound'],
+  },
+  'add-user': {
+    endpoint: 'POST /api/v1/users',
+    summary: 'Add a user by OIDC subject, invitation or sign-in link',
+    access: { role: 'owner' },
+    body: CreateUserRequest,
+    idempotency: 'marker',
+    etag: true,
+    response: CreateUserResponse,
+    statuses: [201],
+    errors: ['Conflict', 'Unprocessable'],
+  },
+  'update-user': {
+    endpoint: 'PUT /api/v1/users/:user',
+    summary: 'Update a user, or remove them by clearing their roles',
+    access: { role: 'owner' },
+    body: UpdateUserRequest,
+    ifMatch: 'required',
+    etag: true,
+    response: UserView,
+    errors: ['NotFound', 'Conflict', 'Unprocessable'],
+  },
+  'create-sign-in-link': {
+    endpoint: 'POST /api/v1/users/:user/sign-in-link',
+    summary: 'Create a single-use sign-in link for a user',
+    access: { role: 'owner' },
+    only: 'local',
+    idempotency: 'marker',
+    response: SignInLink,
+    statuses: [201],
+    errors: ['NotFound', 'Unprocessable'],
+  },
+});

@@ -1,9 +1,11 @@
 import * as z from 'zod';
-import { ParsedDelivery } from '../alerts/alert.ts';
+import { maxDeliveryBytes, ParsedDelivery } from '../alerts/alert.ts';
 import { alertSources } from '../alerts/sources.ts';
 import { Webhook } from '../alerts/webhook.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { DeadLetter } from '../store/items.ts';
-import { pageSchema } from './common.ts';
+import { PageQuery, pageSchema } from './common.ts';
+import { defineRoutes } from './routes/route.ts';
 
 /** A queued delivery: its ID, the number of alerts in it and the parts that were ignored. */
 export const DeliveryResponse = z.strictObject({
@@ -12,18 +14,20 @@ export const DeliveryResponse = z.strictObject({
   ignored: ParsedDelivery.shape.ignored,
 });
 export type DeliveryResponse = z.infer<typeof DeliveryResponse>;
+nameSchema({ DeliveryResponse }, 'A queued webhook delivery.');
 
-/** A page of dead letters, newest first. */
 export const DeadLetterList = pageSchema(DeadLetter);
 export type DeadLetterList = z.infer<typeof DeadLetterList>;
+nameSchema({ DeadLetterList }, 'A page of dead letters, newest first.');
 
 /** A dead letter with its payload as text. `text` is null if the payload is no longer stored. */
 export const DeadLetterDetails = DeadLetter.extend({ text: z.string().nullable() });
 export type DeadLetterDetails = z.infer<typeof DeadLetterDetails>;
+nameSchema({ DeadLetterDetails }, 'A dead letter with its payload as text.');
 
 /** The new delivery created by replaying a dead letter. */
-export const ReplayResponse = DeliveryResponse.pick({ delivery: true, alerts: true });
-export type ReplayResponse = z.infer<typeof ReplayResponse>;
+const ReplayResponse = DeliveryResponse.pick({ delivery: true, alerts: true });
+nameSchema({ ReplayResponse }, 'The delivery created by replaying a dead letter.');
 
 /** Replaces the settings of a webhook. The secret changes only if one is given. */
 export const UpdateWebhookRequest = Webhook.pick({ clusters: true, mapping: true }).extend({
@@ -35,6 +39,7 @@ export const UpdateWebhookRequest = Webhook.pick({ clusters: true, mapping: true
     .optional(),
 });
 export type UpdateWebhookRequest = z.infer<typeof UpdateWebhookRequest>;
+nameSchema({ UpdateWebhookRequest }, 'The new settings of a webhook.');
 
 /** A request to create a webhook. The server generates the secret unless one is given. */
 export const CreateWebhookRequest = Webhook.pick({ id: true, source: true, auth: true })
@@ -52,6 +57,7 @@ export const CreateWebhookRequest = Webhook.pick({ id: true, source: true, auth:
       addIssue('user', 'must be at most 64 printable ASCII characters, without spaces or colons');
   });
 export type CreateWebhookRequest = z.infer<typeof CreateWebhookRequest>;
+nameSchema({ CreateWebhookRequest }, 'A request to create a webhook.');
 
 /** A webhook's path and authentication method, without its secret. */
 export const WebhookView = Webhook.omit({ secret: true }).extend({
@@ -60,9 +66,9 @@ export const WebhookView = Webhook.omit({ secret: true }).extend({
   warning: z.string().optional(),
 });
 export type WebhookView = z.infer<typeof WebhookView>;
-/** A page of webhooks. */
-export const WebhookList = pageSchema(WebhookView);
-export type WebhookList = z.infer<typeof WebhookList>;
+nameSchema({ WebhookView }, 'A webhook, without its secret.');
+const WebhookList = pageSchema(WebhookView);
+nameSchema({ WebhookList }, 'A page of webhooks.');
 
 /**
  * A new secret and the headers to send it in, returned only once. The previous secret stays valid. SNS webhooks have
@@ -74,6 +80,118 @@ export const WebhookCredentials = z.strictObject({
   headers: z.record(z.string(), z.string()),
 });
 export type WebhookCredentials = z.infer<typeof WebhookCredentials>;
+nameSchema({ WebhookCredentials }, 'A webhook and its new secret, which is returned only once.');
 
 /** A payload in the format of the webhook's source. Without one, Mendgate sends its own test alert. */
 export const TestWebhookRequest = z.strictObject({ payload: z.string().min(1).max(50_000).optional() });
+nameSchema({ TestWebhookRequest }, 'An optional payload to test a webhook with.');
+
+/** The route that monitoring systems send alerts to. */
+export const receiveWebhookRoutes = defineRoutes(
+  'receive-webhook',
+  ['clock', 'ids', 'store', 'alerts', 'secrets', 'sns'],
+  {
+    'receive-webhook': {
+      endpoint: 'POST /webhooks/:source/:webhook',
+      summary: 'Receive alerts from a monitoring system',
+      description:
+        'Send the native payload of the source; it is stored unmodified. 202 means that the delivery is queued. An `sns` webhook verifies message signatures instead of a secret, and confirms subscriptions automatically.',
+      access: 'webhook',
+      maxBodyBytes: maxDeliveryBytes,
+      tooLargeHint: 'Send fewer alerts per request (Alertmanager: max_alerts).',
+      response: DeliveryResponse,
+      statuses: [202],
+      errors: ['InvalidInput', 'Unsupported'],
+    },
+  },
+);
+
+/** Routes for reading and replaying dead letters. */
+export const deadLetterRoutes = defineRoutes('dead-letters', ['clock', 'ids', 'store', 'objects', 'alerts'], {
+  'list-dead-letters': {
+    endpoint: 'GET /api/v1/dead-letters',
+    summary: 'List dead letters',
+    access: { role: 'viewer', scope: 'read' },
+    query: PageQuery,
+    response: DeadLetterList,
+  },
+  'get-dead-letter': {
+    endpoint: 'GET /api/v1/dead-letters/:deadLetter',
+    summary: 'Get a dead letter and its payload',
+    access: { role: 'viewer', scope: 'read' },
+    response: DeadLetterDetails,
+    errors: ['NotFound'],
+  },
+  'replay-dead-letter': {
+    endpoint: 'POST /api/v1/dead-letters/:deadLetter/replay',
+    summary: 'Replay a dead letter',
+    description: 'Send a body to replace the original payload, or no body to replay it unchanged.',
+    access: { role: 'owner' },
+    maxBodyBytes: maxDeliveryBytes,
+    idempotency: 'response',
+    response: ReplayResponse,
+    statuses: [202],
+    errors: ['InvalidInput', 'NotFound', 'Unsupported', 'Unprocessable'],
+  },
+});
+
+/** Routes for managing webhooks. */
+export const webhookRoutes = defineRoutes(
+  'webhooks',
+  ['clock', 'ids', 'store', 'inventory', 'alerts', 'secretWriter'],
+  {
+    'list-webhooks': {
+      endpoint: 'GET /api/v1/webhooks',
+      summary: 'List webhooks',
+      access: { role: 'owner' },
+      query: PageQuery,
+      response: WebhookList,
+    },
+    'get-webhook': {
+      endpoint: 'GET /api/v1/webhooks/:webhook',
+      summary: 'Get a webhook',
+      access: { role: 'owner' },
+      etag: true,
+      response: WebhookView,
+      errors: ['NotFound'],
+    },
+    'add-webhook': {
+      endpoint: 'POST /api/v1/webhooks',
+      summary: 'Add a webhook (the secret is returned only once)',
+      access: { role: 'owner' },
+      body: CreateWebhookRequest,
+      idempotency: 'marker',
+      response: WebhookCredentials,
+      statuses: [201],
+      errors: ['Conflict'],
+    },
+    'update-webhook': {
+      endpoint: 'PUT /api/v1/webhooks/:webhook',
+      summary: 'Replace the clusters and mapping of a webhook, and optionally set its secret',
+      access: { role: 'owner' },
+      body: UpdateWebhookRequest,
+      ifMatch: 'optional',
+      etag: true,
+      response: WebhookView,
+      errors: ['NotFound'],
+    },
+    'rotate-webhook-secret': {
+      endpoint: 'POST /api/v1/webhooks/:webhook/secret',
+      summary: 'Rotate a webhook secret (the previous secret stays valid)',
+      access: { role: 'owner' },
+      idempotency: 'marker',
+      response: WebhookCredentials,
+      errors: ['NotFound'],
+    },
+    'test-webhook': {
+      endpoint: 'POST /api/v1/webhooks/:webhook/test',
+      summary: 'Send a test alert through a webhook',
+      access: { role: 'owner' },
+      body: TestWebhookRequest,
+      idempotency: 'response',
+      response: DeliveryResponse,
+      statuses: [202],
+      errors: ['NotFound'],
+    },
+  },
+);

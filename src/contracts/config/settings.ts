@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { SuppressionSettings } from '../alerts/suppression.ts';
+import { nameSchema } from '../common/schema-names.ts';
 import { WeeklyWindow } from '../common/time.ts';
 import { RuleSettings } from '../diagnosis/user-rules.ts';
 import { KnowledgeSettings } from '../knowledge/settings.ts';
@@ -51,6 +52,7 @@ export const WorkflowSettings = z.strictObject({
   windows: z.array(WeeklyWindow),
 });
 export type WorkflowSettings = z.infer<typeof WorkflowSettings>;
+nameSchema({ WorkflowSettings }, 'Workflow timeouts, limits and maintenance windows.');
 
 /**
  * Settings for verifying recovery. The stability window is the larger of `stabilityWindowSeconds` and `gapFactor` times
@@ -66,8 +68,8 @@ export const RecoverySettings = z.strictObject({
   alertResolveSeconds: z.int().min(0).max(86400).optional(),
 });
 export type RecoverySettings = z.infer<typeof RecoverySettings>;
+nameSchema({ RecoverySettings }, 'Settings for verifying recovery.');
 
-/** Limits for evidence collection. */
 export const DiagnosisSettings = z.strictObject({
   /** Annotations with these key prefixes are removed before objects are analyzed or stored. */
   ignoredAnnotations: z.array(z.string()),
@@ -84,8 +86,8 @@ export const DiagnosisSettings = z.strictObject({
     .optional(),
 });
 export type DiagnosisSettings = z.infer<typeof DiagnosisSettings>;
+nameSchema({ DiagnosisSettings }, 'Limits for evidence collection.');
 
-/** Limits on what an action may change. */
 export const Guardrails = z.strictObject({
   memoryFactor: z.number().min(1).max(16),
   /** A Kubernetes quantity, such as `8Gi`. */
@@ -112,8 +114,8 @@ export const Guardrails = z.strictObject({
   }),
 });
 export type Guardrails = z.infer<typeof Guardrails>;
+nameSchema({ Guardrails }, 'Limits on what an action may change.');
 
-/** Keywords and length limits for triage. */
 export const TriageSettings = z.strictObject({
   /** Keywords in an alert's title or labels that select a category, checked in order. */
   categories: z.array(z.strictObject({ category: z.string(), keywords: z.array(z.string()).min(1) })),
@@ -127,6 +129,7 @@ export const TriageSettings = z.strictObject({
   review: z.strictObject({ required: z.boolean(), timeoutSeconds: z.int().min(0).max(604800) }).optional(),
 });
 export type TriageSettings = z.infer<typeof TriageSettings>;
+nameSchema({ TriageSettings }, 'Keywords and length limits for triage.');
 
 /** The schema of each setting. Defaults are in `layers/default-config/`, and edits are stored as versioned items. */
 export const settingSchemas = {
@@ -154,3 +157,4 @@ export type SettingValue<N extends SettingName> = z.infer<(typeof settingSchemas
 /** The parsed defaults of all settings. */
 export type DefaultConfig = { [N in SettingName]: SettingValue<N> };
 export const SettingName = z.enum(Object.keys(settingSchemas) as [SettingName, ...SettingName[]]);
+nameSchema({ SettingName }, 'The name of a setting.');
