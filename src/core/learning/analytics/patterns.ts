@@ -1,5 +1,3 @@
-import binomialCdf from '@stdlib/stats-base-dists-binomial-cdf';
-import hypergeometricPmf from '@stdlib/stats-base-dists-hypergeometric-pmf';
 import { median, sum } from 'simple-statistics';
 import type { Comparison, Pattern, PatternReport, StrategyResult } from '../../../contracts/api/analytics.ts';
 import { compareByTime, type Instant, toMillis } from '../../../contracts/common/time.ts';
@@ -12,6 +10,7 @@ import { parseItem, schemas } from '../../store/schemas.ts';
 import { getPastDate, type History } from '../metrics.ts';
 import { getDuration } from '../strategies.ts';
 import { hasVerdict } from '../totals.ts';
+import { testFrequency, testOverlap } from './exact-tests.ts';
 
 /** The highest probability that a report on random history contains any pattern. */
 const significanceLevel = 0.01;
@@ -90,14 +89,6 @@ function applyHolmCorrection(results: readonly Pattern[], tests: number, familyC
     });
 }
 
-/** Fisher's one-sided exact test: the probability of at least `count` marked items among those drawn. */
-function testOverlap(count: number, population: number, marked: number, drawn: number): number {
-  let p = 0;
-  for (let hits = count; hits <= Math.min(marked, drawn); hits++)
-    p += hypergeometricPmf(hits, population, marked, drawn);
-  return Math.min(1, p);
-}
-
 function testNamespaces(occurrences: readonly Episode[]): Pattern[] {
   const byCause = Map.groupBy(occurrences, ({ cause }) => cause);
   return [...Map.groupBy(occurrences, getLocation).values()].flatMap((local) =>
@@ -122,7 +113,7 @@ function testHours(cause: string, episodes: readonly Episode[]): Pattern[] {
   const expected = total / hoursPerDay;
   return [...Map.groupBy(occurrences, ({ openedAt }) => openedAt.slice(11, 13))].map(([hour, { length: count }]) => {
     const message = `Concentrated between ${hour}:00 and ${hour}:59 UTC: ${formatShare(count, total, expected)}`;
-    const pValue = binomialCdf(total - count, total, 1 - 1 / hoursPerDay);
+    const pValue = testFrequency(count, total, 1 / hoursPerDay);
     return { kind: 'hour', cause, hour: Number(hour), count, total, expected, message, pValue, ...uncorrected };
   });
 }
