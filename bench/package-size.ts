@@ -1,6 +1,7 @@
 import { cpSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
+import { onnxRuntimeFiles } from '../tools/build.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 import { spawnProcess, waitForExit, withTempDir } from './support/process.ts';
 import { root, startServer } from './support/server.ts';
@@ -12,7 +13,7 @@ export async function benchmarkPackageSize(): Promise<Measurement[]> {
     ...new Set(['mendgate.js', 'onnx-worker.js'].flatMap((entry) => findReachableChunks(join(root, 'dist', entry)))),
   ];
   const atStart = await listStartupChunks();
-  const packed = await measurePackage(all);
+  const packed = await measurePackage([...all, ...onnxRuntimeFiles.map((name) => join(root, 'dist', name))]);
   const size = (id: string, description: string, bytes: number, notes: string[]): Measurement =>
     createMeasurement({ id, description, unit: 'KB', values: [bytes / 1000], load, notes });
   return [

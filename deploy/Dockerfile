@@ -3,7 +3,9 @@
 FROM docker.io/library/node:24-trixie-slim AS build
 WORKDIR /source
 COPY .npmrc package.json package-lock.json ./
-RUN npm ci
+COPY tools/dynoxide tools/dynoxide
+COPY tools/extras tools/extras
+RUN npm ci --workspaces=false
 COPY . .
 RUN npm run package -- /opt/mendgate
 

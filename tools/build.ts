@@ -1,9 +1,10 @@
 // Usage: node tools/build.ts [--clean] [--only bundle|console] [--meta FILE]
 // Bundles the CLI and server into dist/ and builds the web console into dist/console/.
-import { mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type BuildOptions, build, type OutputFile } from 'esbuild';
+import { type BuildOptions, build } from 'esbuild';
+import manifest from '../package.json' with { type: 'json' };
 import { sharedBundleOptions } from './bundler.ts';
 import { buildLicenseNotices } from './license-notices.ts';
 import { bundleStamp, hashBundleSources } from './prepare.js';
@@ -16,12 +17,15 @@ const noticesFile = 'THIRD-PARTY-LICENSES.txt';
 /** Old chunks are kept because a server that is still running the previous bundle may load them lazily. */
 const keepOldChunksMs = 7 * 24 * 3600_000;
 
+/** onnxruntime-web loads these files from the directory of the bundle that contains it. */
+export const onnxRuntimeFiles = ['ort-wasm-simd-threaded.mjs', 'ort-wasm-simd-threaded.wasm'];
+
 /** esbuild options shared by the release bundle and the bundle size tests. */
 export const bundleOptions = {
   ...sharedBundleOptions,
   entryPoints: { mendgate: 'src/cli/main.ts', 'onnx-worker': 'src/adapters/onnx/worker.ts' },
-  // These load binaries from their own package directories.
-  external: ['dockerode', 'playwright-core', 'libpg-query', 'onnxruntime-web', 'sqlite-vec', 'ssh2'],
+  // These load binaries from their own package directories. Bundled packages are development dependencies.
+  external: Object.keys(manifest.dependencies),
   outdir: dist,
   minify: true,
   // Keeps stack traces readable.
@@ -51,7 +55,11 @@ async function buildBundle(values: { clean: boolean; meta?: string | undefined }
   });
   mkdirSync(dist, { recursive: true });
   writeFileSync(join(dist, noticesFile), buildLicenseNotices(root, Object.keys(metafile.inputs)));
-  writeBundle(outputFiles, stamp, values.clean ? 0 : keepOldChunksMs);
+  const copies = onnxRuntimeFiles.map((name) => ({
+    path: join(dist, name),
+    contents: readFileSync(join(root, 'node_modules', 'onnxruntime-web', 'dist', name)),
+  }));
+  writeBundle([...outputFiles, ...copies], stamp, values.clean ? 0 : keepOldChunksMs);
   if (values.meta !== undefined) writeFileSync(values.meta, JSON.stringify(metafile));
   const kilobytes = outputFiles.reduce((sum, file) => sum + file.contents.length, 0) / 1000;
   const durationMs = performance.now() - startedAt;
@@ -64,12 +72,12 @@ async function buildBundle(values: { clean: boolean; meta?: string | undefined }
  * Writes each file atomically, entry point last, so that a starting process always sees a complete bundle. Concurrent
  * builds are safe because chunk names are content hashes.
  */
-function writeBundle(files: readonly OutputFile[], stamp: string, keepMs: number): void {
+function writeBundle(files: readonly { path: string; contents: Uint8Array }[], stamp: string, keepMs: number): void {
   const entry = join(dist, 'mendgate.js');
   mkdirSync(join(dist, 'chunks'), { recursive: true });
   for (const file of [...files].sort((a, b) => Number(a.path === entry) - Number(b.path === entry))) {
     const tempPath = `${file.path}.${process.pid}`;
-    writeFileSync(tempPath, file.path === entry ? `${stamp}\n${file.text}` : file.contents);
+    writeFileSync(tempPath, file.path === entry ? Buffer.concat([Buffer.from(`${stamp}\n`), file.contents]) : file.contents);
     renameSync(tempPath, file.path);
   }
   const current = new Set([

@@ -33,8 +33,7 @@ function copyPackedFiles(target: string): void {
 
 /** The lock file pins the versions. npm drops the entries that these dependencies do not need. */
 function installExternals(target: string): void {
-  const { name, version, license, type, bin } = manifest;
-  const dependencies = Object.fromEntries(bundleOptions.external.map((id) => [id, manifest.dependencies[id]]));
+  const { name, version, license, type, bin, dependencies } = manifest;
   writeFileSync(
     join(target, 'package.json'),
     JSON.stringify({ name, version, license, type, bin, dependencies }, null, 2),

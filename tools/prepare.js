@@ -5,16 +5,20 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, s
 import { join } from 'node:path';
 import { findNode, formatUnsupportedNodeError } from '../bin/node24.js';
 import { withFileLock } from './file-lock.js';
+import { pruneModules } from './prune.js';
 
 /**
  * Installs dependencies and rebuilds the bundle and console if they are outdated. Safe to run concurrently.
  * @param {string} root
- * @param {{ bundle?: boolean }} [options]
+ * @param {{ bundle?: boolean, extras?: boolean }} [options] `extras` also installs the packages of tools/extras.
  */
-export function prepare(root, { bundle = true } = {}) {
-  if (!isInstalled(root))
+export function prepare(root, { bundle = true, extras = false } = {}) {
+  const lacksExtras = () => extras && readLock(root, installedLock)['node_modules/mendgate-extras'] === undefined;
+  if (!isInstalled(root) || lacksExtras())
     withFileLock(join(root, '.installing'), 'installing dependencies', () => {
-      if (!isInstalled(root)) install(root);
+      if (!isInstalled(root)) install(root, extras ? ['ci'] : ['ci', '--workspaces=false']);
+      // Unlike `npm ci`, this keeps the installed packages, which a running server may need.
+      else if (lacksExtras()) install(root, ['install', '--no-save']);
     });
   if (!bundle) return;
   if (!isBundleFresh(root)) build(root, 'bundle');
@@ -27,11 +31,19 @@ const sha256 = (text) => createHash('sha256').update(text).digest('hex');
 const lockHash = (root) => sha256(readFileSync(join(root, 'package-lock.json'), 'utf8'));
 /** @param {string} root */
 const stampPath = (root) => join(root, 'node_modules', '.mendgate-installed');
+/** npm's record of the installed packages. */
+const installedLock = join('node_modules', '.package-lock.json');
+
+/**
+ * @param {string} root
+ * @param {string} path
+ * @returns {Record<string, { version?: string, integrity?: string, dependencies?: {}, devDependencies?: {} }>}
+ */
+const readLock = (root, path) => JSON.parse(readFileSync(join(root, path), 'utf8')).packages;
 
 /** @param {string} root */
 function isInstalled(root) {
-  const modules = join(root, 'node_modules');
-  if (!existsSync(join(modules, 'node', 'bin')) || !existsSync(join(modules, '.package-lock.json'))) return false;
+  if (!existsSync(join(root, 'node_modules', 'node', 'bin')) || !existsSync(join(root, installedLock))) return false;
   const hash = lockHash(root);
   if (existsSync(stampPath(root)) && readFileSync(stampPath(root), 'utf8') === hash) return true;
   // Accept a manual npm install if it matches the lockfile.
@@ -41,33 +53,29 @@ function isInstalled(root) {
 }
 
 /**
- * Whether the installed packages match the lockfile. Optional packages may be absent.
+ * Whether every direct dependency is installed, and every installed package has the locked version.
  * @param {string} root
  */
 function matchesLockfile(root) {
-  /** @typedef {{ packages: Record<string, { version?: string, integrity?: string, optional?: boolean }> }} Lock */
-  const locked = /** @type {Lock} */ (JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')));
-  const installed = /** @type {Lock} */ (
-    JSON.parse(readFileSync(join(root, 'node_modules', '.package-lock.json'), 'utf8'))
-  );
-  const known = Object.keys(locked.packages);
-  return (
-    Object.keys(installed.packages).every((packagePath) => known.includes(packagePath)) &&
-    Object.entries(locked.packages).every(([packagePath, entry]) => {
-      const found = installed.packages[packagePath];
-      if (packagePath === '' || (found === undefined && entry.optional === true)) return true;
-      return found?.version === entry.version && found?.integrity === entry.integrity;
-    })
+  const locked = readLock(root, 'package-lock.json');
+  const installed = readLock(root, installedLock);
+  const direct = Object.keys({ ...locked['']?.dependencies, ...locked['']?.devDependencies });
+  return [...Object.keys(installed), ...direct.map((name) => `node_modules/${name}`)].every(
+    (path) => installed[path]?.version === locked[path]?.version && installed[path]?.integrity === locked[path]?.integrity,
   );
 }
 
-/** @param {string} root */
-function install(root) {
-  process.stderr.write('mendgate: installing the locked dependencies (npm ci)\n');
+/**
+ * @param {string} root
+ * @param {readonly string[]} npmArgs
+ */
+function install(root, npmArgs) {
+  const name = `npm ${npmArgs.join(' ')}`;
+  process.stderr.write(`mendgate: installing the locked dependencies (${name})\n`);
   const npm = process.env.npm_execpath;
   // The build needs development dependencies even when NODE_ENV is production. Engine warnings are suppressed because
   // the dependencies include a supported Node.js.
-  const args = ['ci', '--include=dev', '--no-fund', '--no-audit', '--loglevel=error'];
+  const args = [...npmArgs, '--include=dev', '--no-fund', '--no-audit', '--loglevel=error'];
   const [command, commandArgs] = npm?.endsWith('.js') ? [process.execPath, [npm, ...args]] : ['npm', args];
   const { status, error } = spawnSync(command, commandArgs, {
     cwd: root,
@@ -75,8 +83,9 @@ function install(root) {
     shell: command === 'npm' && process.platform === 'win32',
   });
   if (status !== 0)
-    throw new Error(`npm ci failed${error ? `: ${error.message}` : ''}. Check the output above and run it again.`);
+    throw new Error(`${name} failed${error ? `: ${error.message}` : ''}. Check the output above and run it again.`);
   if (findNode(root) === undefined) throw new Error(formatUnsupportedNodeError());
+  pruneModules(join(root, 'node_modules'));
   writeFileSync(stampPath(root), lockHash(root));
 }
 

@@ -1,6 +1,7 @@
-// Usage: node tools/ready.js [--no-bundle] [PROGRAM ARGS...]
+// Usage: node tools/ready.js [--no-bundle] [--no-extras] [PROGRAM ARGS...]
 // Installs and builds the checkout if needed, then runs PROGRAM on Node.js 24. PROGRAM is `mendgate`, `node`, a file or
 // an executable in node_modules/.bin. All npm scripts use this wrapper so that they work in a fresh clone.
+// --no-extras is for programs that need none of the packages in tools/extras.
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,8 +10,10 @@ import { prepare } from './prepare.js';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const args = process.argv.slice(2);
-const bundle = args[0] !== '--no-bundle';
-const [program, ...rest] = bundle ? args : args.slice(1);
+/** @type {string[]} */
+const flags = [];
+while (args[0]?.startsWith('--no-')) flags.push(...args.splice(0, 1));
+const [program, ...rest] = args;
 
 /** @param {string} name */
 function resolveProgram(name) {
@@ -19,7 +22,7 @@ function resolveProgram(name) {
 }
 
 async function run() {
-  prepare(root, { bundle });
+  prepare(root, { bundle: !flags.includes('--no-bundle'), extras: !flags.includes('--no-extras') });
   if (program === undefined) return;
   // Suggested commands must use npx because mendgate is not on the PATH in a checkout.
   process.env.MENDGATE_COMMAND = process.env.MENDGATE_COMMAND || 'npx mendgate';

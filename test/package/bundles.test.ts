@@ -31,6 +31,7 @@ const locatesOwnFiles: Readonly<Record<string, string>> = {
   '@colors/colors': 'only in the text of a warning',
   '@zip.js/zip.js': 'its workers and WebAssembly are turned off; see the ZIP snapshot in commands.test.ts',
   commander: 'only in a comment',
+  'onnxruntime-web': 'the build copies its WebAssembly; see the test of the model worker',
   open: "falls back to the system's xdg-open",
   pino: 'only for transports, which Mendgate does not use',
   'thread-stream': "only for pino's transports",

@@ -6,6 +6,7 @@ interface LockedPackage {
   cpu?: string[];
   optional?: boolean;
   resolved?: string;
+  link?: boolean;
   optionalDependencies?: Record<string, string>;
 }
 
@@ -47,6 +48,6 @@ describe('package-lock.json', () => {
   });
 
   test('contains no registry URLs', () => {
-    expect(findPackages(({ resolved }) => resolved !== undefined)).toEqual([]);
+    expect(findPackages(({ resolved, link }) => resolved !== undefined && !link)).toEqual([]);
   });
 });

@@ -13,6 +13,7 @@ const root = join(import.meta.dirname, '..', '..');
 const shipped = [
   /^bin\/(mendgate|node24)\.js$/,
   /^dist\/(mendgate|onnx-worker)\.js$/,
+  /^dist\/ort-wasm-simd-threaded\.(mjs|wasm)$/,
   /^dist\/chunks\/[\w.-]+\.js$/,
   /^dist\/(chunks\/)?[\w.-]+\.js\.LEGAL\.txt$/,
   /^dist\/THIRD-PARTY-LICENSES\.txt$/,
@@ -56,14 +57,9 @@ const optional = ['bufferutil', 'utf-8-validate', 'supports-color', 'cardinal', 
 describe('the bundle', () => {
   let inputs: string[] = [];
   let externals: string[] = [];
-  let imported: string[] = [];
   beforeAll(async () => {
     const { metafile } = await build({ ...bundleOptions, write: false, metafile: true });
     inputs = Object.keys(metafile.inputs);
-    imported = Object.entries(metafile.inputs)
-      .filter(([path]) => path.startsWith('src/'))
-      .flatMap(([, { imports }]) => imports)
-      .flatMap(({ path }) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []);
     externals = Object.values(metafile.outputs).flatMap(({ imports }) =>
       imports.filter(({ external }) => external === true).map(({ path }) => path),
     );
@@ -74,9 +70,9 @@ describe('the bundle', () => {
     expect([...new Set(externals)].filter((path) => !path.startsWith('node:') && !builtin.has(path))).toEqual([]);
   });
 
-  test('declares every package that its sources import under dependencies', () => {
-    expect(imported).toContain('zod');
-    expect(imported.filter((name) => !(name in manifest.dependencies))).toEqual([]);
+  test('makes users install only the packages that it imports at run time', () => {
+    expect(Object.keys(manifest.dependencies).filter((name) => !externals.includes(name))).toEqual([]);
+    expect(Object.keys(manifest).filter((key) => /^(optional|peer)Dependencies$/.test(key))).toEqual([]);
   });
 
   test('excludes tests and the code of the AWS deployment', () => {
@@ -90,7 +86,7 @@ describe('the bundle', () => {
 
   test('includes third-party license notices', () => {
     const notices = buildLicenseNotices(root, inputs);
-    for (const name of ['zod', 'hono', '@noble/hashes', '@kubernetes/client-node'])
+    for (const name of ['zod', 'hono', '@noble/hashes', '@kubernetes/client-node', 'onnxruntime-web'])
       expect(notices).toContain(`${name} `);
     expect(notices).toContain('Permission is hereby granted');
   });
