@@ -6,7 +6,7 @@ import { secretArn } from './iam/cluster-access.ts';
 
 /**
  * Global inference profiles have the same ID in every Region. Bedrock refuses newer Claude models to many new accounts,
- * and Legacy ones to all of them. See docs/guides/use-bedrock.md.
+ * and Legacy ones to all of them. See docs/guides/connect-llm.md.
  */
 const bedrockDefaults = {
   strong: 'global.anthropic.claude-sonnet-4-6',

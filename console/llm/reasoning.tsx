@@ -16,7 +16,7 @@ import { toDisplayLine } from '../view-models/text.ts';
 
 /** Explains what an LLM would add. Renders nothing if one is configured. */
 export function LlmSetupHint(): ReactNode {
-  const { llm, mode } = useSiteConfig();
+  const { llm } = useSiteConfig();
   if (llm) return null;
   return (
     <Alert header="No LLM is configured">
@@ -27,7 +27,7 @@ export function LlmSetupHint(): ReactNode {
         <li>answer follow-up questions, citing the evidence</li>
       </ul>
       To connect one, see{' '}
-      <span className="mg-code">docs/guides/{mode === 'aws' ? 'use-bedrock' : 'connect-llm'}.md</span>.
+      <span className="mg-code">docs/guides/connect-llm.md</span>.
     </Alert>
   );
 }

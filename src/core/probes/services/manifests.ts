@@ -93,7 +93,7 @@ function assertStorable(manifest: ServiceManifest): void {
   if (exposed)
     throw reject(
       `a credential, and ${exposed.name} has one`,
-      `Replace it with \${secret:NAME}. See docs/guides/scheduled-probes.md.`,
+      `Replace it with \${secret:NAME}. See docs/guides/service-probes.md.`,
     );
 }
 
