@@ -21,7 +21,7 @@ const SECTION_SIZES = {
 const STATUSES = ['done', 'partial', 'missing'];
 
 const root = new URL('../../', import.meta.url);
-const markdown = readFileSync(new URL('docs/coverage.md', root), 'utf8');
+const markdown = readFileSync(new URL('coverage.md', import.meta.url), 'utf8');
 const rows = markdown
   .split('\n')
   .filter((line) => /^\| [A-Z]\d/.test(line))
