@@ -3,10 +3,10 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { SlowFirstSequencer } from './test/sequencer.ts';
 
-// `unit` is what `npm test` runs. `cluster` starts a real Kubernetes control plane, `stack` an AWS emulator, `deployed`
-// both of them with the CDK app deployed, `localstack` the demo on LocalStack, `browser` Chromium, `models` real models
-// and OpenSearch, and `connectors` OpenSSH, PostgreSQL, MariaDB and Vault. `node` runs on a real kubelet and Docker
-// Engine.
+// `unit` is what `npm test` runs. `integration` needs a build or the CDK. `cluster` starts a real Kubernetes control
+// plane, `stack` an AWS emulator, `deployed` both of them with the CDK app deployed, `localstack` the demo on
+// LocalStack, `browser` Chromium, `models` real models and OpenSearch, and `connectors` OpenSSH, PostgreSQL, MariaDB
+// and Vault. `node` runs on a real kubelet and Docker Engine.
 //
 // In CI, the suites that depend on external processes retry a failed test once. `tools/summarize-tests.ts` lists every
 // test that needed the retry.
@@ -27,6 +27,32 @@ process.env.POWERTOOLS_LOG_LEVEL = 'WARN';
 // Tests must not send data to the developer's own LLM provider.
 for (const name of Object.keys(process.env)) if (name.startsWith('LLM_')) delete process.env[name];
 
+/** Tests that crash Mendgate, start it as a process, build it or synthesize the stack. */
+const integrationTests = [
+  'test/{crash,lib}/**/*.test.ts',
+  'test/simulation/simulation.test.ts',
+  'test/cli/{end-to-end,program}.test.ts',
+  'test/cli/commands/{approvals,backup,knowledge,proposals,start,users,watch}.test.ts',
+  'test/repository/{build,launcher,package,prepare}.test.ts',
+];
+
+/** Options of `unit` and `integration`. */
+const sharedWorkers = {
+  experimental,
+  testTimeout: 120_000,
+  hookTimeout: 120_000,
+  // Files share worker processes because loading the code takes longer than most tests. test/setup.ts fails a file that
+  // leaks global state.
+  isolate: false,
+  setupFiles: ['test/setup.ts'],
+  restoreMocks: true,
+  unstubEnvs: true,
+  // Tests allocate many short-lived objects; a larger young generation reduces garbage collection.
+  execArgv: ['--max-semi-space-size=64'],
+  // The longest tests mostly wait for I/O.
+  maxWorkers: availableParallelism() + 1,
+};
+
 export default defineConfig({
   test: {
     sequence: { sequencer: SlowFirstSequencer },
@@ -34,7 +60,7 @@ export default defineConfig({
       {
         test: {
           name: 'unit',
-          experimental,
+          ...sharedWorkers,
           include: ['test/**/*.test.ts'],
           exclude: [
             'test/cluster/**',
@@ -47,21 +73,11 @@ export default defineConfig({
             'test/connectors/**',
             'test/package/**',
             'test/simulation/mutants.test.ts',
+            ...integrationTests,
           ],
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
-          // Files share worker processes because loading the code takes longer than most tests. test/setup.ts fails a
-          // file that leaks global state.
-          isolate: false,
-          setupFiles: ['test/setup.ts'],
-          restoreMocks: true,
-          unstubEnvs: true,
-          // Tests allocate many short-lived objects; a larger young generation reduces garbage collection.
-          execArgv: ['--max-semi-space-size=64'],
-          // The longest tests mostly wait for I/O.
-          maxWorkers: availableParallelism() + 1,
         },
       },
+      { test: { name: 'integration', ...sharedWorkers, include: integrationTests } },
       {
         test: {
           name: 'cluster',
@@ -201,15 +217,6 @@ export default defineConfig({
       },
       // Mutation tests: each disables a safety check and expects the simulation to detect it.
       { test: { name: 'mutants', experimental, include: ['test/simulation/mutants.test.ts'], testTimeout: 300_000 } },
-      {
-        test: {
-          name: 'crash',
-          experimental,
-          include: ['test/crash/**/*.test.ts'],
-          testTimeout: 900_000,
-          hookTimeout: 60_000,
-        },
-      },
     ],
   },
 });

@@ -77,7 +77,10 @@ function writeBundle(files: readonly { path: string; contents: Uint8Array }[], s
   mkdirSync(join(dist, 'chunks'), { recursive: true });
   for (const file of [...files].sort((a, b) => Number(a.path === entry) - Number(b.path === entry))) {
     const tempPath = `${file.path}.${process.pid}`;
-    writeFileSync(tempPath, file.path === entry ? Buffer.concat([Buffer.from(`${stamp}\n`), file.contents]) : file.contents);
+    writeFileSync(
+      tempPath,
+      file.path === entry ? Buffer.concat([Buffer.from(`${stamp}\n`), file.contents]) : file.contents,
+    );
     renameSync(tempPath, file.path);
   }
   const current = new Set([

@@ -61,7 +61,8 @@ function matchesLockfile(root) {
   const installed = readLock(root, installedLock);
   const direct = Object.keys({ ...locked['']?.dependencies, ...locked['']?.devDependencies });
   return [...Object.keys(installed), ...direct.map((name) => `node_modules/${name}`)].every(
-    (path) => installed[path]?.version === locked[path]?.version && installed[path]?.integrity === locked[path]?.integrity,
+    (path) =>
+      installed[path]?.version === locked[path]?.version && installed[path]?.integrity === locked[path]?.integrity,
   );
 }
 

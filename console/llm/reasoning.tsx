@@ -26,8 +26,7 @@ export function LlmSetupHint(): ReactNode {
         <li>add a second opinion to triage, and summarize closed incidents</li>
         <li>answer follow-up questions, citing the evidence</li>
       </ul>
-      To connect one, see{' '}
-      <span className="mg-code">docs/guides/connect-llm.md</span>.
+      To connect one, see <span className="mg-code">docs/guides/connect-llm.md</span>.
     </Alert>
   );
 }

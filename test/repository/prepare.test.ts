@@ -1,5 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -20,7 +20,11 @@ const npm = `
   mkdirSync('node_modules/node/bin', { recursive: true });
   writeFileSync('node_modules/node/package.json', '{"name":"node"}');
   if (!existsSync('node_modules/node/bin/node')) symlinkSync(process.execPath, 'node_modules/node/bin/node');
-  writeFileSync('node_modules/.package-lock.json', readFileSync('package-lock.json'));
+  const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
+  if (process.argv.includes('--workspaces=false')) delete packages['node_modules/mendgate-extras'];
+  writeFileSync('node_modules/.package-lock.json', JSON.stringify({ packages }));
+  writeFileSync('npm-arguments', process.argv.slice(2).join(' '));
+  for (const name of ['index.js', 'index.js.map']) writeFileSync('node_modules/node/' + name, '');
   appendFileSync('calls.log', 'install ends\\n');
 `;
 const build = `
@@ -32,8 +36,15 @@ const build = `
   if (target === 'bundle') writeFileSync('dist/mendgate.js', bundleStamp(hashBundleSources('.')) + '\\n');
   if (target === 'console') writeFileSync(consoleStampPath('.'), hashConsoleSources('.'));
 `;
-const lock = (version: string): string =>
-  JSON.stringify({ packages: { '': {}, 'node_modules/zod': { version, integrity: `sha512-${version}` } } });
+const lock = (version: string, added?: string): string =>
+  JSON.stringify({
+    packages: {
+      '': { devDependencies: { zod: version, ...(added && { [added]: version }) } },
+      'node_modules/zod': { version, integrity: `sha512-${version}` },
+      'node_modules/mendgate-extras': { link: true },
+      ...(added && { [`node_modules/${added}`]: { version } }),
+    },
+  });
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'mendgate-checkout-'));
@@ -51,12 +62,16 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-const script = `import { prepare } from ${toolUrl('prepare.js')}; prepare('.');`;
+const script = `import { prepare } from ${toolUrl('prepare.js')}; prepare('.', { extras: process.argv[1] === 'extras' });`;
 const env = (): NodeJS.ProcessEnv => ({ ...process.env, npm_execpath: resolvePath('npm', 'npm-cli.js') });
 const node = ['--input-type=module', '-e', script];
-function runPrepare(): string[] {
+function runPrepare(...args: string[]): string[] {
   const before = readCallLog().length;
-  const { status, stderr } = spawnSync(process.execPath, node, { cwd: root, env: env(), encoding: 'utf8' });
+  const { status, stderr } = spawnSync(process.execPath, [...node, ...args], {
+    cwd: root,
+    env: env(),
+    encoding: 'utf8',
+  });
   expect(status, stderr).toBe(0);
   return readCallLog().slice(before);
 }
@@ -66,6 +81,19 @@ const allSteps = ['install begins', 'install ends', 'bundle', 'console'];
 test('installs and builds a fresh clone only once', () => {
   expect(runPrepare()).toEqual(allSteps);
   expect(runPrepare()).toEqual([]);
+});
+
+test('adds the extras once a command needs them, and keeps them', () => {
+  runPrepare();
+  expect(runPrepare('extras')).toEqual(['install begins', 'install ends']);
+  expect(readFileSync(resolvePath('npm-arguments'), 'utf8')).toMatch(/^install --no-save /);
+  expect([...runPrepare(), ...runPrepare('extras')]).toEqual([]);
+});
+
+test('deletes source maps after installing', () => {
+  runPrepare();
+  const files = ['index.js', 'index.js.map'];
+  expect(files.filter((name) => existsSync(resolvePath('node_modules', 'node', name)))).toEqual(['index.js']);
 });
 
 describe('rebuilds when', () => {
@@ -82,6 +110,7 @@ describe('rebuilds when', () => {
 
   test.each<[string, () => void, string[]]>([
     ['the lock file changed', () => writeFileSync(resolvePath('package-lock.json'), lock('1.0.1')), allSteps],
+    ['a package was added', () => writeFileSync(resolvePath('package-lock.json'), lock('1.0.0', 'yaml')), allSteps],
     [
       'node_modules was deleted',
       () => rmSync(resolvePath('node_modules'), { recursive: true }),
@@ -136,7 +165,7 @@ test('ignores the stale lock of a killed installer', () => {
 test('reports a failed install and releases the lock', () => {
   writeFileSync(resolvePath('npm', 'npm-cli.js'), 'process.exit(1)');
   const run = () => spawnSync(process.execPath, node, { cwd: root, env: env(), encoding: 'utf8' });
-  expect(run()).toMatchObject({ status: 1, stderr: expect.stringContaining('npm ci failed') });
+  expect(run()).toMatchObject({ status: 1, stderr: expect.stringContaining('npm ci --workspaces=false failed') });
   writeFileSync(resolvePath('npm', 'npm-cli.js'), npm);
   expect(runPrepare()).toEqual(allSteps);
 });

@@ -54,8 +54,7 @@ test('an RBAC denial names the grant, and an admission denial does not', () => {
 });
 
 test('the guide describes every group', () => {
-  for (const group of listActionGroups())
-    expect(readText('docs/guides/actions.md')).toContain(`| \`${group}\` |`);
+  for (const group of listActionGroups()) expect(readText('docs/guides/actions.md')).toContain(`| \`${group}\` |`);
 });
 
 test.each(['no', 'on', 'y', '0o17', '1e3'])('kubectl reads the namespace %s as a string', (namespace) => {

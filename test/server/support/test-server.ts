@@ -28,6 +28,7 @@ export const webhookSecret = 'a-secret-of-these-tests';
 /** The public URL that emails link to. */
 export const siteUrl = 'https://mendgate.test';
 export const defaultConfigDir = fileURLToPath(new URL('../../../layers/default-config', import.meta.url));
+const defaultConfig = readDefaultConfig(defaultConfigDir, defaultConfigDir).config;
 const startTime = '2026-03-01T08:00:00.000Z';
 
 /** The users of a test server and their roles. Each has a token. */
@@ -96,7 +97,7 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
     database.close();
   });
   now = addSeconds(now, 60);
-  const defaults = readDefaultConfig(defaultConfigDir, defaultConfigDir).config;
+  const defaults = structuredClone(defaultConfig);
   // Most tests never resolve their alert.
   defaults.recovery = { ...defaults.recovery, alertResolveSeconds: 0 };
   const sockets = createSocketRegistry({
