@@ -13,9 +13,11 @@ interface LockedPackage {
 const lockfile = readFileSync(new URL('../../package-lock.json', import.meta.url), 'utf8');
 const { packages } = JSON.parse(lockfile) as { packages: Record<string, LockedPackage> };
 
-/** Returns the paths of the locked packages that match, leaving out the project itself. */
+/** Returns the paths of the locked packages that match, leaving out the project's own. */
 function findPackages(matches: (entry: LockedPackage, path: string) => boolean): string[] {
-  return Object.entries(packages).flatMap(([path, entry]) => (path !== '' && matches(entry, path) ? [path] : []));
+  return Object.entries(packages).flatMap(([path, entry]) =>
+    path.startsWith('node_modules/') && matches(entry, path) ? [path] : [],
+  );
 }
 
 /** Whether one of a package's optional dependencies is a locked binary for the platform. */
