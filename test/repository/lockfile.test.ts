@@ -6,15 +6,18 @@ interface LockedPackage {
   cpu?: string[];
   optional?: boolean;
   resolved?: string;
+  link?: boolean;
   optionalDependencies?: Record<string, string>;
 }
 
 const lockfile = readFileSync(new URL('../../package-lock.json', import.meta.url), 'utf8');
 const { packages } = JSON.parse(lockfile) as { packages: Record<string, LockedPackage> };
 
-/** Returns the paths of the locked packages that match, leaving out the project itself. */
+/** Returns the paths of the locked packages that match, leaving out the project's own. */
 function findPackages(matches: (entry: LockedPackage, path: string) => boolean): string[] {
-  return Object.entries(packages).flatMap(([path, entry]) => (path !== '' && matches(entry, path) ? [path] : []));
+  return Object.entries(packages).flatMap(([path, entry]) =>
+    path.startsWith('node_modules/') && matches(entry, path) ? [path] : [],
+  );
 }
 
 /** Whether one of a package's optional dependencies is a locked binary for the platform. */
@@ -47,6 +50,6 @@ describe('package-lock.json', () => {
   });
 
   test('contains no registry URLs', () => {
-    expect(findPackages(({ resolved }) => resolved !== undefined)).toEqual([]);
+    expect(findPackages(({ resolved, link }) => resolved !== undefined && !link)).toEqual([]);
   });
 });
