@@ -10,7 +10,6 @@ export const TopicArn = z
     /^arn:(aws|aws-cn|aws-us-gov):sns:[a-z]{2}(-[a-z]{2,12}){1,3}-\d{1,2}:\d{12}:[A-Za-z0-9_-]{1,256}$/,
     'must be an SNS topic ARN, such as arn:aws:sns:eu-central-1:123456789012:alarms',
   );
-export type TopicArn = z.infer<typeof TopicArn>;
 
 /** SNS separates signed fields with line feeds, so a line break in a value would make the signature ambiguous. */
 const singleLine = (maxLength: number) =>

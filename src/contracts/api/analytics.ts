@@ -13,7 +13,7 @@ const Metric = z.number().nullable();
 const dataset = Dataset.optional();
 
 /** Selects the last `days` UTC days, including today. */
-export const AnalyticsQuery = z.object({ dataset, days: z.coerce.number().int().min(1).max(365).default(30) });
+const AnalyticsQuery = z.object({ dataset, days: z.coerce.number().int().min(1).max(365).default(30) });
 
 /** Filters episodes by exact values. */
 export const EpisodeQuery = PageQuery.extend({
@@ -30,7 +30,7 @@ export const EpisodeList = pageSchema(Episode);
 nameSchema({ EpisodeList }, 'A page of attempted fixes.');
 
 /** Selects the strategies of one scope level. */
-export const StrategyQuery = PageQuery.extend({
+const StrategyQuery = PageQuery.extend({
   dataset,
   level: z.enum(['cause', 'namespace', 'resource']).default('cause'),
   cause: Filter,
@@ -179,7 +179,6 @@ nameSchema({ Postmortem }, 'A postmortem draft in Markdown.');
 
 /** How many generated episodes were added. */
 export const SampleHistoryResponse = z.strictObject({ added: z.int() });
-export type SampleHistoryResponse = z.infer<typeof SampleHistoryResponse>;
 nameSchema({ SampleHistoryResponse }, 'The number of generated episodes.');
 
 /** Routes that report on past incidents and on what was learned from them. */

@@ -15,7 +15,6 @@ import { defineRoutes } from './routes/route.ts';
 export const AnswerRequest = z.strictObject({
   message: z.string().trim().min(1, 'the answer must not be empty').max(2000),
 });
-export type AnswerRequest = z.infer<typeof AnswerRequest>;
 nameSchema({ AnswerRequest }, 'An answer to a question about a plan.');
 
 export const AnswerResponse = z.strictObject({
@@ -29,7 +28,6 @@ nameSchema({ AnswerResponse }, 'The state of an approval request after its quest
 
 /** The signed token after `/decide#` in an approval link. This schema does not verify the signature. */
 export const ApprovalLinkToken = z.string().min(1).max(2048);
-export type ApprovalLinkToken = z.infer<typeof ApprovalLinkToken>;
 
 /** The hash that binds a decision to the plan that was reviewed. */
 const PlanHash = z.string().regex(/^[0-9a-f]{64}$/, 'must be the SHA-256 of the plan (64 hex digits)');
@@ -150,7 +148,7 @@ export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>
   kind === 'plan_approval' && plan.inputs === undefined;
 
 /** Selects a page of pending requests. */
-export const ApprovalQuery = z.strictObject({
+const ApprovalQuery = z.strictObject({
   ...PageQuery.shape,
   cursor: z
     .string()
@@ -165,11 +163,10 @@ export type ApprovalList = z.infer<typeof ApprovalList>;
 nameSchema({ ApprovalList }, 'All pending approval requests, highest risk first.');
 
 /** The route always returns an error, because approved plans run automatically. */
-export const RunProposalResponse = z.never();
-export type RunProposalResponse = z.infer<typeof RunProposalResponse>;
+const RunProposalResponse = z.never();
 
 /** The problem document returned when execution is requested for a plan that still needs approval. */
-export const ApprovalRequired = Problem.extend({
+const ApprovalRequired = Problem.extend({
   error: z.literal('approval_required'),
   message: z.string(),
   policy_band: z.string(),
@@ -177,7 +174,6 @@ export const ApprovalRequired = Problem.extend({
   requires_approval: z.boolean(),
   incident_id: z.string(),
 });
-export type ApprovalRequired = z.infer<typeof ApprovalRequired>;
 nameSchema({ ApprovalRequired }, 'The error returned when a plan still needs approval.');
 
 /** Routes for reading approval requests. */

@@ -15,31 +15,28 @@ export type WebSocketTicket = z.infer<typeof WebSocketTicket>;
 nameSchema({ WebSocketTicket }, 'A single-use WebSocket ticket, valid for one minute.');
 
 /** The code from the URL fragment of a sign-in link. */
-export const SignInRequest = z.strictObject({ code: z.string().min(1).max(128) });
-export type SignInRequest = z.infer<typeof SignInRequest>;
+const SignInRequest = z.strictObject({ code: z.string().min(1).max(128) });
 nameSchema({ SignInRequest }, 'The code of a sign-in link.');
 
 /** The signed-in user and the session's expiry. The session itself is set as an HttpOnly cookie. */
-export const SignInResponse = z.strictObject({ me: CurrentUser, expiresAt: Instant });
-export type SignInResponse = z.infer<typeof SignInResponse>;
+const SignInResponse = z.strictObject({ me: CurrentUser, expiresAt: Instant });
 nameSchema({ SignInResponse }, 'The signed-in user. The session is set as a cookie.');
 
 /** Reports whether a session was ended. */
-export const SignOutResponse = z.strictObject({ ended: z.boolean() });
-export type SignOutResponse = z.infer<typeof SignOutResponse>;
+const SignOutResponse = z.strictObject({ ended: z.boolean() });
 nameSchema({ SignOutResponse }, 'Whether a session was ended.');
 
 /** A request for a sign-in link by email. */
-export const SignInEmailRequest = z.strictObject({ email: z.email().max(254) });
+const SignInEmailRequest = z.strictObject({ email: z.email().max(254) });
 nameSchema({ SignInEmailRequest }, 'The address to send a sign-in link to.');
-export const SignInEmailResponse = z.strictObject({ accepted: z.literal(true) });
+const SignInEmailResponse = z.strictObject({ accepted: z.literal(true) });
 nameSchema({ SignInEmailResponse }, 'The same whether or not the address belongs to a user.');
 
 /** The page of the OIDC provider that the browser must open. */
 const SsoRedirect = z.strictObject({ url: z.url({ protocol: /^https?$/ }) });
 nameSchema({ SsoRedirect }, 'The sign-in page of the OIDC provider.');
 /** The query string with which the OIDC provider returned the browser to `/sign-in`. */
-export const SsoCallbackRequest = z.strictObject({ query: z.string().startsWith('?').max(8192) });
+const SsoCallbackRequest = z.strictObject({ query: z.string().startsWith('?').max(8192) });
 nameSchema({ SsoCallbackRequest }, 'The query string that the OIDC provider returned.');
 
 /** Confirms a `mendgate login`: the SHA-256 of its token, the code that it shows and the name of its host. */

@@ -14,7 +14,6 @@ export const PageQuery = z.object({
     .optional()
     .describe('The `cursor` of the previous page of the same list. Other values are rejected.'),
 });
-export type PageQuery = z.infer<typeof PageQuery>;
 
 /** Builds the schema of a list response. `cursor` fetches the next page and is null on the last one. */
 export const pageSchema = <T extends z.ZodType>(item: T) =>

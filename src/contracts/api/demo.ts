@@ -20,8 +20,7 @@ export const demoDescriptions: Readonly<Record<DemoScenario, string>> = {
 };
 
 /** Selects the outage to start. */
-export const StartDemoRequest = z.strictObject({ scenario: DemoScenario });
-export type StartDemoRequest = z.infer<typeof StartDemoRequest>;
+const StartDemoRequest = z.strictObject({ scenario: DemoScenario });
 nameSchema({ StartDemoRequest }, 'The outage to start in the demo cluster.');
 
 /** The outage that was started, and the namespace that it runs in. */

@@ -15,7 +15,7 @@ export const ReportSummary = Report.omit({ diagnosis: true, omittedFindings: tru
 export type ReportSummary = z.infer<typeof ReportSummary>;
 nameSchema({ ReportSummary }, 'A summary of a stored diagnosis.');
 /** A page of stored diagnoses, newest first. */
-export const ReportList = pageSchema(ReportSummary);
+const ReportList = pageSchema(ReportSummary);
 nameSchema({ ReportList }, 'A page of diagnoses, newest first.');
 
 /** The current status of a pod and its containers. */

@@ -30,7 +30,7 @@ const StartExecutionResponse = z.strictObject({ incident: z.string() });
 nameSchema({ StartExecutionResponse }, 'The incident that a runbook will run for.');
 
 /** Filters the list of executions. */
-export const ExecutionQuery = PageQuery.extend({ runbook: RunbookName.optional(), incident: IncidentId.optional() });
+const ExecutionQuery = PageQuery.extend({ runbook: RunbookName.optional(), incident: IncidentId.optional() });
 
 /** The remediations that run a runbook, newest first. */
 export const ExecutionList = pageSchema(RemediationView);

@@ -128,7 +128,6 @@ export const CreateIncidentResponse = z.strictObject({
     })
     .optional(),
 });
-export type CreateIncidentResponse = z.infer<typeof CreateIncidentResponse>;
 nameSchema({ CreateIncidentResponse }, 'The incident that the alert opened or joined.');
 
 const sequenceNumber = z.coerce.number().int().min(0).max(9_999_999_999);
@@ -138,7 +137,6 @@ export const AuditLogQuery = z.object({
   cursor: sequenceNumber.optional(),
   limit: z.coerce.number().int().min(1).max(500).default(200),
 });
-export type AuditLogQuery = z.infer<typeof AuditLogQuery>;
 
 /** A page of audit entries, oldest first. `seq` is the last sequence number in the log at the time of the request. */
 export const AuditLogPage = pageSchema(AuditEntry).extend({ seq: z.int().min(1) });

@@ -19,7 +19,7 @@ const UploadedPart = z.strictObject({ id: z.string() });
 nameSchema({ UploadedPart }, 'A stored part of a file.');
 
 /** The files to ingest. */
-export const CreateKnowledgeJobRequest = z.strictObject({
+const CreateKnowledgeJobRequest = z.strictObject({
   files: z
     .array(UploadedFile)
     .min(1)
@@ -45,7 +45,7 @@ export const DocumentQuery = PageQuery.extend({
 export type DocumentQuery = z.infer<typeof DocumentQuery>;
 
 /** The query parameters of a document's chunks. */
-export const ChunkQuery = PageQuery.extend({ include: z.literal('embeddings').optional() });
+const ChunkQuery = PageQuery.extend({ include: z.literal('embeddings').optional() });
 
 export const DocumentList = pageSchema(KnowledgeDocument);
 export type DocumentList = z.infer<typeof DocumentList>;

@@ -11,7 +11,7 @@ const Id = z.string().regex(/^[!-~]{1,256}$/, 'must be an ID');
 const Note = z.string().trim().min(1).max(4000);
 
 /** A page of a list with a text search. Every word of `q` must occur, in any case. */
-export const SearchQuery = PageQuery.extend({ q: z.string().max(200).optional() });
+const SearchQuery = PageQuery.extend({ q: z.string().max(200).optional() });
 
 /** Filters for the incident list. `active` selects incidents that are neither recovered nor closed. */
 export const IncidentQuery = z.strictObject({

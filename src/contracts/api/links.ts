@@ -8,8 +8,7 @@ import { ApprovalDetails, ApprovalLinkToken } from './approvals.ts';
 import { defineRoutes } from './routes/route.ts';
 
 /** The token from the link in an approval email. */
-export const OpenLinkRequest = z.strictObject({ link: ApprovalLinkToken });
-export type OpenLinkRequest = z.infer<typeof OpenLinkRequest>;
+const OpenLinkRequest = z.strictObject({ link: ApprovalLinkToken });
 nameSchema({ OpenLinkRequest }, 'The token from the URL fragment of an approval link.');
 
 const UserRef = z.strictObject({ id: z.string(), name: z.string() });

@@ -15,7 +15,7 @@ export const LlmUsage = LlmCounter.extend({
 export type LlmUsage = z.infer<typeof LlmUsage>;
 
 /** Pages are small because each call includes its prompt. */
-export const LlmCallQuery = z.object({
+const LlmCallQuery = z.object({
   limit: z.coerce.number().int().min(1).max(15).default(15),
   cursor: z
     .string()
@@ -29,7 +29,7 @@ export type LlmCallList = z.infer<typeof LlmCallList>;
 nameSchema({ LlmCallList }, 'A page of the LLM calls of an incident, with its usage.');
 
 /** The number of UTC days to report, ending today. */
-export const LlmUsageQuery = z.object({ days: z.coerce.number().int().min(1).max(90).default(7) });
+const LlmUsageQuery = z.object({ days: z.coerce.number().int().min(1).max(90).default(7) });
 
 /** A tenant's usage over several days. */
 export const LlmUsageReport = z.strictObject({

@@ -21,7 +21,6 @@ export const ProcessRequest = z.strictObject({
   /** A fix that failed on a resource is not proposed for it again in the same thread. */
   thread: Token.optional(),
 });
-export type ProcessRequest = z.infer<typeof ProcessRequest>;
 nameSchema({ ProcessRequest }, 'A failing pod to fix.');
 
 /** The stages of an attempt, in order. */
@@ -71,17 +70,16 @@ export type SimulateReflectionRequest = z.infer<typeof SimulateReflectionRequest
 nameSchema({ SimulateReflectionRequest }, 'A hypothetical outcome.');
 
 /** Selects one history. Without it, the list covers real targets and the demo cluster. */
-export const AutonomyQuery = z.object({ dataset: Dataset.optional() });
+const AutonomyQuery = z.object({ dataset: Dataset.optional() });
 /** The strategies for which autonomy is suggested, granted or revoked. */
 export const AutonomyList = pageSchema(Strategy);
-export type AutonomyList = z.infer<typeof AutonomyList>;
 nameSchema({ AutonomyList }, 'Strategies with suggested, granted or revoked autonomy.');
 /** Accepts a suggestion of autonomy, or revokes it. */
-export const AutonomyRequest = z.strictObject({ granted: z.boolean() });
+const AutonomyRequest = z.strictObject({ granted: z.boolean() });
 nameSchema({ AutonomyRequest }, 'Grants or revokes autonomy.');
 
 /** The cursor is the last version of the previous page. */
-export const StrategyVersionQuery = PageQuery.extend({
+const StrategyVersionQuery = PageQuery.extend({
   cursor: z
     .string()
     .regex(/^\d{1,10}$/, 'must come from the previous page')
@@ -89,10 +87,9 @@ export const StrategyVersionQuery = PageQuery.extend({
 });
 /** A page of a strategy's versions, newest first. */
 export const StrategyVersionList = pageSchema(StrategyVersion);
-export type StrategyVersionList = z.infer<typeof StrategyVersionList>;
 nameSchema({ StrategyVersionList }, 'A page of versions of a strategy.');
 /** The version to restore. 0 is the state before the first outcome. */
-export const StrategyRollbackRequest = z.strictObject({ version: z.int().min(0) });
+const StrategyRollbackRequest = z.strictObject({ version: z.int().min(0) });
 nameSchema({ StrategyRollbackRequest }, 'The version to restore.');
 
 /** Routes for the retry loop, strategy versions and earned autonomy. */

@@ -30,7 +30,7 @@ const EditCheck = z.strictObject({ issues: z.array(EditIssue) });
 nameSchema({ EditCheck }, 'The problems with an edit, if any.');
 
 /** Cancels an approved plan that has not started. */
-export const CancelRequest = z.strictObject({ reason: Note.max(500).optional() });
+const CancelRequest = z.strictObject({ reason: Note.max(500).optional() });
 nameSchema({ CancelRequest }, 'The reason for canceling an approved plan.');
 
 /**

@@ -9,11 +9,10 @@ const VersionParam = z.coerce.number().int().min(1).max(1_000_000);
 
 /** All of a tenant's runbooks, by name. */
 export const RunbookList = z.strictObject({ items: z.array(Runbook) });
-export type RunbookList = z.infer<typeof RunbookList>;
 nameSchema({ RunbookList }, 'All runbooks, by name.');
 
 /** Selects a version. The default is the latest. */
-export const RunbookQuery = z.strictObject({ version: VersionParam.optional() });
+const RunbookQuery = z.strictObject({ version: VersionParam.optional() });
 
 /** One version of a runbook, checked against the current command guard. */
 export const RunbookDetails = z.strictObject({
@@ -28,13 +27,13 @@ export type RunbookDetails = z.infer<typeof RunbookDetails>;
 nameSchema({ RunbookDetails }, 'A version of a runbook, with its problems and history.');
 
 /** `to` defaults to the latest version, and `from` to the active one or else the parent. */
-export const RunbookDiffQuery = z.strictObject({ from: VersionParam.optional(), to: VersionParam.optional() });
+const RunbookDiffQuery = z.strictObject({ from: VersionParam.optional(), to: VersionParam.optional() });
 
 /** A unified diff, which is empty if the versions are equal. */
 const RunbookDiff = z.strictObject({ from: z.int(), to: z.int(), diff: z.string() });
 nameSchema({ RunbookDiff }, 'The differences between two versions.');
 
-export const RunbookSource = z.strictObject({ source: z.string() });
+const RunbookSource = z.strictObject({ source: z.string() });
 nameSchema({ RunbookSource }, 'A runbook as YAML.');
 
 /** The problems of a runbook's source. */
@@ -57,16 +56,15 @@ export type SavedRunbook = z.infer<typeof SavedRunbook>;
 nameSchema({ SavedRunbook }, 'The version that has the saved source.');
 
 /** The version is required, so that one saved during the review is not activated unseen. */
-export const ActivateRunbookRequest = z.strictObject({ version: z.int().min(1) });
+const ActivateRunbookRequest = z.strictObject({ version: z.int().min(1) });
 nameSchema({ ActivateRunbookRequest }, 'The version to activate.');
 
 /** With a name, a new runbook is drafted even if a similar one exists. */
-export const DraftRunbookRequest = z.strictObject({ name: RunbookName.optional() });
+const DraftRunbookRequest = z.strictObject({ name: RunbookName.optional() });
 nameSchema({ DraftRunbookRequest }, 'Options for drafting a runbook.');
 
 /** An incident's latest drafting result, if there is one. */
 export const IncidentDraft = z.strictObject({ draft: DraftResult.nullable() });
-export type IncidentDraft = z.infer<typeof IncidentDraft>;
 nameSchema({ IncidentDraft }, 'The runbook that was found or drafted for an incident.');
 
 /** Routes for drafting, editing and activating runbooks. */

@@ -32,11 +32,10 @@ export type ManifestList = z.infer<typeof ManifestList>;
 nameSchema({ ManifestList }, 'The service manifests with their latest results.');
 
 /** Selects a page of runs. */
-export const ProbeRunQuery = PageQuery.extend({ cursor: ReportId.optional() });
+const ProbeRunQuery = PageQuery.extend({ cursor: ReportId.optional() });
 
 /** Runs, newest first. */
 export const ProbeRunPage = pageSchema(ProbeRunRecord);
-export type ProbeRunPage = z.infer<typeof ProbeRunPage>;
 nameSchema({ ProbeRunPage }, 'A page of runs, newest first.');
 
 /** A run. `report` is absent until it has completed, and after its files have been deleted. */

@@ -37,7 +37,7 @@ export const Setting = z.discriminatedUnion('name', [
 export type Setting = z.infer<typeof Setting>;
 nameSchema({ Setting }, 'The effective value and version of a setting.');
 
-export const SettingDocument = z.union([
+const SettingDocument = z.union([
   settingSchemas.policy,
   settingSchemas.workflow,
   settingSchemas.learning,
@@ -56,7 +56,6 @@ export const SettingDocument = z.union([
   settingSchemas.suppression,
   settingSchemas.emails,
 ]);
-export type SettingDocument = z.infer<typeof SettingDocument>;
 nameSchema({ SettingDocument }, 'The complete document of the setting named in the path.');
 
 const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true }).extend({
@@ -65,8 +64,7 @@ const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true 
 nameSchema({ UpdateSettingResponse }, 'The version created by an update.');
 
 /** Turns the kill switch on or off. */
-export const KillSwitchRequest = z.strictObject({ stopped: z.boolean() });
-export type KillSwitchRequest = z.infer<typeof KillSwitchRequest>;
+const KillSwitchRequest = z.strictObject({ stopped: z.boolean() });
 nameSchema({ KillSwitchRequest }, 'The desired state of the kill switch.');
 
 /** The state of the kill switch. `by` and `at` are omitted if it has never been changed. */

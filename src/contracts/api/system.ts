@@ -14,7 +14,6 @@ nameSchema({ OpenApi }, 'This document.');
 
 /** The response of the liveness check. */
 export const Liveness = z.strictObject({ ok: z.literal(true) });
-export type Liveness = z.infer<typeof Liveness>;
 nameSchema({ Liveness }, 'The result of a liveness check.');
 
 /** The response of the readiness check: `ok` or an error message for each dependency. */
@@ -32,11 +31,10 @@ export type Readiness = z.infer<typeof Readiness>;
 nameSchema({ Readiness }, 'The status of each dependency.');
 
 /** `oidc`: the browser holds the issuer's tokens. `link`: the server starts sessions from links, and by email or SSO if set. */
-export const SignInMethod = z.discriminatedUnion('kind', [
+const SignInMethod = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('oidc'), issuer: z.url(), client: z.string().min(1) }),
   z.strictObject({ kind: z.literal('link'), email: z.boolean().optional(), sso: z.boolean().optional() }),
 ]);
-export type SignInMethod = z.infer<typeof SignInMethod>;
 nameSchema({ SignInMethod }, 'How users sign in.');
 
 /** The public configuration that the console loads before sign-in. */

@@ -8,15 +8,15 @@ import { Tenant } from '../tenancy/tenant.ts';
 import { defineRoutes } from './routes/route.ts';
 import { CreateUserRequest, SignInLink } from './users.ts';
 
-export const CreateProjectRequest = z.strictObject(Project.shape);
+const CreateProjectRequest = z.strictObject(Project.shape);
 nameSchema({ CreateProjectRequest }, 'A new project.');
 /** Replaces what a project owns. */
-export const UpdateProjectRequest = Project.omit({ id: true });
+const UpdateProjectRequest = Project.omit({ id: true });
 nameSchema({ UpdateProjectRequest }, 'What a project owns.');
 const ProjectList = z.strictObject({ items: z.array(Project) });
 nameSchema({ ProjectList }, 'The projects that the caller can access.');
 
-export const CreateTenantRequest = Tenant.extend({
+const CreateTenantRequest = Tenant.extend({
   owner: z.strictObject(CreateUserRequest.shape).pick({ id: true, email: true, subject: true }),
 });
 nameSchema({ CreateTenantRequest }, 'A new tenant and its first owner.');
@@ -25,7 +25,7 @@ export const CreatedTenant = z.strictObject({ tenant: Tenant, signIn: SignInLink
 export type CreatedTenant = z.infer<typeof CreatedTenant>;
 nameSchema({ CreatedTenant }, 'A tenant and the sign-in link of its owner.');
 /** Replaces a tenant's clusters. */
-export const UpdateTenantRequest = Tenant.omit({ id: true });
+const UpdateTenantRequest = Tenant.omit({ id: true });
 nameSchema({ UpdateTenantRequest }, 'The clusters of a tenant.');
 const TenantList = z.strictObject({ items: z.array(Tenant) });
 nameSchema({ TenantList }, 'The tenants other than the primary one.');
@@ -34,7 +34,7 @@ nameSchema({ TenantList }, 'The tenants other than the primary one.');
 const ClusterList = z.strictObject({ items: z.array(ClusterInfo.extend({ projects: z.array(z.string()) })) });
 nameSchema({ ClusterList }, 'The clusters that the caller can access.');
 /** Selects the namespace that a connection test reads. */
-export const TestClusterRequest = z.strictObject({ namespace: NamespaceName.optional() });
+const TestClusterRequest = z.strictObject({ namespace: NamespaceName.optional() });
 nameSchema({ TestClusterRequest }, 'The namespace to read.');
 /** The result of reading from a cluster with each identity. */
 export const ClusterTest = z.strictObject({

@@ -22,7 +22,6 @@ nameSchema({ DeadLetterList }, 'A page of dead letters, newest first.');
 
 /** A dead letter with its payload as text. `text` is null if the payload is no longer stored. */
 export const DeadLetterDetails = DeadLetter.extend({ text: z.string().nullable() });
-export type DeadLetterDetails = z.infer<typeof DeadLetterDetails>;
 nameSchema({ DeadLetterDetails }, 'A dead letter with its payload as text.');
 
 /** The new delivery created by replaying a dead letter. */
@@ -83,7 +82,7 @@ export type WebhookCredentials = z.infer<typeof WebhookCredentials>;
 nameSchema({ WebhookCredentials }, 'A webhook and its new secret, which is returned only once.');
 
 /** A payload in the format of the webhook's source. Without one, Mendgate sends its own test alert. */
-export const TestWebhookRequest = z.strictObject({ payload: z.string().min(1).max(50_000).optional() });
+const TestWebhookRequest = z.strictObject({ payload: z.string().min(1).max(50_000).optional() });
 nameSchema({ TestWebhookRequest }, 'An optional payload to test a webhook with.');
 
 /** The route that monitoring systems send alerts to. */

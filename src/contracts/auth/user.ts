@@ -39,7 +39,6 @@ export const OidcIdentity = z.strictObject({
   user: z.string(),
   at: Instant,
 });
-export type OidcIdentity = z.infer<typeof OidcIdentity>;
 
 /** Links the first sign-in with a verified email address (lowercase) to a user. */
 export const Invitation = z.strictObject({
@@ -48,11 +47,9 @@ export const Invitation = z.strictObject({
   user: z.string(),
   expiresAt: Instant,
 });
-export type Invitation = z.infer<typeof Invitation>;
 
 /** The owners who can sign in. Updated in the same transaction as each user, to prevent removal of the last owner. */
 export const Owners = z.strictObject({ tenant: z.string(), users: z.array(z.string()) });
-export type Owners = z.infer<typeof Owners>;
 
 /** Finds a user by email address in local mode. `sentAt` is the time of the last sign-in email. */
 export const UserEmail = z.strictObject({ tenant: z.string(), user: z.string(), sentAt: Instant.optional() });

@@ -14,7 +14,6 @@ export const ChannelCredential = Name.startsWith(channelCredentialPrefix);
 
 /** The events that a channel can subscribe to. */
 export const ChannelEvent = z.enum(['approval_requested', ...IncidentEmailEvent.exclude(['assigned']).options]);
-export type ChannelEvent = z.infer<typeof ChannelEvent>;
 
 export const ChannelType = z.enum(['slack', 'teams', 'pagerduty', 'webhook']);
 export type ChannelType = z.infer<typeof ChannelType>;
@@ -88,7 +87,6 @@ export const ChannelStatus = Channel.extend({
 export type ChannelStatus = z.infer<typeof ChannelStatus>;
 
 export const ChannelList = z.strictObject({ items: z.array(ChannelStatus) });
-export type ChannelList = z.infer<typeof ChannelList>;
 nameSchema({ ChannelList }, 'All channels with their delivery status.');
 
 /** Formats where a channel leads, without secrets. */

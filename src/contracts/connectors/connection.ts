@@ -109,7 +109,6 @@ export type NamedConnection = z.infer<typeof NamedConnection>;
 nameSchema({ NamedConnection }, 'A target system that runbooks refer to by name.');
 
 export const ConnectionList = z.strictObject({ items: z.array(NamedConnection) });
-export type ConnectionList = z.infer<typeof ConnectionList>;
 nameSchema({ ConnectionList }, 'All connections of the tenant.');
 
 /** The result of connecting, signing in and sending a request that changes nothing. */

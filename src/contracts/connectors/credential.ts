@@ -78,7 +78,6 @@ export type PutCredentialRequest = z.infer<typeof PutCredentialRequest>;
 nameSchema({ PutCredentialRequest }, 'A secret value, or its path in an external store.');
 
 export const CredentialList = z.strictObject({ items: z.array(Credential) });
-export type CredentialList = z.infer<typeof CredentialList>;
 nameSchema({ CredentialList }, 'All credentials of the tenant.');
 
 /** A value in the local store. */

@@ -12,7 +12,6 @@ export const DiagnosisRequest = z.strictObject({
   namespace: name.optional(),
   object: z.strictObject({ kind: Kind, name }).optional(),
 });
-export type DiagnosisRequest = z.infer<typeof DiagnosisRequest>;
 nameSchema({ DiagnosisRequest }, 'The cluster, namespace or object to diagnose.');
 
 /** A saved on-demand diagnosis. It does not open an incident or change the cluster. */
@@ -30,4 +29,3 @@ nameSchema({ Report }, 'A stored on-demand diagnosis.');
 
 /** A report as persisted in the store. */
 export const StoredReport = z.strictObject({ tenant: z.string(), project: z.string().optional(), ...Report.shape });
-export type StoredReport = z.infer<typeof StoredReport>;

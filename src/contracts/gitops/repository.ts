@@ -35,7 +35,6 @@ const SourceMapping = z.strictObject({
   /** Helm values files, relative to `path`. Later files override earlier ones. */
   valueFiles: z.array(Path).max(20).optional(),
 });
-export type SourceMapping = z.infer<typeof SourceMapping>;
 
 const RepositorySettings = z.strictObject({
   provider: z.enum(['github', 'gitlab']),
@@ -57,7 +56,6 @@ nameSchema({ Repository }, 'A Git repository in which Mendgate may open pull req
 
 /** All connected repositories. */
 export const RepositoryList = z.strictObject({ items: z.array(Repository) });
-export type RepositoryList = z.infer<typeof RepositoryList>;
 nameSchema({ RepositoryList }, 'The connected repositories.');
 
 /** Reads the host and project path of an HTTPS, SSH or scp-style Git URL. Credentials and ports are dropped. */

@@ -27,5 +27,4 @@ export const GraphQuery = z.object({
 
 /** The fixes that have been applied, ordered by cause and then by success rate. */
 export const KnowledgeGraph = z.strictObject({ solutions: z.array(Solution) });
-export type KnowledgeGraph = z.infer<typeof KnowledgeGraph>;
 nameSchema({ KnowledgeGraph }, 'The applied fixes of each cause, with their outcomes.');

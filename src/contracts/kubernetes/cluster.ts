@@ -12,7 +12,6 @@ export const APIService = KubeObject.extend({
     .optional(),
   status: z.looseObject({ conditions: z.array(Condition).optional() }).optional(),
 });
-export type APIService = z.infer<typeof APIService>;
 
 /** A Lease, used for node heartbeats (in `kube-node-lease`) and leader election. */
 export const Lease = KubeObject.extend({
@@ -25,7 +24,6 @@ export const Lease = KubeObject.extend({
     })
     .optional(),
 });
-export type Lease = z.infer<typeof Lease>;
 
 const optionalString = z.string().optional();
 const Taint = z.looseObject({
@@ -63,7 +61,6 @@ export const ResourceQuota = KubeObject.extend({
   spec: z.looseObject({ hard: QuotaValues }).optional(),
   status: z.looseObject({ hard: QuotaValues, used: QuotaValues }).optional(),
 });
-export type ResourceQuota = z.infer<typeof ResourceQuota>;
 
 /** A ValidatingWebhookConfiguration or MutatingWebhookConfiguration (admissionregistration.k8s.io/v1). */
 export const WebhookConfiguration = KubeObject.extend({

@@ -265,7 +265,6 @@ export const EndpointSlice = KubeObject.extend({
     )
     .nullish(),
 });
-export type EndpointSlice = z.infer<typeof EndpointSlice>;
 
 /** A core/v1 Event. */
 export const KubeEvent = KubeObject.extend({

@@ -48,7 +48,6 @@ export const ServiceFixResponse = z.strictObject({
   remediation: z.string(),
   opened: z.boolean(),
 });
-export type ServiceFixResponse = z.infer<typeof ServiceFixResponse>;
 nameSchema({ ServiceFixResponse }, 'The incident in which a fix runs.');
 
 /** Lists the issues to review: those without a decision, then the deferred ones. */

@@ -90,7 +90,6 @@ export type RunbookCommand = z.infer<typeof RunbookCommand>;
 
 /** A read-only command that must succeed. */
 export const RunbookCheck = z.strictObject({ name: Line, ...commandFields }).check(requireOneOf(commandKeys));
-export type RunbookCheck = z.infer<typeof RunbookCheck>;
 
 /** A command, a catalog action or an instruction for a human. */
 export const RunbookStep = z

@@ -176,7 +176,6 @@ export type SharedRead = z.infer<typeof SharedRead>;
 
 /** The stored output of a step. A retry returns it instead of repeating the work. */
 export const Receipt = z.strictObject({ id: z.string(), tenant: z.string(), incident: z.string(), output: Json });
-export type Receipt = z.infer<typeof Receipt>;
 
 /** Points to the last entry of an audit log. It is updated with every append, so that truncation can be detected. */
 export const AuditLogHead = z.strictObject({
@@ -208,7 +207,6 @@ export type IdempotencyRecord = z.infer<typeof IdempotencyRecord>;
 
 /** Marks an incident that has not ended. */
 export const ActiveIncident = z.strictObject({ tenant: z.string(), incident: z.string(), since: Instant });
-export type ActiveIncident = z.infer<typeof ActiveIncident>;
 
 /** The kill switch. While `stopped` is true, no new operation starts in the tenant. */
 export const KillSwitch = z.strictObject({ tenant: z.string(), stopped: z.boolean(), by: z.string(), at: Instant });
@@ -268,11 +266,9 @@ export type ConnectionLookup = z.infer<typeof ConnectionLookup>;
 
 /** The UTC day on which a tenant's audit logs were last anchored, and the time from which the next run continues. */
 export const AuditAnchor = z.strictObject({ tenant: z.string(), day: z.string(), at: Instant });
-export type AuditAnchor = z.infer<typeof AuditAnchor>;
 
 /** The position that pruning has reached in a tenant's incidents, oldest first. */
 export const RetentionCursor = z.strictObject({ tenant: z.string(), cursor: z.string().max(8192) });
-export type RetentionCursor = z.infer<typeof RetentionCursor>;
 
 /** An incident that was still in use. Retention visits it again once data up to `cutoff` has expired. */
 export const RetentionDeferral = z.strictObject({ incident: z.string(), cutoff: Instant });
