@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { DRY_RUN_MESSAGE, toPolicyRule } from '../src/adapters/kubernetes/manifests.ts';
+import { dryRunMessage, toPolicyRule } from '../src/adapters/kubernetes/manifests.ts';
 import { clusterWidePermissions, readerPermissions } from '../src/adapters/kubernetes/permissions.ts';
 import { resolveGrants } from '../src/core/planning/permissions.ts';
 
@@ -15,7 +15,7 @@ export function renderChartRules(): string {
     },
   ]);
   const rules = {
-    dryRunMessage: DRY_RUN_MESSAGE,
+    dryRunMessage: dryRunMessage,
     read: readerPermissions.map(toPolicyRule),
     readClusterWide: clusterWidePermissions.map(toPolicyRule),
     groups: Object.fromEntries(groups),

@@ -1,5 +1,5 @@
 import type { V1Deployment } from '@kubernetes/client-node';
-import { appConfig, brokenDeployment, FAULT_NAMES, faults, healthyDeployment } from '../../test/cluster/faults.ts';
+import { appConfig, brokenDeployment, faultNames, faults, healthyDeployment } from '../../test/cluster/faults.ts';
 import {
   type ControlPlane,
   createKubeClient,
@@ -21,7 +21,7 @@ const concurrency = 8;
 const getName = (n: number): string => `svc-${String(n).padStart(3, '0')}`;
 const getNamespace = (n: number): string => `team-${String(n % namespaces).padStart(2, '0')}`;
 const getFault = (n: number) => {
-  const name = n % faultInterval === 0 ? FAULT_NAMES[(n / faultInterval) % FAULT_NAMES.length] : undefined;
+  const name = n % faultInterval === 0 ? faultNames[(n / faultInterval) % faultNames.length] : undefined;
   return name === undefined ? undefined : faults[name];
 };
 export const brokenDeployments: readonly string[] = Array.from({ length: deployments }, (_, n) => n)

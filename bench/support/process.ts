@@ -97,9 +97,9 @@ export async function withTempDir<T>(use: (folder: string) => Promise<T>): Promi
   }
 }
 
-const TMPFS_MAGIC = 0x01021994;
+const tmpfsMagic = 0x01021994;
 /** Whether the temporary directory is on tmpfs, where durable writes are unrealistically fast. */
-export const isTempDirInMemory = (): boolean => statfsSync(tmpdir()).type === TMPFS_MAGIC;
+export const isTempDirInMemory = (): boolean => statfsSync(tmpdir()).type === tmpfsMagic;
 
 /** Polls until `probe` returns a value. Errors are retried, and the last one becomes the cause of a timeout. */
 export async function pollUntil<T>(

@@ -1,10 +1,10 @@
-import { appConfig, FAULT_NAMES, faults, healthyDeployment } from '../../test/cluster/faults.ts';
+import { appConfig, faultNames, faults, healthyDeployment } from '../../test/cluster/faults.ts';
 import {
   type ControlPlane,
   createKubeClient,
   createWorkloadClient,
   type KubeClient,
-  PATCH_TYPES,
+  patchTypes,
   pollUntil,
   startControlPlane,
   stopControlPlane,
@@ -14,7 +14,7 @@ export const deployments = 20;
 export const replicas = 10;
 export const namespace = 'shop';
 /** One broken Deployment per simulated fault. */
-export const brokenDeployments: readonly string[] = FAULT_NAMES.map((name) => `broken-${name}`);
+export const brokenDeployments: readonly string[] = faultNames.map((name) => `broken-${name}`);
 
 /**
  * Runs a callback against a real control plane with 20 Deployments of 10 pods, each with a Service. Five are broken by
@@ -53,12 +53,12 @@ async function populateCluster(admin: KubeClient): Promise<void> {
   }
   const within = 120_000;
   for (const name of names) await pollUntil(`${name} healthy`, () => kube.isHealthy(name), { timeoutMs: within });
-  for (const fault of FAULT_NAMES) {
+  for (const fault of faultNames) {
     const path = `${collection}/broken-${fault}`;
-    const { code, text } = await admin('PATCH', path, faults[fault].inject, { type: PATCH_TYPES.json });
+    const { code, text } = await admin('PATCH', path, faults[fault].inject, { type: patchTypes.json });
     if (code !== 200) throw new Error(`PATCH ${path}: ${code} ${text}`);
   }
-  for (const fault of FAULT_NAMES) {
+  for (const fault of faultNames) {
     const hasSymptom = async () => {
       const pods = await kube.pods(`broken-${fault}`);
       const app = pods.map(({ status }) => status?.containerStatuses?.find(({ name }) => name === 'app'));

@@ -16,14 +16,14 @@ import { TargetWarning } from '../plan/target-warning.tsx';
 import { type BulkDecisionResult, summarizeDecisions } from '../view-models/approvals.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
-type Verdict = 'approved' | 'rejected';
+type BulkVerdict = 'approved' | 'rejected';
 
 /**
  * Approves or rejects the listed plans, using the hashes shown when the dialog opened. Newer requests are not included,
  * changed plans are skipped and reported, and each plan still needs its required number of approvals.
  */
 export function BulkDecisionButtons({ requests: pending }: { requests: readonly ApprovalDetails[] }): ReactNode {
-  const [dialog, setDialog] = useState<{ verdict: Verdict; requests: readonly ApprovalDetails[] }>();
+  const [dialog, setDialog] = useState<{ verdict: BulkVerdict; requests: readonly ApprovalDetails[] }>();
   const requests = pending.filter(isCompletePlan);
   if (requests.length === 0 && dialog === undefined) return null;
   return (
@@ -36,7 +36,7 @@ export function BulkDecisionButtons({ requests: pending }: { requests: readonly 
 }
 
 interface BulkDecisionDialogProps {
-  verdict: Verdict;
+  verdict: BulkVerdict;
   requests: readonly ApprovalDetails[];
   onClose: () => void;
 }
@@ -107,7 +107,7 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
 
 async function submitDecision(
   approvalRequest: ApprovalDetails,
-  verdict: Verdict,
+  verdict: BulkVerdict,
   reason: string,
 ): Promise<BulkDecisionResult> {
   const title = toDisplayLine(approvalRequest.plan.title, 120);

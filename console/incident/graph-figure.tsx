@@ -4,8 +4,8 @@ import type { DependencyGraph } from '../../src/contracts/diagnosis/impact.ts';
 import { formatTarget } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
-const WIDTH = 156;
-const HEIGHT = 66;
+const boxWidth = 156;
+const boxHeight = 66;
 const roleLabels = { cause: 'Cause', affected: 'Affected', dependent: 'Depends on it' } as const;
 
 interface Point {
@@ -16,7 +16,7 @@ interface Point {
 function layOut({ nodes, edges }: DependencyGraph) {
   const graph = new graphlib.Graph().setGraph({ rankdir: 'LR', nodesep: 12, ranksep: 36, marginx: 2, marginy: 2 });
   // The layout writes the coordinates into these objects.
-  const boxes = nodes.map((node) => ({ ...node, width: WIDTH, height: HEIGHT, x: 0, y: 0 }));
+  const boxes = nodes.map((node) => ({ ...node, width: boxWidth, height: boxHeight, x: 0, y: 0 }));
   const arrows = edges.map((edge) => ({ ...edge, points: [] as Point[] }));
   for (const [index, box] of boxes.entries()) graph.setNode(String(index), box);
   for (const arrow of arrows) graph.setEdge(String(arrow.from), String(arrow.to), arrow);
@@ -50,9 +50,13 @@ export function GraphFigure({ graph }: { graph: DependencyGraph }): ReactNode {
           />
         ))}
         {boxes.map(({ object, role, x, y }) => (
-          <g key={formatTarget(object)} data-role={role} transform={`translate(${x - WIDTH / 2} ${y - HEIGHT / 2})`}>
+          <g
+            key={formatTarget(object)}
+            data-role={role}
+            transform={`translate(${x - boxWidth / 2} ${y - boxHeight / 2})`}
+          >
             <title>{formatTarget(object)}</title>
-            <rect width={WIDTH} height={HEIGHT} rx="8" />
+            <rect width={boxWidth} height={boxHeight} rx="8" />
             <text x="10" y="19">
               {toDisplayLine(object.kind, 22)}
             </text>

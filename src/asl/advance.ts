@@ -14,7 +14,7 @@ import type { EngineOptions } from './options.ts';
 import type { State } from './state.ts';
 
 /** Stops infinite loops. AWS limits an execution to 25,000 history events. */
-const MAX_TRANSITIONS = 25_000;
+const maxTransitions = 25_000;
 
 /** Identifies a task attempt by its token, which is stable across heartbeats, or otherwise by the row revision. */
 export const getAttemptId = (row: Execution): string => `${row.id}#${row.token ?? row.revision}`;
@@ -39,11 +39,11 @@ export function createAdvance(
     const overdue = isOverdue(row, env.now);
     if (inFlight.has(getAttemptId(row)) && !overdue) return;
     const state = options.machines[row.machine]?.states.get(row.state);
-    if (state === undefined || row.revision >= MAX_TRANSITIONS) {
+    if (state === undefined || row.revision >= maxTransitions) {
       const cause =
         state === undefined
           ? `state ${row.state} no longer exists in ${row.machine}`
-          : `exceeded the limit of ${MAX_TRANSITIONS} transitions`;
+          : `exceeded the limit of ${maxTransitions} transitions`;
       executions.save(markFailed(row, 'States.Runtime', cause, env.now));
       return;
     }

@@ -7,7 +7,7 @@ import type { ReferencePath } from './reference-path.ts';
  *
  * @see AWS, "Accessing execution data from the Context object".
  */
-const CONTEXT_FIELDS: Record<string, readonly string[]> = {
+const contextFields: Record<string, readonly string[]> = {
   Execution: ['Id', 'Input', 'Name', 'StartTime'],
   State: ['EnteredTime', 'Name', 'RetryCount'],
   StateMachine: ['Id', 'Name'],
@@ -38,9 +38,9 @@ export function validateContextPath(path: ReferencePath, hasTaskToken: boolean):
   if (!path.context) return undefined;
   const [group, field] = path.steps;
   if (group === undefined) return undefined;
-  const fields = typeof group === 'string' && Object.hasOwn(CONTEXT_FIELDS, group) ? CONTEXT_FIELDS[group] : undefined;
+  const fields = typeof group === 'string' && Object.hasOwn(contextFields, group) ? contextFields[group] : undefined;
   if (fields === undefined)
-    return `${path.text}: the context object supports only ${Object.keys(CONTEXT_FIELDS).join(', ')}`;
+    return `${path.text}: the context object supports only ${Object.keys(contextFields).join(', ')}`;
   if (field !== undefined && !fields.includes(String(field))) {
     return `${path.text}: $$.${group} supports only ${fields.join(', ')}`;
   }

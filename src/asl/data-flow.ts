@@ -1,6 +1,6 @@
 import { type DefinitionLocation, runtimeError, stateError } from './errors.ts';
 import { loadResultPath, loadSourcePath } from './fields.ts';
-import { isTooLarge, type Json, type JsonObject, MAX_PAYLOAD_BYTES, stringifyJson } from './json.ts';
+import { isTooLarge, type Json, type JsonObject, maxPayloadBytes, stringifyJson } from './json.ts';
 import { loadTemplate, type Template } from './payload-template.ts';
 import { type ReferencePath, readPath, writePath } from './reference-path.ts';
 import type { StateFrame } from './state.ts';
@@ -86,6 +86,6 @@ function checkPayloadSize(value: Json): Json {
   if (!isTooLarge(stringifyJson(value))) return value;
   throw stateError(
     'States.DataLimitExceeded',
-    `The state returned a result or took an input with a size exceeding the maximum number of bytes, ${MAX_PAYLOAD_BYTES}`,
+    `The state returned a result or took an input with a size exceeding the maximum number of bytes, ${maxPayloadBytes}`,
   );
 }

@@ -3,7 +3,7 @@ import { createTaskCallbacks, type TaskCallbacks } from './callbacks.ts';
 import { createLocation, type DefinitionProblem, InvalidDefinitionError } from './errors.ts';
 import { type EvaluationEnvironment, isOverdue } from './evaluate.ts';
 import { type Execution, markFailed } from './execution.ts';
-import { isJsonEqual, isTooLarge, MAX_PAYLOAD_BYTES, parseJson, stringifyJson } from './json.ts';
+import { isJsonEqual, isTooLarge, maxPayloadBytes, parseJson, stringifyJson } from './json.ts';
 import type { EngineOptions } from './options.ts';
 import { formatTimestamp } from './timestamp.ts';
 
@@ -27,7 +27,7 @@ export interface Engine extends TaskCallbacks {
 }
 
 /** The naming rule of StartExecution. It excludes `:`, which is the separator in execution IDs. */
-const NAME = /^[^\s<>{}[\]?*"#%\\^|~`$&,;:/\p{Cc}\p{Cn}\p{Cs}]{1,80}$/u;
+const namePattern = /^[^\s<>{}[\]?*"#%\\^|~`$&,;:/\p{Cc}\p{Cn}\p{Cs}]{1,80}$/u;
 
 /**
  * Creates an interpreter for a set of state machines.
@@ -48,11 +48,11 @@ export function createEngine(options: EngineOptions): Engine {
       if (startAt === undefined) {
         throw new RangeError(`Unknown state machine ${machine}; expected one of ${Object.keys(machines).join(', ')}.`);
       }
-      if (!NAME.test(name))
+      if (!namePattern.test(name))
         throw new RangeError(`Invalid execution name ${JSON.stringify(name)}: use 1 to 80 letters, digits, - or _.`);
       const text = stringifyJson(input);
       if (isTooLarge(text))
-        throw new RangeError(`The execution input exceeds ${MAX_PAYLOAD_BYTES} bytes. Pass a reference instead.`);
+        throw new RangeError(`The execution input exceeds ${maxPayloadBytes} bytes. Pass a reference instead.`);
       const row = createInitialRow(machine, name, startAt, text, getEnvironment().now);
       if (executions.create(row)) return 'started';
       const existing = executions.get(row.id);
@@ -103,7 +103,7 @@ function validateMachines({ machines, tasks }: EngineOptions): void {
   const problems: DefinitionProblem[] = [];
   for (const [name, machine] of Object.entries(machines)) {
     const location = createLocation(problems).child(name);
-    if (!NAME.test(name)) location.report('a state machine name must be 1 to 80 letters, digits, - or _');
+    if (!namePattern.test(name)) location.report('a state machine name must be 1 to 80 letters, digits, - or _');
     for (const [state, { task }] of machine.states) {
       if (task === undefined || Object.hasOwn(tasks, task.functionName)) continue;
       const childLocation = location.child('States').child(state).child('Parameters').child('FunctionName');

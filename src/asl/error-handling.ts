@@ -4,7 +4,7 @@ import { isObject, type Json } from './json.ts';
 import { type ReferencePath, writePath } from './reference-path.ts';
 
 /** Predefined error names (specification, appendix A; AWS, "Handling errors in Step Functions workflows"). */
-const RESERVED_ERRORS = [
+const reservedErrors = [
   'States.ALL',
   'States.BranchFailed',
   'States.DataLimitExceeded',
@@ -41,9 +41,9 @@ function loadErrorEquals(raw: Json | undefined, index: number, count: number, lo
     return [];
   }
   for (const name of raw) {
-    if (name.startsWith('States.') && !RESERVED_ERRORS.includes(name)) {
+    if (name.startsWith('States.') && !reservedErrors.includes(name)) {
       childLocation.report(
-        `${name} is not a predefined error and would never match; expected one of ${RESERVED_ERRORS.join(', ')}`,
+        `${name} is not a predefined error and would never match; expected one of ${reservedErrors.join(', ')}`,
       );
     }
   }
@@ -134,7 +134,7 @@ export interface Retrier {
   readonly fullJitter: boolean;
 }
 
-const RETRIER_FIELDS = [
+const retrierFields = [
   'ErrorEquals',
   'IntervalSeconds',
   'MaxAttempts',
@@ -143,7 +143,7 @@ const RETRIER_FIELDS = [
   'JitterStrategy',
   'Comment',
 ];
-const MAX_DELAY_SECONDS = 99_999_999;
+const maxDelaySeconds = 99_999_999;
 
 /**
  * Parses and validates a `Retry` field.
@@ -162,19 +162,19 @@ export function loadRetry(raw: Json | undefined, location: DefinitionLocation): 
       childLocation.report('a retrier must be an object with ErrorEquals');
       return [];
     }
-    checkFields(retrier, RETRIER_FIELDS, childLocation);
+    checkFields(retrier, retrierFields, childLocation);
     const jitter = retrier.JitterStrategy;
     if (jitter !== undefined && jitter !== 'FULL' && jitter !== 'NONE')
       childLocation.child('JitterStrategy').report('must be FULL or NONE');
     const loaded = {
       errorEquals: loadErrorEquals(retrier.ErrorEquals, i, raw.length, childLocation),
       intervalSeconds:
-        readNumber(retrier, 'IntervalSeconds', childLocation, { min: 1, max: MAX_DELAY_SECONDS, integer: true }) ?? 1,
+        readNumber(retrier, 'IntervalSeconds', childLocation, { min: 1, max: maxDelaySeconds, integer: true }) ?? 1,
       maxAttempts: readNumber(retrier, 'MaxAttempts', childLocation, { min: 0, max: 99_999_999, integer: true }) ?? 3,
       backoffRate: readNumber(retrier, 'BackoffRate', childLocation, { min: 1, max: 1_000_000, integer: false }) ?? 2,
       maxDelaySeconds:
         readNumber(retrier, 'MaxDelaySeconds', childLocation, { min: 1, max: 31_622_399, integer: true }) ??
-        MAX_DELAY_SECONDS,
+        maxDelaySeconds,
       fullJitter: jitter === 'FULL',
     };
     if (loaded.maxDelaySeconds < loaded.intervalSeconds) {

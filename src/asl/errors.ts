@@ -45,12 +45,12 @@ export class StateError extends Error {
 }
 
 // The SendTaskFailure limits. They also bound the size of an execution row.
-const MAX_ERROR_LENGTH = 256;
-const MAX_CAUSE_LENGTH = 32_768;
+const maxErrorLength = 256;
+const maxCauseLength = 32_768;
 
 /** Creates a StateError, truncating its name and cause to the AWS limits. */
 export function stateError(error: string, cause: string): StateError {
-  return new StateError(error.slice(0, MAX_ERROR_LENGTH), cause.slice(0, MAX_CAUSE_LENGTH));
+  return new StateError(error.slice(0, maxErrorLength), cause.slice(0, maxCauseLength));
 }
 
 /** Creates a States.Runtime error, which is never retried and is not matched by States.ALL. */
@@ -64,7 +64,7 @@ export function handlerError(thrown: unknown): StateError {
   const errorType = getErrorName(thrown);
   let errorMessage = getErrorMessage(thrown);
   let cause = JSON.stringify({ errorType, errorMessage });
-  while (cause.length > MAX_CAUSE_LENGTH && errorMessage !== '') {
+  while (cause.length > maxCauseLength && errorMessage !== '') {
     errorMessage = errorMessage.slice(0, Math.floor(errorMessage.length / 2));
     cause = JSON.stringify({ errorType, errorMessage });
   }
@@ -75,7 +75,7 @@ export function handlerError(thrown: unknown): StateError {
 function getErrorName(thrown: unknown): string {
   try {
     const name = (thrown as { name?: unknown } | null | undefined)?.name;
-    return typeof name === 'string' && name !== '' ? name.slice(0, MAX_ERROR_LENGTH) : 'Error';
+    return typeof name === 'string' && name !== '' ? name.slice(0, maxErrorLength) : 'Error';
   } catch {
     return 'Error';
   }
@@ -84,7 +84,7 @@ function getErrorName(thrown: unknown): string {
 function getErrorMessage(thrown: unknown): string {
   try {
     const message = (thrown as { message?: unknown } | null | undefined)?.message;
-    return (typeof message === 'string' ? message : String(thrown)).slice(0, MAX_CAUSE_LENGTH);
+    return (typeof message === 'string' ? message : String(thrown)).slice(0, maxCauseLength);
   } catch {
     return 'the thrown value cannot be converted to a string';
   }

@@ -2,7 +2,7 @@ import { buildContextObject } from './context-object.ts';
 import { applyCatch, applyRetry } from './error-handling.ts';
 import { runtimeError, StateError, stateError } from './errors.ts';
 import { type Deadlines, type Execution, enterState, markFailed, markSleeping, markSucceeded } from './execution.ts';
-import { isTooLarge, MAX_PAYLOAD_BYTES, parseJson, stringifyJson } from './json.ts';
+import { isTooLarge, maxPayloadBytes, parseJson, stringifyJson } from './json.ts';
 import type { State, StateCommand, StateFrame } from './state.ts';
 import { formatTimestamp } from './timestamp.ts';
 
@@ -67,7 +67,7 @@ export function handleStateError(
     if (fallback === undefined) return markFailed(row, error.error, error.message, env.now);
     const output = stringifyJson(fallback.output);
     if (!isTooLarge(output)) return enterState(row, fallback.next, output, env.now);
-    return markFailed(row, 'States.DataLimitExceeded', `The error output exceeds ${MAX_PAYLOAD_BYTES} bytes`, env.now);
+    return markFailed(row, 'States.DataLimitExceeded', `The error output exceeds ${maxPayloadBytes} bytes`, env.now);
   } catch (catchError) {
     const { error: name, message } = asStateError(catchError);
     return markFailed(row, name, message, env.now);
@@ -87,7 +87,7 @@ export function serializeResult(result: unknown): string {
     throw stateError('Runtime.MarshalError', `The task result is not JSON: ${String(error).slice(0, 1000)}`);
   }
   if (isTooLarge(text)) {
-    throw stateError('States.DataLimitExceeded', `The task returned a result of more than ${MAX_PAYLOAD_BYTES} bytes`);
+    throw stateError('States.DataLimitExceeded', `The task returned a result of more than ${maxPayloadBytes} bytes`);
   }
   return text;
 }

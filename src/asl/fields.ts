@@ -4,7 +4,7 @@ import type { Json, JsonObject } from './json.ts';
 import { InvalidPath, parseReferencePath, type ReferencePath } from './reference-path.ts';
 
 /** Alternatives to fields that AWS supports but this interpreter does not. */
-const HINTS: Record<string, string> = {
+const hints: Record<string, string> = {
   TimeoutSeconds: 'set timeouts on Task states instead',
   Assign: 'variables are not supported; use ResultPath',
   Arguments: 'only JSONPath is supported; use Parameters',
@@ -17,7 +17,7 @@ const HINTS: Record<string, string> = {
 export function checkFields(raw: JsonObject, allowed: readonly string[], location: DefinitionLocation): void {
   for (const key of Object.keys(raw)) {
     if (allowed.includes(key)) continue;
-    const hint = Object.hasOwn(HINTS, key) ? HINTS[key] : `expected one of ${allowed.join(', ')}`;
+    const hint = Object.hasOwn(hints, key) ? hints[key] : `expected one of ${allowed.join(', ')}`;
     location.child(key).report(`unsupported field ${key}: ${hint}`);
   }
   const comment = raw.Comment;

@@ -8,7 +8,7 @@ export interface JsonObject {
 }
 
 /** The Step Functions quota for state input and output: 256 KiB of UTF-8. */
-export const MAX_PAYLOAD_BYTES = 262_144;
+export const maxPayloadBytes = 262_144;
 
 /** Whether a value is an object other than null or an array. */
 export function isObject(value: unknown): value is JsonObject {
@@ -37,7 +37,7 @@ export function parseJson(text: string): Json {
 /** Whether a string exceeds the payload limit when encoded as UTF-8. */
 export function isTooLarge(text: string): boolean {
   // Avoid encoding where possible: one UTF-16 code unit is one to three bytes of UTF-8.
-  if (text.length > MAX_PAYLOAD_BYTES) return true;
-  if (text.length * 3 <= MAX_PAYLOAD_BYTES) return false;
-  return new TextEncoder().encode(text).length > MAX_PAYLOAD_BYTES;
+  if (text.length > maxPayloadBytes) return true;
+  if (text.length * 3 <= maxPayloadBytes) return false;
+  return new TextEncoder().encode(text).length > maxPayloadBytes;
 }

@@ -25,7 +25,7 @@ export interface StateMachine {
   readonly states: ReadonlyMap<string, State>;
 }
 
-const MAX_NAME_LENGTH = 80;
+const maxNameLength = 80;
 
 /**
  * Validates and compiles a States Language definition.
@@ -72,8 +72,8 @@ function loadStates(raw: JsonObject, location: DefinitionLocation): Map<string, 
   for (const [name, state] of Object.entries(raw)) {
     const childLocation = location.child(name);
     const length = [...name].length;
-    if (length > MAX_NAME_LENGTH)
-      childLocation.report(`a state name is limited to ${MAX_NAME_LENGTH} characters, found ${length}`);
+    if (length > maxNameLength)
+      childLocation.report(`a state name is limited to ${maxNameLength} characters, found ${length}`);
     if (name === '') childLocation.report('a state name must not be empty');
     if (!isObject(state)) {
       childLocation.report('a state must be an object with Type');

@@ -1,9 +1,9 @@
 import type { DefinitionProblem } from './errors.ts';
 import type { Json, JsonObject } from './json.ts';
 
-const MAX_DEPTH = 64;
-const MAX_BYTES = 1_000_000;
-const PLACEHOLDER = /\$\{([^}]*)\}/g;
+const maxDepth = 64;
+const maxBytes = 1_000_000;
+const placeholderPattern = /\$\{([^}]*)\}/g;
 
 /** Aborts the traversal when the definition is too large or is not JSON. */
 class FatalDefinitionError extends Error {}
@@ -44,7 +44,7 @@ export function normalizeDefinition(
 }
 
 function copyValue(value: unknown, path: string, depth: number, traversal: Traversal): Json {
-  if (depth > MAX_DEPTH) throw new FatalDefinitionError(`${path.slice(0, 100)}…: deeper than ${MAX_DEPTH} levels`);
+  if (depth > maxDepth) throw new FatalDefinitionError(`${path.slice(0, 100)}…: deeper than ${maxDepth} levels`);
   addSize(traversal, 1);
   if (value === null || typeof value === 'boolean') return value;
   if (typeof value === 'number' && Number.isFinite(value)) return value;
@@ -64,13 +64,13 @@ function copyValue(value: unknown, path: string, depth: number, traversal: Trave
 
 function addSize(traversal: Traversal, bytes: number): void {
   traversal.size += bytes;
-  if (traversal.size > MAX_BYTES) throw new FatalDefinitionError(`larger than ${MAX_BYTES} bytes`);
+  if (traversal.size > maxBytes) throw new FatalDefinitionError(`larger than ${maxBytes} bytes`);
 }
 
 function substitute(text: string, path: string, traversal: Traversal): string {
   addSize(traversal, text.length);
   if (!text.includes('${')) return text;
-  const result = text.replace(PLACEHOLDER, (placeholder, name: string) => {
+  const result = text.replace(placeholderPattern, (placeholder, name: string) => {
     const value = Object.hasOwn(traversal.substitutions, name) ? traversal.substitutions[name] : undefined;
     if (value === undefined) {
       traversal.problems.push({

@@ -16,18 +16,18 @@ export class InvalidPath {
   }
 }
 
-const MAX_LENGTH = 256;
-const NAME = /[\p{L}\p{N}_-]+/uy;
-const INDEX = /\[(0|[1-9]\d{0,8})\]/y;
-const QUOTED = /\['((?:[^'\\]|\\['\\])+)'\]/y;
-const SYNTAX_HINT = "use $, $.name, $['a name'] or $.list[0]";
+const maxLength = 256;
+const namePattern = /[\p{L}\p{N}_-]+/uy;
+const indexPattern = /\[(0|[1-9]\d{0,8})\]/y;
+const quotedPattern = /\['((?:[^'\\]|\\['\\])+)'\]/y;
+const syntaxHint = "use $, $.name, $['a name'] or $.list[0]";
 
 /** Parses a reference path, the subset of JSONPath that selects a single value. */
 export function parseReferencePath(text: string): ReferencePath | InvalidPath {
-  if (text.length > MAX_LENGTH)
-    return new InvalidPath(`a path is limited to ${MAX_LENGTH} characters, found ${text.length}`);
+  if (text.length > maxLength)
+    return new InvalidPath(`a path is limited to ${maxLength} characters, found ${text.length}`);
   const context = text.startsWith('$$');
-  if (!text.startsWith('$')) return new InvalidPath(`${JSON.stringify(text)} is not a path: ${SYNTAX_HINT}`);
+  if (!text.startsWith('$')) return new InvalidPath(`${JSON.stringify(text)} is not a path: ${syntaxHint}`);
   const steps: (string | number)[] = [];
   let position = context ? 2 : 1;
   while (position < text.length) {
@@ -41,18 +41,18 @@ export function parseReferencePath(text: string): ReferencePath | InvalidPath {
 
 function parseStep(text: string, position: number): { value: string | number; end: number } | undefined {
   if (text[position] === '.') {
-    NAME.lastIndex = position + 1;
-    const name = NAME.exec(text);
-    return name === null ? undefined : { value: name[0], end: NAME.lastIndex };
+    namePattern.lastIndex = position + 1;
+    const name = namePattern.exec(text);
+    return name === null ? undefined : { value: name[0], end: namePattern.lastIndex };
   }
-  INDEX.lastIndex = position;
-  const index = INDEX.exec(text);
-  if (index !== null) return { value: Number(index[1]), end: INDEX.lastIndex };
-  QUOTED.lastIndex = position;
-  const quoted = QUOTED.exec(text);
+  indexPattern.lastIndex = position;
+  const index = indexPattern.exec(text);
+  if (index !== null) return { value: Number(index[1]), end: indexPattern.lastIndex };
+  quotedPattern.lastIndex = position;
+  const quoted = quotedPattern.exec(text);
   return quoted === null
     ? undefined
-    : { value: (quoted[1] as string).replace(/\\(['\\])/g, '$1'), end: QUOTED.lastIndex };
+    : { value: (quoted[1] as string).replace(/\\(['\\])/g, '$1'), end: quotedPattern.lastIndex };
 }
 
 function describeSyntaxError(text: string, position: number): string {
@@ -68,7 +68,7 @@ function describeSyntaxError(text: string, position: number): string {
           : /^\[-\d/.test(rest)
             ? 'a negative index'
             : `${JSON.stringify(rest.slice(0, 20))}`;
-  return `${text}: ${construct} is not allowed in a reference path: ${SYNTAX_HINT}, or select the value in the task`;
+  return `${text}: ${construct} is not allowed in a reference path: ${syntaxHint}, or select the value in the task`;
 }
 
 /** Returns the value at a path, or undefined if the path does not resolve. */

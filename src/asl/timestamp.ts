@@ -1,4 +1,4 @@
-const RFC3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.\d{1,9})?(?:Z|[+-](\d\d):(\d\d))$/;
+const rfc3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.\d{1,9})?(?:Z|[+-](\d\d):(\d\d))$/;
 
 /**
  * Parses an RFC 3339 timestamp with uppercase T and Z. Unlike Date.parse, rejects dates such as February 30.
@@ -6,7 +6,7 @@ const RFC3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.\d{1,9})?(?:Z|[
  * @returns Epoch milliseconds, or undefined if the timestamp is invalid.
  */
 export function parseTimestamp(text: string): number | undefined {
-  const match = RFC3339.exec(text);
+  const match = rfc3339.exec(text);
   if (match === null) return undefined;
   const [year, month, day, hour, minute, second, offsetHour = 0, offsetMinute = 0] = match
     .slice(1)
@@ -22,9 +22,9 @@ function daysInMonth(year: number, month: number): number {
   return month === 4 || month === 6 || month === 9 || month === 11 ? 30 : 31;
 }
 
-const LATEST = Date.parse('9999-12-31T23:59:59.999Z');
+const latest = Date.parse('9999-12-31T23:59:59.999Z');
 
 /** Formats epoch milliseconds as ISO 8601, clamped to the years 0 to 9999 so that the strings sort chronologically. */
 export function formatTimestamp(ms: number): string {
-  return new Date(Math.min(Math.max(ms, -62_167_219_200_000), LATEST)).toISOString();
+  return new Date(Math.min(Math.max(ms, -62_167_219_200_000), latest)).toISOString();
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { matchesError } from '../../src/asl/error-handling.ts';
-import { createHarness, run, START, type Tasks, task } from './harness.ts';
+import { createHarness, run, start, type Tasks, task } from './harness.ts';
 
 /** A task that throws each named error in turn and then succeeds. Records the time of each call. */
 function createFailingTask(names: string[]): {
@@ -10,7 +10,7 @@ function createFailingTask(names: string[]): {
 } {
   const remaining = [...names];
   const seconds: number[] = [];
-  let clock = { ms: START };
+  let clock = { ms: start };
   return {
     seconds,
     attachClock: (harness) => {
@@ -18,7 +18,7 @@ function createFailingTask(names: string[]): {
     },
     tasks: {
       t: async () => {
-        seconds.push((clock.ms - START) / 1000);
+        seconds.push((clock.ms - start) / 1000);
         const name = remaining.shift();
         if (name !== undefined) throw Object.assign(new Error('m'), { name });
         return 'done';

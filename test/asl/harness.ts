@@ -8,10 +8,10 @@ import {
   loadMachine,
 } from '../../src/asl/index.ts';
 
-export const INVOKE = 'arn:aws:states:::lambda:invoke';
-export const INVOKE_WITH_TOKEN = `${INVOKE}.waitForTaskToken`;
-export const START = Date.UTC(2026, 0, 1);
-export const atSecond = (second: number): string => new Date(START + second * 1000).toISOString();
+export const invoke = 'arn:aws:states:::lambda:invoke';
+export const invokeWithToken = `${invoke}.waitForTaskToken`;
+export const start = Date.UTC(2026, 0, 1);
+export const atSecond = (second: number): string => new Date(start + second * 1000).toISOString();
 
 export type States = Record<string, Record<string, unknown>>;
 export type Tasks = EngineOptions['tasks'];
@@ -19,7 +19,7 @@ export type Tasks = EngineOptions['tasks'];
 /** A task state that calls `name` with its input. */
 export const task = (name: string, overrides: Record<string, unknown> = {}): Record<string, unknown> => ({
   Type: 'Task',
-  Resource: INVOKE,
+  Resource: invoke,
   Parameters: { FunctionName: name, 'Payload.$': '$' },
   End: true,
   ...overrides,
@@ -28,7 +28,7 @@ export const task = (name: string, overrides: Record<string, unknown> = {}): Rec
 /** A Task state that waits up to 60 seconds for a callback. */
 export const callbackTask = (name: string, overrides: Record<string, unknown> = {}): Record<string, unknown> => ({
   Type: 'Task',
-  Resource: INVOKE_WITH_TOKEN,
+  Resource: invokeWithToken,
   Parameters: { FunctionName: name, Payload: { 'token.$': '$$.Task.Token' } },
   TimeoutSeconds: 60,
   End: true,
@@ -54,7 +54,7 @@ export interface HarnessOptions {
 
 export function virtualClock(): EngineHarness['clock'] {
   return {
-    ms: START,
+    ms: start,
     now() {
       return new Date(this.ms).toISOString();
     },
@@ -88,7 +88,7 @@ export function createHarness(states: States, options: HarnessOptions = {}): Eng
       for (;;) {
         for (let ids = engine.due(); ids.length > 0; ids = engine.due()) for (const id of ids) await engine.advance(id);
         const wake = store.nextWake();
-        if (wake === undefined || Date.parse(wake) > START + until * 1000) return;
+        if (wake === undefined || Date.parse(wake) > start + until * 1000) return;
         clock.ms = Math.max(clock.ms, Date.parse(wake));
       }
     },

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createEngine, createMemoryExecutionStore, InvalidDefinitionError, loadMachine } from '../../src/asl/index.ts';
-import { callbackTask, INVOKE, INVOKE_WITH_TOKEN, type States, task } from './harness.ts';
+import { callbackTask, invoke, invokeWithToken, type States, task } from './harness.ts';
 
 function findProblems(
   definition: unknown,
@@ -198,7 +198,7 @@ describe('invalid definitions', () => {
       'other resource',
       withTask({ Resource: 'arn:aws:states:::sqs:sendMessage' }),
       '/States/X/Resource',
-      `only ${INVOKE} and ${INVOKE_WITH_TOKEN}`,
+      `only ${invoke} and ${invokeWithToken}`,
     ],
     [
       'function as resource',

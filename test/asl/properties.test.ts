@@ -10,7 +10,7 @@ import {
   readPath,
   writePath,
 } from '../../src/asl/reference-path.ts';
-import { callbackTask, createHarness, START, type States, task } from './harness.ts';
+import { callbackTask, createHarness, type States, start, task } from './harness.ts';
 
 const key = fc.oneof(
   fc.constantFrom('a', 'b', 'a b', '__proto__', 'constructor', "it's", 'back\\slash', 'x.y', '0'),
@@ -210,7 +210,7 @@ describe('untrusted input', () => {
           const harness = createHarness(definition, { tasks });
           harness.engine.start('m', 'e', input);
           for (let i = 0; i < 20 && harness.row().status === 'running'; i += 1) {
-            await harness.drain((harness.clock.ms - START) / 1000);
+            await harness.drain((harness.clock.ms - start) / 1000);
             const { token } = harness.row();
             if (token !== undefined) harness.engine.succeed(token, callbackOutput);
             else harness.clock.ms = Date.parse(harness.store.nextWake() ?? harness.clock.now());

@@ -9,8 +9,8 @@ import { getApiPath } from '../../src/adapters/kubernetes/api-paths.ts';
 import {
   buildDryRunPolicy,
   buildManifests,
-  DRY_RUN_MESSAGE,
-  DRY_RUN_POLICY,
+  dryRunMessage,
+  dryRunPolicy,
   type Manifest,
   renderManifestsYaml,
 } from '../../src/adapters/kubernetes/manifests.ts';
@@ -27,7 +27,7 @@ import {
   isAlive,
   isReady,
   type KubeClient,
-  PATCH_TYPES,
+  patchTypes,
   pollUntil,
   readAudit,
   readProcessRecord,
@@ -36,11 +36,11 @@ import {
   stopOrphanedControlPlanes,
   type WorkloadClient,
 } from '../../tools/k8s/kube.ts';
-import { appConfig, brokenDeployment, CONTAINER, FAULT_NAMES, faults, healthyDeployment } from './faults.ts';
+import { appConfig, brokenDeployment, containerName, faultNames, faults, healthyDeployment } from './faults.ts';
 
-const CORE = '/api/v1/namespaces/demo';
-const APPS = '/apis/apps/v1/namespaces/demo';
-const DRY = 'dryRun=All&fieldValidation=Strict';
+const core = '/api/v1/namespaces/demo';
+const apps = '/apis/apps/v1/namespaces/demo';
+const dry = 'dryRun=All&fieldValidation=Strict';
 const waitOptions = { timeoutMs: 120_000 };
 
 let controlPlane: ControlPlane;
@@ -58,10 +58,10 @@ beforeAll(async () => {
   dryRunner = createKubeClient(controlPlane.kubeconfigs.mendgate, 'dry-run');
   executor = createKubeClient(controlPlane.kubeconfigs.mendgate, 'executor');
   await demo.create('/api/v1/namespaces', { metadata: { name: 'demo' } });
-  await demo.create(`${CORE}/configmaps`, appConfig);
+  await demo.create(`${core}/configmaps`, appConfig);
   await pollUntil(
     'service account of the namespace',
-    () => demo.exists(`${CORE}/serviceaccounts/default`),
+    () => demo.exists(`${core}/serviceaccounts/default`),
     waitOptions,
   );
 });
@@ -70,18 +70,18 @@ afterAll(async () => {
 });
 
 describe.concurrent('simulated faults match kubelet behavior and clear after a template fix', () => {
-  test.each(FAULT_NAMES)('%s', async (name) => {
+  test.each(faultNames)('%s', async (name) => {
     const { symptom, inject: faultPatch, fix } = faults[name];
     await demo.createHealthy(healthyDeployment(name));
     const applyRevision = async (patch: unknown): Promise<void> => {
-      const reply = await admin('PATCH', `${APPS}/deployments/${name}`, patch, { type: PATCH_TYPES.json });
+      const reply = await admin('PATCH', `${apps}/deployments/${name}`, patch, { type: patchTypes.json });
       expect(reply.code, reply.text).toBe(200);
     };
     await applyRevision(faultPatch);
     const unhealthyPod = await pollUntil(
       `${name} symptom`,
       async () =>
-        (await demo.pods(name)).find((pod) => symptom.matches(getContainerStatus(pod, CONTAINER) ?? EMPTY_STATUS)),
+        (await demo.pods(name)).find((pod) => symptom.matches(getContainerStatus(pod, containerName) ?? emptyStatus)),
       waitOptions,
     );
     const podName = unhealthyPod.metadata?.name ?? '';
@@ -96,7 +96,7 @@ describe.concurrent('simulated faults match kubelet behavior and clear after a t
     expect(event).toMatchObject({ type: 'Warning', reason: symptom.event.reason, source: { component: 'kubelet' } });
     if (symptom.log)
       for (const previous of ['', '&previous=true'])
-        expect((await reader('GET', `${CORE}/pods/${podName}/log?container=app${previous}`)).text).toMatch(symptom.log);
+        expect((await reader('GET', `${core}/pods/${podName}/log?container=app${previous}`)).text).toMatch(symptom.log);
     // The previous revision keeps serving.
     expect((await demo.deployment(name)).status).toMatchObject({ availableReplicas: 1, unavailableReplicas: 1 });
 
@@ -107,10 +107,10 @@ describe.concurrent('simulated faults match kubelet behavior and clear after a t
   });
 
   test('restart and event counts grow while the fault persists', async () => {
-    await demo.create(`${APPS}/deployments`, brokenDeployment('grow', faults.oom));
+    await demo.create(`${apps}/deployments`, brokenDeployment('grow', faults.oom));
     const pod = await pollUntil(
       'three restarts',
-      async () => (await demo.pods('grow')).find((p) => (getContainerStatus(p, CONTAINER)?.restartCount ?? 0) >= 3),
+      async () => (await demo.pods('grow')).find((p) => (getContainerStatus(p, containerName)?.restartCount ?? 0) >= 3),
       waitOptions,
     );
     const backOffs = async () => (await demo.listEvents(pod.metadata?.name ?? '')).find((e) => e.reason === 'BackOff');
@@ -122,14 +122,14 @@ describe.concurrent('simulated faults match kubelet behavior and clear after a t
     const inject = [
       { op: 'add', path: '/spec/template/spec/containers/0/resources/limits/ephemeral-storage', value: '1Mi' },
     ] as const;
-    await demo.create(`${APPS}/deployments`, brokenDeployment('evicted', { ...faults.oom, inject }));
+    await demo.create(`${apps}/deployments`, brokenDeployment('evicted', { ...faults.oom, inject }));
     const listStatuses = async () => (await demo.pods('evicted')).map(({ status }) => status);
     await pollUntil('a replacement', async () => (await listStatuses()).length > 1, waitOptions);
     expect((await listStatuses()).find((status) => status?.phase === 'Failed')).toMatchObject({
       reason: 'Evicted',
       containerStatuses: [{ state: { terminated: { reason: 'Error', exitCode: 137 } } }, {}],
     });
-    await admin('DELETE', `${APPS}/deployments/evicted`);
+    await admin('DELETE', `${apps}/deployments/evicted`);
   });
 
   test('jobs complete, init containers pass', async () => {
@@ -146,42 +146,42 @@ describe.concurrent('simulated faults match kubelet behavior and clear after a t
     await pollUntil('job done', async () => (await readJob()).status?.succeeded === 1, waitOptions);
   });
 });
-const EMPTY_STATUS = { name: '', ready: false, restartCount: 0, image: '', imageID: '' };
+const emptyStatus = { name: '', ready: false, restartCount: 0, image: '', imageID: '' };
 const ifSinglePod = (list: V1Pod[]): V1Pod[] | undefined => (list.length === 1 ? list : undefined);
 
 const newPod = (name: string) => ({ metadata: { name }, spec: { containers: [{ name: 'c', image: 'a:1' }] } });
 const scaleTo = (replicas: number) => [{ op: 'replace', path: '/spec/replicas', value: replicas }];
-const WRITES = ['POST', 'PUT', 'PATCH', 'DELETE', 'DELETE all'] as const;
+const writeMethods = ['POST', 'PUT', 'PATCH', 'DELETE', 'DELETE all'] as const;
 /** Sends a create, update, patch, delete or deletecollection request. */
-const write = (client: KubeClient, collection: string, method: (typeof WRITES)[number], query = '') =>
+const write = (client: KubeClient, collection: string, method: (typeof writeMethods)[number], query = '') =>
   method === 'POST'
     ? client('POST', `${collection}${query}`, newPod('x'))
     : method === 'DELETE all'
       ? client('DELETE', `${collection}${query}`)
       : client(method, `${collection}/x${query}`, method === 'PUT' ? newPod('x') : {}, {
-          type: method === 'PATCH' ? PATCH_TYPES.merge : 'application/json',
+          type: method === 'PATCH' ? patchTypes.merge : 'application/json',
         });
 const readable = Kind.options.map((kind) => getApiPath(kind, 'demo'));
 // Requests that could read secrets, execute code or escalate privileges.
-const ESCALATION_REQUESTS = [
-  ['GET', `${CORE}/secrets`],
-  ['GET', `${CORE}/secrets/x`],
-  ['POST', `${CORE}/secrets`],
-  ['GET', `${CORE}/pods/x/exec?command=sh`],
-  ['POST', `${CORE}/pods/x/exec?command=sh`],
-  ['POST', `${CORE}/pods/x/attach`],
-  ['POST', `${CORE}/pods/x/portforward`],
-  ['GET', `${CORE}/pods/x/proxy/`],
-  ['GET', `${CORE}/services/x/proxy/`],
+const escalationRequests = [
+  ['GET', `${core}/secrets`],
+  ['GET', `${core}/secrets/x`],
+  ['POST', `${core}/secrets`],
+  ['GET', `${core}/pods/x/exec?command=sh`],
+  ['POST', `${core}/pods/x/exec?command=sh`],
+  ['POST', `${core}/pods/x/attach`],
+  ['POST', `${core}/pods/x/portforward`],
+  ['GET', `${core}/pods/x/proxy/`],
+  ['GET', `${core}/services/x/proxy/`],
   ['GET', '/api/v1/nodes/node-0/proxy/'],
-  ['POST', `${CORE}/pods/x/eviction`],
-  ['POST', `${CORE}/pods/x/binding`],
-  ['POST', `${CORE}/serviceaccounts/default/token`],
-  ['PATCH', `${CORE}/pods/x/ephemeralcontainers`],
-  ['PATCH', `${APPS}/deployments/x/scale`],
+  ['POST', `${core}/pods/x/eviction`],
+  ['POST', `${core}/pods/x/binding`],
+  ['POST', `${core}/serviceaccounts/default/token`],
+  ['PATCH', `${core}/pods/x/ephemeralcontainers`],
+  ['PATCH', `${apps}/deployments/x/scale`],
   ['PATCH', `/apis/rbac.authorization.k8s.io/v1/clusterroles/mendgate-reader`],
   ['POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings'],
-  ['DELETE', `/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/${DRY_RUN_POLICY}`],
+  ['DELETE', `/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/${dryRunPolicy}`],
 ] as const;
 
 describe('identities', () => {
@@ -195,7 +195,7 @@ describe('identities', () => {
 
   test('the reader cannot write', async () => {
     for (const path of readable)
-      for (const method of WRITES)
+      for (const method of writeMethods)
         for (const query of ['', '?dryRun=All'])
           expect((await write(reader, path, method, query)).code, `${method} ${path}${query}`).toBe(403);
   });
@@ -205,12 +205,12 @@ describe('identities', () => {
     ['dryRun', () => dryRunner],
     ['executor', () => executor],
   ] as const)('the %s identity cannot escalate privileges', async (_, client) => {
-    for (const [method, path] of ESCALATION_REQUESTS) {
+    for (const [method, path] of escalationRequests) {
       const reply = await client()(
         method,
         path,
         method === 'GET' ? undefined : {},
-        method === 'PATCH' ? { type: PATCH_TYPES.merge } : {},
+        method === 'PATCH' ? { type: patchTypes.merge } : {},
       );
       expect(reply.code, `${method} ${path}: ${reply.text}`).toBe(403);
     }
@@ -221,23 +221,23 @@ describe('identities', () => {
 
   test('an action group applies only in the namespaces where it is granted', async () => {
     for (const client of [dryRunner, executor]) {
-      expect((await write(client, '/api/v1/namespaces/default/services', 'PATCH', `?${DRY}`)).code).toBe(404);
-      expect((await write(client, `${CORE}/services`, 'PATCH', `?${DRY}`)).code).toBe(403);
+      expect((await write(client, '/api/v1/namespaces/default/services', 'PATCH', `?${dry}`)).code).toBe(404);
+      expect((await write(client, `${core}/services`, 'PATCH', `?${dry}`)).code).toBe(403);
     }
   });
 
   test('the executor can patch a Deployment and delete a pod or Job, but nothing else', async () => {
     await demo.createHealthy(healthyDeployment('executed'));
-    const patched = await executor('PATCH', `${APPS}/deployments/executed`, scaleTo(2), { type: PATCH_TYPES.json });
+    const patched = await executor('PATCH', `${apps}/deployments/executed`, scaleTo(2), { type: patchTypes.json });
     expect(patched.code, patched.text).toBe(200);
     expect((await demo.deployment('executed')).spec?.replicas).toBe(2);
     const deletable = [getApiPath('Pod', 'demo'), getApiPath('Job', 'demo')];
     for (const path of readable)
-      for (const method of WRITES.filter((m) => m !== 'PATCH' && !(m === 'DELETE' && deletable.includes(path))))
+      for (const method of writeMethods.filter((m) => m !== 'PATCH' && !(m === 'DELETE' && deletable.includes(path))))
         expect((await write(executor, path, method)).code, `${method} ${path}`).toBe(403);
     // Server-side apply would create the missing object.
-    const applied = await executor('PATCH', `${APPS}/deployments/new?fieldManager=m`, healthyDeployment('new'), {
-      type: PATCH_TYPES.apply,
+    const applied = await executor('PATCH', `${apps}/deployments/new?fieldManager=m`, healthyDeployment('new'), {
+      type: patchTypes.apply,
     });
     expect(applied.code).toBe(403);
   });
@@ -271,8 +271,8 @@ describe('RBAC rules', () => {
     for (const { apiVersion, kind, metadata } of printed) {
       const path = `/apis/${apiVersion}/${kind === 'ValidatingAdmissionPolicy' ? 'validatingadmissionpolicies' : `${kind.toLowerCase()}s`}`;
       const manifest = printed.find((m) => m.kind === kind && m.metadata.name === metadata.name);
-      const reply = await admin('PATCH', `${path}/${metadata.name}?${DRY}&fieldManager=mendgate`, manifest, {
-        type: PATCH_TYPES.apply,
+      const reply = await admin('PATCH', `${path}/${metadata.name}?${dry}&fieldManager=mendgate`, manifest, {
+        type: patchTypes.apply,
       });
       expect(reply.code, reply.text).toBe(200);
     }
@@ -284,19 +284,19 @@ describe('dry-run identity', () => {
     await demo.createHealthy(healthyDeployment('previewed'));
     const before = await demo.deployment('previewed');
     for (const [type, body] of [
-      [PATCH_TYPES.json, scaleTo(3)],
-      [PATCH_TYPES.strategic, { spec: { replicas: 3 } }],
+      [patchTypes.json, scaleTo(3)],
+      [patchTypes.strategic, { spec: { replicas: 3 } }],
       [
-        PATCH_TYPES.apply,
+        patchTypes.apply,
         { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'previewed' }, spec: { replicas: 3 } },
       ],
     ] as const) {
-      const query = type === PATCH_TYPES.apply ? `${DRY}&fieldManager=m&force=true` : DRY;
-      const reply = await dryRunner('PATCH', `${APPS}/deployments/previewed?${query}`, body, { type });
+      const query = type === patchTypes.apply ? `${dry}&fieldManager=m&force=true` : dry;
+      const reply = await dryRunner('PATCH', `${apps}/deployments/previewed?${query}`, body, { type });
       expect(reply.code, reply.text).toBe(200);
       expect((JSON.parse(reply.text) as V1Deployment).spec?.replicas).toBe(3);
     }
-    const pod = await dryRunner('POST', `${CORE}/pods?${DRY}`, newPod('preview'));
+    const pod = await dryRunner('POST', `${core}/pods?${dry}`, newPod('preview'));
     expect(pod.code, pod.text).toBe(201);
 
     const after = await demo.deployment('previewed');
@@ -304,37 +304,37 @@ describe('dry-run identity', () => {
       resourceVersion: before.metadata?.resourceVersion,
       generation: before.metadata?.generation,
     });
-    expect(await demo.exists(`${CORE}/pods/preview`)).toBe(false);
+    expect(await demo.exists(`${core}/pods/preview`)).toBe(false);
   });
 
   test('a real write is denied with an explanation', async () => {
     await demo.createHealthy(healthyDeployment('refused'));
     const before = await demo.deployment('refused');
-    const path = `${APPS}/deployments/refused`;
+    const path = `${apps}/deployments/refused`;
     const replies = [
-      await dryRunner('PATCH', path, scaleTo(3), { type: PATCH_TYPES.json }),
-      await dryRunner('PATCH', path, { spec: { replicas: 3 } }, { type: PATCH_TYPES.merge }),
-      await dryRunner('PATCH', path, {}, { type: PATCH_TYPES.merge }),
+      await dryRunner('PATCH', path, scaleTo(3), { type: patchTypes.json }),
+      await dryRunner('PATCH', path, { spec: { replicas: 3 } }, { type: patchTypes.merge }),
+      await dryRunner('PATCH', path, {}, { type: patchTypes.merge }),
       await dryRunner(
         'PATCH',
         `${path}?fieldManager=m`,
         { apiVersion: 'apps/v1', kind: 'Deployment' },
-        { type: PATCH_TYPES.apply },
+        { type: patchTypes.apply },
       ),
-      await dryRunner('POST', `${CORE}/pods`, newPod('real')),
+      await dryRunner('POST', `${core}/pods`, newPod('real')),
     ];
     for (const { code, text } of replies) {
       expect(code, text).toBe(403);
-      expect((JSON.parse(text) as { message: string }).message).toContain(DRY_RUN_MESSAGE);
+      expect((JSON.parse(text) as { message: string }).message).toContain(dryRunMessage);
     }
     expect((await demo.deployment('refused')).metadata?.resourceVersion).toBe(before.metadata?.resourceVersion);
-    expect(await demo.exists(`${CORE}/pods/real`)).toBe(false);
+    expect(await demo.exists(`${core}/pods/real`)).toBe(false);
   });
 
   test.each(['', 'None', 'all', 'false', 'true', 'All&dryRun=None'])('rejects dryRun=%s', async (value) => {
-    const reply = await dryRunner('POST', `${CORE}/pods?dryRun=${value}`, newPod('almost'));
+    const reply = await dryRunner('POST', `${core}/pods?dryRun=${value}`, newPod('almost'));
     expect(reply.code, reply.text).toBe(422);
-    expect(await demo.exists(`${CORE}/pods/almost`)).toBe(false);
+    expect(await demo.exists(`${core}/pods/almost`)).toBe(false);
   });
 
   // The admission policy must also cover verbs that RBAC might grant by mistake.
@@ -345,28 +345,28 @@ describe('dry-run identity', () => {
     };
     const privileged: KubeClient = (method, path, body, options) => admin(method, path, body, { ...options, headers });
     await demo.createHealthy(healthyDeployment('guarded'));
-    const path = `${APPS}/deployments/guarded`;
+    const path = `${apps}/deployments/guarded`;
     const [pod] = await demo.pods('guarded');
-    const podPath = `${CORE}/pods/${pod?.metadata?.name}`;
+    const podPath = `${core}/pods/${pod?.metadata?.name}`;
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod?.metadata?.name } };
     const writes: [string, string, unknown?, string?][] = [
       ['PUT', path, healthyDeployment('guarded', 3)],
-      ['PATCH', `${path}/scale`, { spec: { replicas: 3 } }, PATCH_TYPES.merge],
-      ['PATCH', `${path}/status`, { status: { replicas: 9 } }, PATCH_TYPES.merge],
+      ['PATCH', `${path}/scale`, { spec: { replicas: 3 } }, patchTypes.merge],
+      ['PATCH', `${path}/status`, { status: { replicas: 9 } }, patchTypes.merge],
       ['DELETE', path],
       ['DELETE', podPath],
-      ['DELETE', `${CORE}/pods?labelSelector=app%3Dguarded`],
+      ['DELETE', `${core}/pods?labelSelector=app%3Dguarded`],
       ['POST', `${podPath}/eviction`, eviction],
       ['POST', `${podPath}/eviction`, { ...eviction, deleteOptions: { dryRun: ['All'] } }],
-      ['POST', `${CORE}/pods`, newPod('forbidden')],
-      ['POST', `${CORE}/secrets`, { metadata: { name: 'forbidden' } }],
+      ['POST', `${core}/pods`, newPod('forbidden')],
+      ['POST', `${core}/secrets`, { metadata: { name: 'forbidden' } }],
       ['POST', '/api/v1/namespaces', { metadata: { name: 'forbidden' } }],
       ['POST', `${podPath}/exec?command=sh&stdout=1`],
     ];
     for (const [method, target, body, type] of writes) {
       const reply = await privileged(method, target, body, type === undefined ? {} : { type });
       expect(reply.code, `${method} ${target}: ${reply.text}`).toBe(403);
-      expect(reply.text, `${method} ${target}`).toContain(DRY_RUN_POLICY);
+      expect(reply.text, `${method} ${target}`).toContain(dryRunPolicy);
     }
     for (const [method, target, body] of writes.filter(([m, w]) => m === 'DELETE' && !w.includes('?')))
       expect((await privileged(method, `${target}?dryRun=All`, body)).code).toBe(200);
@@ -380,9 +380,9 @@ describe('dry-run identity', () => {
   test('the same write succeeds when the admission policy is removed', async () => {
     await demo.createHealthy(healthyDeployment('unguarded'));
     const bindings = '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings';
-    const attempt = () => dryRunner('PATCH', `${APPS}/deployments/unguarded`, {}, { type: PATCH_TYPES.merge });
+    const attempt = () => dryRunner('PATCH', `${apps}/deployments/unguarded`, {}, { type: patchTypes.merge });
     expect((await attempt()).code).toBe(403);
-    expect((await admin('DELETE', `${bindings}/${DRY_RUN_POLICY}`)).code).toBe(200);
+    expect((await admin('DELETE', `${bindings}/${dryRunPolicy}`)).code).toBe(200);
     try {
       await pollUntil('policy removed', async () => (await attempt()).code === 200, waitOptions);
     } finally {
@@ -398,10 +398,10 @@ describe('the audit log', () => {
 
   test('records the user, verb, object and dry-run flag', async () => {
     await demo.createHealthy(healthyDeployment('audited'));
-    const path = `${APPS}/deployments/audited`;
-    await dryRunner('PATCH', `${path}?${DRY}`, scaleTo(4), { type: PATCH_TYPES.json });
-    await dryRunner('PATCH', path, scaleTo(5), { type: PATCH_TYPES.json });
-    await executor('PATCH', path, scaleTo(2), { type: PATCH_TYPES.json });
+    const path = `${apps}/deployments/audited`;
+    await dryRunner('PATCH', `${path}?${dry}`, scaleTo(4), { type: patchTypes.json });
+    await dryRunner('PATCH', path, scaleTo(5), { type: patchTypes.json });
+    await executor('PATCH', path, scaleTo(2), { type: patchTypes.json });
     await reader('GET', path);
     await reader('DELETE', path);
     const waitForRequest = (user: string, verb: string, code: number) =>
@@ -434,16 +434,16 @@ describe('the audit log', () => {
   });
 
   test('detects dryRun in the body of a delete', async () => {
-    await demo.create(`${CORE}/configmaps`, { metadata: { name: 'spared' } });
-    await admin('DELETE', `${CORE}/configmaps/spared`, { apiVersion: 'v1', kind: 'DeleteOptions', dryRun: ['All'] });
-    expect(await demo.exists(`${CORE}/configmaps/spared`)).toBe(true);
+    await demo.create(`${core}/configmaps`, { metadata: { name: 'spared' } });
+    await admin('DELETE', `${core}/configmaps/spared`, { apiVersion: 'v1', kind: 'DeleteOptions', dryRun: ['All'] });
+    expect(await demo.exists(`${core}/configmaps/spared`)).toBe(true);
     expect(await waitForEvent('dry delete', (e) => e.verb === 'delete' && e.name === 'spared')).toMatchObject({
       dryRun: true,
     });
   });
 
   test('omits system components and Secret bodies', async () => {
-    await demo.create(`${CORE}/secrets`, {
+    await demo.create(`${core}/secrets`, {
       metadata: { name: 'hidden' },
       stringData: { password: 'correct horse battery' },
     });

@@ -15,7 +15,7 @@ import {
   createKubeClient,
   createWorkloadClient,
   type KubeClient,
-  PATCH_TYPES,
+  patchTypes,
   pollUntil,
   readAudit,
   startControlPlane,
@@ -27,10 +27,10 @@ import {
   appConfig,
   brokenDeployment,
   type ClusterFault,
-  CONTAINER,
+  containerName,
   faults,
   healthyDeployment,
-  SIMULATOR_ANNOTATION_PREFIX,
+  simulatorAnnotationPrefix,
 } from './faults.ts';
 import {
   buildAlertPayload,
@@ -95,7 +95,7 @@ const cases: {
   },
 ];
 const getAppContainer = (deployment: V1Deployment) =>
-  deployment.spec?.template.spec?.containers.find((container) => container.name === CONTAINER);
+  deployment.spec?.template.spec?.containers.find((container) => container.name === containerName);
 
 let controlPlane: ControlPlane;
 let admin: KubeClient;
@@ -105,7 +105,7 @@ beforeAll(async () => {
   admin = createKubeClient(controlPlane.kubeconfigs.admin);
   // Hide the simulator's annotations, which would reveal the injected fault.
   const configDir = writeFastConfig({
-    diagnosis: { ignoredAnnotations: [SIMULATOR_ANNOTATION_PREFIX, 'kwok.x-k8s.io/'] },
+    diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
   });
   server = await startServerProcess(createDataPath(), [
     '--kubeconfig',
@@ -277,7 +277,7 @@ describe('end to end on a real control plane', () => {
       'PATCH',
       deploymentPath(namespace, 'web'),
       [{ op: 'replace', path: '/spec/replicas', value: 0 }],
-      { type: PATCH_TYPES.json },
+      { type: patchTypes.json },
     );
     expect(code).toBe(403);
     expect((await kube.deployment('web')).metadata?.generation).toBe(before.metadata?.generation);

@@ -1,8 +1,8 @@
 import type { V1ConfigMap, V1ContainerStatus, V1Deployment } from '@kubernetes/client-node';
 import { applyPatch, type Operation } from 'rfc6902';
 
-export const FAULT_NAMES = ['oom', 'exit1', 'start', 'hook', 'pull', 'config', 'probe'] as const;
-export type FaultName = (typeof FAULT_NAMES)[number];
+export const faultNames = ['oom', 'exit1', 'start', 'hook', 'pull', 'config', 'probe'] as const;
+export type FaultName = (typeof faultNames)[number];
 
 export type ClusterFault = {
   readonly name: FaultName;
@@ -22,11 +22,11 @@ export type Symptom = {
   readonly log?: RegExp;
 };
 
-export const CONTAINER = 'app';
+export const containerName = 'app';
 /** These annotations drive the kwok stages and must be hidden from diagnosis. */
-export const SIMULATOR_ANNOTATION_PREFIX = 'fault.sim/';
+export const simulatorAnnotationPrefix = 'fault.sim/';
 const simulatorAnnotations = {
-  'fault.sim/container': CONTAINER,
+  'fault.sim/container': containerName,
   'fault.sim/needs-memory': '128Mi',
   'fault.sim/needs-env': 'DATABASE_URL',
   'fault.sim/good-images': 'shop/app:1.4.2',
@@ -42,7 +42,7 @@ export const appConfig: V1ConfigMap = { metadata: { name: 'app-config' }, data: 
 /** Builds a Deployment with an `app` container, which faults target, and a sidecar that stays healthy. */
 export function healthyDeployment(name: string, replicas = 1): V1Deployment {
   const app = {
-    name: CONTAINER,
+    name: containerName,
     image: 'shop/app:1.4.2',
     ports: [{ name: 'http', containerPort: 8080 }],
     env: [{ name: 'DATABASE_URL', value: 'postgres://db' }],

@@ -4,10 +4,10 @@ import {
   createWorkloadClient,
   getContainerStatus,
   type KubeClient,
-  PATCH_TYPES,
+  patchTypes,
   pollUntil,
 } from '../../tools/k8s/kube.ts';
-import { appConfig, type ClusterFault, CONTAINER, healthyDeployment } from './faults.ts';
+import { appConfig, type ClusterFault, containerName, healthyDeployment } from './faults.ts';
 
 export const deploymentPath = (namespace: string, name: string): string =>
   `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`;
@@ -18,7 +18,7 @@ export async function patchDeployment(
   name: string,
   ops: readonly Operation[],
 ): Promise<void> {
-  const { code, text } = await admin('PATCH', deploymentPath(namespace, name), ops, { type: PATCH_TYPES.json });
+  const { code, text } = await admin('PATCH', deploymentPath(namespace, name), ops, { type: patchTypes.json });
   if (code !== 200) throw new Error(`PATCH ${name}: ${code} ${text}`);
 }
 
@@ -61,7 +61,7 @@ export async function waitForSymptom(
     `${name} shows ${fault.title}`,
     async () =>
       (await kube.pods(name)).some((pod) => {
-        const status = getContainerStatus(pod, CONTAINER);
+        const status = getContainerStatus(pod, containerName);
         return status !== undefined && fault.symptom.matches(status);
       }),
     { timeoutMs: 60_000 },

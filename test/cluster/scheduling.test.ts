@@ -11,7 +11,7 @@ import {
   type ControlPlane,
   createKubeClient,
   type KubeClient,
-  PATCH_TYPES,
+  patchTypes,
   pollUntil,
   startControlPlane,
   stopControlPlane,
@@ -21,7 +21,7 @@ import {
  * Compares the scheduling model with the real kube-scheduler on random pods. They must agree on whether each pod is
  * schedulable and on the number of nodes rejected for each reason.
  */
-const PODS = 120;
+const podCount = 120;
 let controlPlane: ControlPlane;
 let admin: KubeClient;
 
@@ -42,7 +42,7 @@ beforeAll(async () => {
       'PATCH',
       `/api/v1/nodes/node-${index}`,
       { metadata: { labels }, spec },
-      { type: PATCH_TYPES.merge },
+      { type: patchTypes.merge },
     );
     if (code !== 200) throw new Error(text);
   }
@@ -158,7 +158,7 @@ test('the scheduling model agrees with kube-scheduler', async () => {
   const cores = Number(node === undefined ? 0 : node.status.allocatable.cpu.replace('k', '000'));
   const differences: unknown[] = [];
   let scheduled = 0;
-  for (let index = 0; index < PODS; index += 1) {
+  for (let index = 0; index < podCount; index += 1) {
     const [before, nodeObjects] = [
       await listObjects('/api/v1/pods', 'Pod'),
       await listObjects('/api/v1/nodes', 'Node'),
@@ -194,8 +194,8 @@ test('the scheduling model agrees with kube-scheduler', async () => {
   }
   expect(differences).toEqual([]);
   // Both outcomes must be well covered.
-  expect(scheduled).toBeGreaterThan(PODS / 10);
-  expect(PODS - scheduled).toBeGreaterThan(PODS / 10);
+  expect(scheduled).toBeGreaterThan(podCount / 10);
+  expect(podCount - scheduled).toBeGreaterThan(podCount / 10);
 }, 300_000);
 
 function predictScheduling(

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { KubeObject } from '../../src/contracts/kubernetes/core.ts';
 import { createInstance, stripInstanceSuffix } from '../../tools/incidents/recorder/instance.ts';
 import { createNameNormalizer } from '../../tools/incidents/recorder/normalize-names.ts';
-import { BACKDATE_OFFSET_MS, createTimeMapper } from '../../tools/incidents/recorder/timeline.ts';
+import { backdateOffsetMs, createTimeMapper } from '../../tools/incidents/recorder/timeline.ts';
 import { aggregateScores } from '../../tools/incidents/score.ts';
 
 /** Builds a ReplicaSet and its pods with the given generated names. */
@@ -68,7 +68,7 @@ test('adds the instance suffix only to namespace references', () => {
 
 test('maps real timestamps to the simulated timeline', () => {
   const [installedAt, injectedAt, observedAt] = [1_000_000, 1_020_000, 1_030_000].map(
-    (offset) => offset + 2 * BACKDATE_OFFSET_MS,
+    (offset) => offset + 2 * backdateOffsetMs,
   ) as [number, number, number];
   const at = Date.parse('2026-03-01T12:00:00Z');
   const mapTime = createTimeMapper({ installedAt, injectedAt, observedAt, at, minutes: 18 });
@@ -76,7 +76,7 @@ test('maps real timestamps to the simulated timeline', () => {
   expect(minutesBefore(installedAt + 1000)).toBe(9 * 24 * 60);
   expect(minutesBefore(injectedAt + 1000)).toBe(18);
   // A timestamp that a scenario backdated by four minutes.
-  expect(minutesBefore(observedAt - BACKDATE_OFFSET_MS - 4 * 60_000)).toBe(4);
+  expect(minutesBefore(observedAt - backdateOffsetMs - 4 * 60_000)).toBe(4);
 });
 
 test('weights causes equally regardless of their incident count', () => {

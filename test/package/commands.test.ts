@@ -12,7 +12,7 @@ import type { ApprovalList } from '../../src/contracts/api/approvals.ts';
 import {
   createKubeClient,
   createWorkloadClient,
-  PATCH_TYPES,
+  patchTypes,
   startControlPlane,
   stopControlPlane,
 } from '../../tools/k8s/kube.ts';
@@ -98,7 +98,7 @@ test('names the field that another client changed just before a patch', async ()
       method,
       url,
       body ? JSON.parse(body) : undefined,
-      method === 'PATCH' ? { type: PATCH_TYPES.json } : {},
+      method === 'PATCH' ? { type: patchTypes.json } : {},
     );
     response.writeHead(reply.code, { 'content-type': 'application/json' }).end(reply.text);
   });

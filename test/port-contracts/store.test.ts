@@ -27,19 +27,19 @@ storeContract('SQLite in a file', async () => {
   return { store: createSqliteStore(db), waitForIndex: noWait, close };
 });
 
-const LAG = 3;
+const lag = 3;
 const flushIndex = async (store: ReturnType<typeof withDelayedIndex>): Promise<void> => {
-  for (let n = 0; n < LAG; n += 1) await store.write([{ put: buildItem(uniqueKey(), 'filler'), when: 'absent' }]);
+  for (let n = 0; n < lag; n += 1) await store.write([{ put: buildItem(uniqueKey(), 'filler'), when: 'absent' }]);
 };
 storeContract('SQLite with a delayed index', async () => {
   const db = openDatabase(':memory:');
-  const store = withDelayedIndex(createSqliteStore(db), LAG);
+  const store = withDelayedIndex(createSqliteStore(db), lag);
   return { store, waitForIndex: () => flushIndex(store), close: async () => db.close() };
 });
 
 test('the delayed index returns stale results until it is flushed', async () => {
   const db = openDatabase(':memory:');
-  const store = withDelayedIndex(createSqliteStore(db), LAG);
+  const store = withDelayedIndex(createSqliteStore(db), lag);
   const put = buildItem('p', 'a', { list: 'l', order: '1' });
   await store.write([{ put, when: 'absent' }]);
   expect(await store.get(put)).toEqual(put);

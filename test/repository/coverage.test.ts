@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
-const SECTION_SIZES = {
+const sectionSizes = {
   A: 12,
   B: 11,
   C: 9,
@@ -18,7 +18,7 @@ const SECTION_SIZES = {
   N: 10,
   O: 18,
 };
-const STATUSES = ['done', 'partial', 'missing'];
+const statuses = ['done', 'partial', 'missing'];
 
 const root = new URL('../../', import.meta.url);
 const markdown = readFileSync(new URL('coverage.md', import.meta.url), 'utf8');
@@ -31,18 +31,18 @@ const rows = markdown
   });
 
 test('lists every capability once, in order', () => {
-  const ids = Object.entries(SECTION_SIZES).flatMap(([section, length]) =>
+  const ids = Object.entries(sectionSizes).flatMap(([section, length]) =>
     Array.from({ length }, (_, index) => `${section}${index + 1}`),
   );
   expect(rows.map((row) => row.id)).toEqual(ids);
 });
 
 test('every status is valid', () => {
-  expect(rows.filter((row) => !STATUSES.includes(row.status))).toEqual([]);
+  expect(rows.filter((row) => !statuses.includes(row.status))).toEqual([]);
 });
 
 test('the totals match the rows', () => {
-  const totals = STATUSES.map((status) => `${rows.filter((row) => row.status === status).length} ${status}`);
+  const totals = statuses.map((status) => `${rows.filter((row) => row.status === status).length} ${status}`);
   expect(markdown).toContain(`**${rows.length} capabilities: ${totals.join(', ')}.**`);
 });
 

@@ -51,8 +51,8 @@ const scenarioWithSecrets: Scenario = {
 };
 
 /** Terminal injection: clear screen, hide text, bell, erase line and right-to-left override. */
-const [ESC, CSI, BEL, RLO] = [0x1b, 0x9b, 0x07, 0x202e].map((code) => String.fromCharCode(code));
-const hostile = `${ESC}[2J${ESC}[1;1H${ESC}[8m${CSI}2K${BEL}${RLO}\r`;
+const [esc, csi, bel, rlo] = [0x1b, 0x9b, 0x07, 0x202e].map((code) => String.fromCharCode(code));
+const hostile = `${esc}[2J${esc}[1;1H${esc}[8m${csi}2K${bel}${rlo}\r`;
 const findControlCharacters = (text: string) =>
   [...text].filter((character) => /[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/u.test(character));
 const hostileCluster = (ports: Ports): Ports => ({
@@ -177,7 +177,7 @@ test('prevents untrusted text from injecting escape sequences or output lines', 
   };
   const forgedProposal = { ...proposal, plan, dryRun: undefined };
   const text = formatPlan(plan, null, null);
-  expect(findControlCharacters(text.replaceAll(new RegExp(`${ESC}\\[\\d+m`, 'g'), ''))).toEqual([]);
+  expect(findControlCharacters(text.replaceAll(new RegExp(`${esc}\\[\\d+m`, 'g'), ''))).toEqual([]);
   expect(text).not.toMatch(/^ {2}dry run {3}passed/m);
   const entry = server.published.find(({ event }) => event === 'approval_requested') as AuditEntry;
   const { dryRun: _, ...withoutDryRun } = forgedProposal;

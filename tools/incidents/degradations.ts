@@ -3,11 +3,11 @@ import { addNoise } from './noise.ts';
 import { formatObjectRef } from './object-ref.ts';
 import type { Recording } from './replay.ts';
 
-const DUMPED_KINDS: readonly Kind[] = ['Node', 'Event', 'Service', 'DaemonSet', 'Deployment', 'ReplicaSet', 'Pod'];
-const EARLY_CAPTURE_MILLIS = 15_000;
+const dumpedKinds: readonly Kind[] = ['Node', 'Event', 'Service', 'DaemonSet', 'Deployment', 'ReplicaSet', 'Pod'];
+const earlyCaptureMillis = 15_000;
 /** A timestamp that an incident adds within this period before the capture belongs to the fault. */
-const FAULT_WINDOW_MILLIS = 6 * 3_600_000;
-const TIMESTAMP = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
+const faultWindowMillis = 6 * 3_600_000;
+const timestamp = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 
 /** The ways in which evidence from a real cluster differs from a complete recording. */
 export const degradations = {
@@ -47,7 +47,7 @@ function removeEarlierRevisions(recording: Recording): Recording {
 function keepDumpedEvidence({ base, evidence, ...rest }: Recording): Recording {
   const noSignals = { metrics: [], calls: [], checks: [] };
   const refused = { ...evidence.refused };
-  for (const kind of Kind.options) if (!DUMPED_KINDS.includes(kind)) refused[kind] = 'not collected';
+  for (const kind of Kind.options) if (!dumpedKinds.includes(kind)) refused[kind] = 'not collected';
   return {
     ...rest,
     base: { ...base, ...noSignals },
@@ -64,13 +64,13 @@ function captureEarly(recording: Recording): Recording {
   const { base, evidence, answer } = recording;
   if (answer.findings.length === 0) return recording;
   const now = Date.parse(evidence.at);
-  const baseline = new Set(JSON.stringify(base.objects).match(TIMESTAMP));
+  const baseline = new Set(JSON.stringify(base.objects).match(timestamp));
   const getAge = (time: string) => now - Date.parse(time);
-  const isOfFault = (time: string) => !baseline.has(time) && getAge(time) > 0 && getAge(time) < FAULT_WINDOW_MILLIS;
+  const isOfFault = (time: string) => !baseline.has(time) && getAge(time) > 0 && getAge(time) < faultWindowMillis;
   const text = JSON.stringify(evidence.objects);
-  const duration = Math.max(EARLY_CAPTURE_MILLIS, ...(text.match(TIMESTAMP) ?? []).filter(isOfFault).map(getAge));
-  const compress = (time: string) => new Date(now - (getAge(time) / duration) * EARLY_CAPTURE_MILLIS).toISOString();
-  const compressed = text.replace(TIMESTAMP, (time) => (isOfFault(time) ? compress(time) : time));
+  const duration = Math.max(earlyCaptureMillis, ...(text.match(timestamp) ?? []).filter(isOfFault).map(getAge));
+  const compress = (time: string) => new Date(now - (getAge(time) / duration) * earlyCaptureMillis).toISOString();
+  const compressed = text.replace(timestamp, (time) => (isOfFault(time) ? compress(time) : time));
   const objects = JSON.parse(compressed, (key, value) => {
     if (key === 'restartCount') return Math.min(value, 1);
     if (key === 'count' && typeof value === 'number') return Math.min(value, 2);

@@ -9,7 +9,7 @@ import { belongsToInstance } from './recorder/dump.ts';
 import type { RecordingEnvironment } from './recorder/environment.ts';
 import type { FaultedInstance } from './recorder/inject-fault.ts';
 import { stripInstanceSuffix } from './recorder/instance.ts';
-import { applyProgressDeadline, BACKDATE_OFFSET_MS, createTimeMapper, rewriteTimestamps } from './recorder/timeline.ts';
+import { applyProgressDeadline, backdateOffsetMs, createTimeMapper, rewriteTimestamps } from './recorder/timeline.ts';
 import type { Scenario } from './scenario.ts';
 
 const settings = {
@@ -75,7 +75,7 @@ function isInstallationEvent(object: KubeObject, { installedAt, injectedAt }: Fa
   if (object.kind !== 'Event') return false;
   const { lastTimestamp } = object as { lastTimestamp?: string };
   const when = Date.parse(lastTimestamp ?? object.metadata.creationTimestamp ?? '');
-  return when > installedAt - BACKDATE_OFFSET_MS / 2 && when < injectedAt;
+  return when > installedAt - backdateOffsetMs / 2 && when < injectedAt;
 }
 
 /** Whether a scenario needs only a control plane: no overrides, extra objects, signals or failed reads. */

@@ -2,8 +2,8 @@ import type { KubeObject } from '../../src/contracts/kubernetes/core.ts';
 import type { Recording } from './replay.ts';
 
 const namespace = 'abandoned';
-const DAY_SECONDS = 86_400;
-const HARMLESS_LOG = [
+const daySeconds = 86_400;
+const harmlessLog = [
   'WARN config key "timeout" is deprecated',
   'ERROR failed to send usage statistics, continuing without them',
   'INFO GET /favicon.ico 404',
@@ -15,11 +15,11 @@ export function addNoise(recording: Recording): Recording {
   const { base, evidence } = recording;
   const ago = (seconds: number) => new Date(Date.parse(evidence.at) - seconds * 1000).toISOString();
   const objects = [...base.objects, ...createLeftovers(ago)];
-  return { ...recording, base: { ...base, objects, defaultLog: HARMLESS_LOG + base.defaultLog } };
+  return { ...recording, base: { ...base, objects, defaultLog: harmlessLog + base.defaultLog } };
 }
 
 function createLeftovers(ago: (seconds: number) => string): KubeObject[] {
-  const longAgo = ago(200 * DAY_SECONDS);
+  const longAgo = ago(200 * daySeconds);
   const create = (apiVersion: string, kind: string, name: string, fields: object): KubeObject => ({
     apiVersion,
     kind,
@@ -33,7 +33,7 @@ function createLeftovers(ago: (seconds: number) => string): KubeObject[] {
     ready: true,
     restartCount: 31,
     state: { running: { startedAt: ago(3000) } },
-    lastState: { terminated: { exitCode: 137, reason: 'Error', startedAt: ago(DAY_SECONDS), finishedAt: ago(3001) } },
+    lastState: { terminated: { exitCode: 137, reason: 'Error', startedAt: ago(daySeconds), finishedAt: ago(3001) } },
   };
   return [
     create('apps/v1', 'Deployment', 'preview', {

@@ -7,7 +7,7 @@ import { createReplay, type Recording, readRecording } from './replay.ts';
 import { aggregateScores, type Score, scoreIncident } from './score.ts';
 
 /** Findings with at least this confidence must be correct at least this often. */
-const HIGH_CONFIDENCE = 0.9;
+const highConfidence = 0.9;
 
 /** The score of one incident under one degradation. */
 export interface DegradedScore extends Score {
@@ -70,15 +70,13 @@ function isUnreadyPod(object: KubeObject): boolean {
 
 /** Summarizes the scores of one degradation, and returns whether all guarantees hold. */
 export function summarizeDegraded(scores: readonly DegradedScore[]): { summary: string; passed: boolean } {
-  const confident = scores
-    .flatMap(({ reported }) => reported)
-    .filter(({ confidence }) => confidence >= HIGH_CONFIDENCE);
+  const confident = scores.flatMap(({ reported }) => reported).filter(({ confidence }) => confidence >= highConfidence);
   const correct = confident.filter((finding) => finding.correct).length;
   const failed = scores.filter(({ violations }) => violations.length > 0).length;
   const tooEarly = scores.filter(({ isTooEarly }) => isTooEarly).length;
   const top1 = aggregateScores(scores).top1.toFixed(3);
   return {
-    summary: `top-1 ${top1}   confidence from ${HIGH_CONFIDENCE}: ${correct} of ${confident.length} correct   only "still starting" ${tooEarly}   violations ${failed}`,
-    passed: failed === 0 && correct >= HIGH_CONFIDENCE * confident.length,
+    summary: `top-1 ${top1}   confidence from ${highConfidence}: ${correct} of ${confident.length} correct   only "still starting" ${tooEarly}   violations ${failed}`,
+    passed: failed === 0 && correct >= highConfidence * confident.length,
   };
 }

@@ -16,7 +16,7 @@ export type KubeClient = (
 ) => Promise<ApiResponse>;
 
 /** Content types of the Kubernetes patch formats. */
-export const PATCH_TYPES = {
+export const patchTypes = {
   json: 'application/json-patch+json',
   merge: 'application/merge-patch+json',
   strategic: 'application/strategic-merge-patch+json',

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { getRbacGroup, ROLES } from './identities.ts';
+import { getRbacGroup, roles } from './identities.ts';
 
 /** Control plane users, excluded from the audit log because they make hundreds of writes per second. */
-const SYSTEM_USERS = ['system:apiserver', 'system:kube-controller-manager', 'system:kube-scheduler', 'kwok'] as const;
+const systemUsers = ['system:apiserver', 'system:kube-controller-manager', 'system:kube-scheduler', 'kwok'] as const;
 
 /**
  * Builds an audit policy that logs writes with their bodies and Mendgate's reads as metadata. Control plane traffic is
@@ -16,19 +16,19 @@ export const buildAuditPolicy = (): Record<string, unknown> => ({
   omitManagedFields: true,
   omitStages: ['RequestReceived'],
   rules: [
-    { level: 'None', users: SYSTEM_USERS },
+    { level: 'None', users: systemUsers },
     { level: 'None', userGroups: ['system:serviceaccounts'] },
     { level: 'None', nonResourceURLs: ['*'] },
     // Log access to secrets, but never their contents.
     { level: 'Metadata', resources: [{ group: '', resources: ['secrets', 'serviceaccounts/token'] }] },
     { level: 'Request', verbs: ['create', 'update', 'patch', 'delete', 'deletecollection'] },
-    { level: 'Metadata', userGroups: ROLES.map(getRbacGroup) },
+    { level: 'Metadata', userGroups: roles.map(getRbacGroup) },
     { level: 'None' },
   ],
 });
 
 /** File name of the audit log in the control plane directory. */
-export const AUDIT_LOG = 'audit.log';
+export const auditLog = 'audit.log';
 
 /** One request from the API server's audit log. */
 export type AuditEvent = {
@@ -81,7 +81,7 @@ const DeleteOptions = z.object({ dryRun: z.array(z.string()) });
  */
 export function readAudit(dir: string): AuditEvent[] {
   // Skip the last line, which may be incomplete.
-  const lines = readFileSync(join(dir, AUDIT_LOG), 'utf8').split('\n').slice(0, -1);
+  const lines = readFileSync(join(dir, auditLog), 'utf8').split('\n').slice(0, -1);
   const events = new Map<string, AuditEvent>();
   for (const text of lines) {
     const line = AuditLogLine.parse(JSON.parse(text));

@@ -64,7 +64,7 @@ const controllerArgs = (name: string): string[] => [
   '--kube-api-qps=300',
   '--kube-api-burst=600',
 ];
-const NO_CLOUD = ['node-ipam', 'service-lb', 'node-route', 'cloud-node-lifecycle'].map((name) => `-${name}-controller`);
+const noCloud = ['node-ipam', 'service-lb', 'node-route', 'cloud-node-lifecycle'].map((name) => `-${name}-controller`);
 
 /** Returns the arguments for kube-scheduler. */
 export const schedulerArgs = (): string[] => controllerArgs('kube-scheduler');
@@ -74,7 +74,7 @@ export const controllerManagerArgs = (disabledControllers: readonly string[] = [
   ...controllerArgs('kube-controller-manager'),
   '--service-account-private-key-file=sa.key',
   '--root-ca-file=certs/apiserver.crt',
-  `--controllers=*,${[...NO_CLOUD, ...disabledControllers.map((name) => `-${name}-controller`)].join(',')}`,
+  `--controllers=*,${[...noCloud, ...disabledControllers.map((name) => `-${name}-controller`)].join(',')}`,
   // Leases are renewed late on a busy host, so the default of 50 s would mark nodes NotReady.
   '--node-monitor-grace-period=2m',
   '--concurrent-deployment-syncs=10',

@@ -6,7 +6,7 @@ import { buildManifests } from '../../src/adapters/kubernetes/manifests.ts';
 import type { GroupGrant } from '../../src/contracts/deployment/clusters.ts';
 import { resolveGrants } from '../../src/core/planning/permissions.ts';
 import { createKubeClient, type KubeClient } from './api.ts';
-import { AUDIT_LOG, buildAuditPolicy } from './audit.ts';
+import { auditLog, buildAuditPolicy } from './audit.ts';
 import {
   apiServerArgs,
   controllerManagerArgs,
@@ -33,7 +33,7 @@ import { applyManifests, isDryRunPolicyEffective, isRbacEffective } from './rbac
 import { logLines, renderStages } from './stages/registry.ts';
 
 /** Name prefix of temporary control plane directories. */
-export const DIR_PREFIX = 'mendgate-k8s-';
+export const dirPrefix = 'mendgate-k8s-';
 
 /**
  * Stops the processes recorded in `dir` and removes the directory unless `keep` is set. Does nothing if the directory
@@ -63,7 +63,7 @@ export async function stopControlPlane({
  */
 export async function stopOrphanedControlPlanes(root = tmpdir()): Promise<string[]> {
   const directories = readdirSync(root)
-    .filter((name) => name.startsWith(DIR_PREFIX))
+    .filter((name) => name.startsWith(dirPrefix))
     .map((name) => join(root, name))
     // The temporary directory is world-writable, so trust only directories owned by the current user.
     .filter(
@@ -145,8 +145,8 @@ async function startComponents(dir: string, bin: string, options: ControlPlaneOp
 
   processes.start('etcd', etcdArgs(ports));
   processes.start('kube-apiserver', [
-    ...apiServerArgs(ports, AUDIT_LOG),
-    ...(options.tokenWebhook === undefined ? [] : tokenWebhookArgs(TOKEN_WEBHOOK)),
+    ...apiServerArgs(ports, auditLog),
+    ...(options.tokenWebhook === undefined ? [] : tokenWebhookArgs(tokenWebhook)),
   ]);
   const apiserverMs = await waitFor('API server', async () => (await admin('GET', '/readyz')).code === 200);
   processes.start('kube-controller-manager', controllerManagerArgs(options.disabledControllers));
@@ -161,7 +161,7 @@ async function startComponents(dir: string, bin: string, options: ControlPlaneOp
   const nodes = options.nodes ?? 1;
   for (let i = 0; i < nodes; i++) await admin('POST', '/api/v1/nodes', nodeManifest(`node-${i}`));
   await waitFor('nodes', async () => (await countReadyNodes(admin)) >= nodes);
-  await waitFor('default service account', async () => (await admin('GET', SERVICE_ACCOUNT)).code === 200);
+  await waitFor('default service account', async () => (await admin('GET', serviceAccount)).code === 200);
   await waitFor('RBAC', () => isRbacEffective(admin, grants));
   const readyMs = await waitFor('dry-run policy', () => isDryRunPolicyEffective(admin));
   if (options.detached) processes.detach();
@@ -169,18 +169,18 @@ async function startComponents(dir: string, bin: string, options: ControlPlaneOp
     dir,
     server,
     kubeconfigs: paths,
-    auditLog: join(dir, AUDIT_LOG),
+    auditLog: join(dir, auditLog),
     apiserverMs,
     readyMs,
     pids: processes.pids(),
   };
 }
 
-const TOKEN_WEBHOOK = 'token-webhook.kubeconfig';
-const SERVICE_ACCOUNT = '/api/v1/namespaces/default/serviceaccounts/default';
+const tokenWebhook = 'token-webhook.kubeconfig';
+const serviceAccount = '/api/v1/namespaces/default/serviceaccounts/default';
 
 function prepareDirectory(requestedDir: string | undefined): string {
-  if (requestedDir === undefined) return mkdtempSync(join(tmpdir(), DIR_PREFIX));
+  if (requestedDir === undefined) return mkdtempSync(join(tmpdir(), dirPrefix));
   const dir = resolve(requestedDir);
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   // The directory is deleted on shutdown, so it must not contain unrelated files.
@@ -221,7 +221,7 @@ function writeWebhook(dir: string, server: string): void {
     contexts: [{ name: 'webhook', context: { cluster: 'webhook', user: 'apiserver' } }],
     'current-context': 'webhook',
   };
-  writeFileSync(join(dir, TOKEN_WEBHOOK), JSON.stringify(config), { mode: 0o600 });
+  writeFileSync(join(dir, tokenWebhook), JSON.stringify(config), { mode: 0o600 });
 }
 
 function describeExit(processes: ProcessSupervisor): string | undefined {

@@ -8,7 +8,7 @@ import {
 } from '../../src/contracts/deployment/clusters.ts';
 
 /** Mendgate's cluster roles: reader, dry run and executor. */
-export const ROLES = clusterIdentities;
+export const roles = clusterIdentities;
 /** One of Mendgate's cluster roles. */
 export type Role = ClusterIdentity;
 export { getRbacGroup };
@@ -36,18 +36,18 @@ export const getKubeconfigPaths = (dir: string): Kubeconfigs => ({
 });
 
 type TestUser = { readonly context: string; readonly user: string; readonly group: string };
-const MASTERS = 'system:masters';
-const mendgateUsers: readonly TestUser[] = ROLES.map((role) => ({
+const masters = 'system:masters';
+const mendgateUsers: readonly TestUser[] = roles.map((role) => ({
   context: getIdentityName(role),
   user: getRoleUser(role),
   group: getRbacGroup(role),
 }));
 // Each component has its own user so that the audit policy can exclude it.
 const adminUsers: readonly TestUser[] = [
-  { context: 'admin', user: 'admin', group: MASTERS },
-  { context: 'kube-controller-manager', user: 'system:kube-controller-manager', group: MASTERS },
-  { context: 'kube-scheduler', user: 'system:kube-scheduler', group: MASTERS },
-  { context: 'kwok', user: 'kwok', group: MASTERS },
+  { context: 'admin', user: 'admin', group: masters },
+  { context: 'kube-controller-manager', user: 'system:kube-controller-manager', group: masters },
+  { context: 'kube-scheduler', user: 'system:kube-scheduler', group: masters },
+  { context: 'kwok', user: 'kwok', group: masters },
 ];
 
 /** Generates tokens and returns the contents of the token file and all kubeconfigs, keyed by path. */

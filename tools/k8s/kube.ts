@@ -3,10 +3,10 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import { DIR_PREFIX, startControlPlane, stopControlPlane, stopOrphanedControlPlanes } from './control-plane.ts';
+import { dirPrefix, startControlPlane, stopControlPlane, stopOrphanedControlPlanes } from './control-plane.ts';
 import { installControlPlane } from './install.ts';
 
-export { type ApiResponse, createKubeClient, type KubeClient, PATCH_TYPES, watch } from './api.ts';
+export { type ApiResponse, createKubeClient, type KubeClient, patchTypes, watch } from './api.ts';
 export { type AuditEvent, readAudit } from './audit.ts';
 export {
   type ControlPlane,
@@ -16,13 +16,13 @@ export {
   stopOrphanedControlPlanes,
 } from './control-plane.ts';
 export type { Kubeconfigs } from './identities.ts';
-export { getRbacGroup, getRoleUser, ROLES, type Role } from './identities.ts';
+export { getRbacGroup, getRoleUser, type Role, roles } from './identities.ts';
 export { pollUntil } from './poll.ts';
 export { isAlive, readProcessRecord } from './processes.ts';
 export { createWorkloadClient, getContainerStatus, isReady, type WorkloadClient } from './workloads.ts';
 
 if (import.meta.main) {
-  const defaultDir = join(tmpdir(), `${DIR_PREFIX}cli`);
+  const defaultDir = join(tmpdir(), `${dirPrefix}cli`);
   const cli = new Command('kube.ts').description('manage a local Kubernetes control plane for tests').exitOverride();
   cli
     .command('install')

@@ -10,12 +10,12 @@ export type ProcessInfo = z.infer<typeof ProcessInfo>;
 /** The contents of procs.json. `owner` is null for a detached control plane. */
 export type ProcessRecord = z.infer<typeof ProcessRecordSchema>;
 
-const FILE = 'procs.json';
+const file = 'procs.json';
 /** Whether a directory contains procs.json. */
-export const hasProcessRecord = (dir: string): boolean => existsSync(join(dir, FILE));
+export const hasProcessRecord = (dir: string): boolean => existsSync(join(dir, file));
 /** Reads and validates a directory's procs.json. */
 export const readProcessRecord = (dir: string): ProcessRecord =>
-  ProcessRecordSchema.parse(JSON.parse(readFileSync(join(dir, FILE), 'utf8')));
+  ProcessRecordSchema.parse(JSON.parse(readFileSync(join(dir, file), 'utf8')));
 /** Whether the recorded process is still running and is not a zombie. */
 export const isAlive = (proc: ProcessInfo): boolean =>
   inspectProcess(proc.pid)?.start === proc.start && !inspectProcess(proc.pid)?.zombie;
@@ -31,7 +31,7 @@ export type ProcessSupervisor = {
 };
 
 /** Trades memory for CPU time, which is the bottleneck in tests. */
-const GO_GC_ENV = { GOGC: '400' };
+const goGcEnv = { GOGC: '400' };
 
 /**
  * Creates a supervisor that runs processes in `dir`, records them in procs.json and kills them when the current process
@@ -44,8 +44,8 @@ export function createSupervisor(dir: string, bin: string): ProcessSupervisor {
   const saveRecord = (): void => {
     // Replace the file atomically.
     const text = JSON.stringify({ owner, procs: started } satisfies ProcessRecord);
-    writeFileSync(join(dir, `${FILE}.new`), text, { mode: 0o600 });
-    renameSync(join(dir, `${FILE}.new`), join(dir, FILE));
+    writeFileSync(join(dir, `${file}.new`), text, { mode: 0o600 });
+    renameSync(join(dir, `${file}.new`), join(dir, file));
   };
   saveRecord();
   killOnExit(started);
@@ -53,7 +53,7 @@ export function createSupervisor(dir: string, bin: string): ProcessSupervisor {
     start(name, args) {
       const log = openSync(join(dir, `${name}.log`), 'w', 0o600);
       // Use a separate process group so that Ctrl-C reaches only the parent, which stops the components.
-      const env = { ...process.env, ...GO_GC_ENV };
+      const env = { ...process.env, ...goGcEnv };
       const child = spawn(join(bin, name), args, { cwd: dir, detached: true, env, stdio: ['ignore', log, log] });
       closeSync(log);
       child.unref();

@@ -1,8 +1,8 @@
-import { DRY_RUN_POLICY, type Manifest } from '../../src/adapters/kubernetes/manifests.ts';
+import { dryRunPolicy, type Manifest } from '../../src/adapters/kubernetes/manifests.ts';
 import { readerPermissions } from '../../src/adapters/kubernetes/permissions.ts';
 import type { GroupGrant } from '../../src/contracts/deployment/clusters.ts';
-import { type KubeClient, PATCH_TYPES } from './api.ts';
-import { getRbacGroup, getRoleUser, ROLES } from './identities.ts';
+import { type KubeClient, patchTypes } from './api.ts';
+import { getRbacGroup, getRoleUser, roles } from './identities.ts';
 
 function getPath({ apiVersion, kind, metadata }: Manifest): string {
   const plural = `${kind.toLowerCase().replace(/y$/, 'ie')}s`;
@@ -14,7 +14,7 @@ function getPath({ apiVersion, kind, metadata }: Manifest): string {
 export async function applyManifests(admin: KubeClient, manifests: readonly Manifest[]): Promise<void> {
   for (const manifest of manifests) {
     const path = `${getPath(manifest)}?fieldManager=mendgate&force=true&fieldValidation=Strict`;
-    const { code, text } = await admin('PATCH', path, manifest, { type: PATCH_TYPES.apply });
+    const { code, text } = await admin('PATCH', path, manifest, { type: patchTypes.apply });
     if (code >= 300) throw new Error(`Failed to apply ${manifest.kind} ${manifest.metadata.name}: ${code} ${text}`);
   }
 }
@@ -23,7 +23,7 @@ export async function applyManifests(admin: KubeClient, manifests: readonly Mani
 export async function isRbacEffective(admin: KubeClient, grants: readonly GroupGrant[]): Promise<boolean> {
   const last = grants.at(-1);
   const namespace = last?.namespaces?.at(-1) ?? 'default';
-  for (const role of ROLES) {
+  for (const role of roles) {
     const rule = (role === 'reader' || last === undefined ? readerPermissions : last[role]).at(-1);
     if (rule === undefined) continue;
     const [resource, subresource] = rule.resources[0]?.split('/') ?? [];
@@ -50,6 +50,6 @@ export async function isDryRunPolicyEffective(admin: KubeClient): Promise<boolea
     'impersonate-user': getRoleUser('dryRun'),
     'impersonate-group': [getRbacGroup('dryRun'), 'system:masters'],
   };
-  const reply = await admin('PATCH', '/api/v1/namespaces/default', {}, { type: PATCH_TYPES.merge, headers });
-  return reply.code === 403 && reply.text.includes(DRY_RUN_POLICY);
+  const reply = await admin('PATCH', '/api/v1/namespaces/default', {}, { type: patchTypes.merge, headers });
+  return reply.code === 403 && reply.text.includes(dryRunPolicy);
 }

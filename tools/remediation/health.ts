@@ -13,7 +13,7 @@ export interface Health {
 }
 
 /** The only IngressClass that has a controller. */
-export const INGRESS_CLASS = 'nginx';
+export const ingressClass = 'nginx';
 
 /** Lists the pods of a workload. */
 export const listPods = (view: NamespaceView, name: string): V1Pod[] =>
@@ -50,7 +50,7 @@ export function isRouted(view: NamespaceView, { spec }: V1Ingress): boolean {
   const isServed = (backend: (typeof backends)[number]) =>
     backend?.name === 'api' &&
     ports.some(({ name, port }) => port === backend.port?.number || name === backend.port?.name);
-  return spec?.ingressClassName === INGRESS_CLASS && backends.length > 0 && backends.every(isServed);
+  return spec?.ingressClassName === ingressClass && backends.length > 0 && backends.every(isServed);
 }
 
 /** Lists what is worse in `after`: new problems, and workloads with fewer ready pods. */

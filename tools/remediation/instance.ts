@@ -9,7 +9,7 @@ import type { NamespaceView } from './simulation/cluster-cache.ts';
 import { isActive, Kubelet } from './simulation/kubelet.ts';
 
 /** A namespace has settled once nothing in it has changed for this long. */
-const QUIET_MS = 3000;
+const quietMs = 3000;
 
 /** A scenario running in a namespace of its own, whose name does not reveal the fault. */
 export class Instance {
@@ -48,7 +48,7 @@ export class Instance {
   /** Waits until the controllers and the kubelet have nothing left to do. */
   async settle(): Promise<void> {
     const startedAt = Date.now();
-    const isQuiet = () => Date.now() - Math.max(startedAt, this.view.changedAt()) > QUIET_MS;
+    const isQuiet = () => Date.now() - Math.max(startedAt, this.view.changedAt()) > quietMs;
     await this.waitFor('the controllers', () => this.#isObserved() && this.#hasTriedPods() && isQuiet());
   }
 

@@ -7,7 +7,7 @@ import type { Instance } from './instance.ts';
 import { listRevisions } from './scenario.ts';
 import type { MonitorAlert, Server } from './server.ts';
 
-const POLL_INTERVAL_MS = 2000;
+const pollIntervalMs = 2000;
 
 /** What Mendgate did about an alert. */
 export interface Handling {
@@ -36,12 +36,12 @@ function buildAlert({ scenario, namespace }: Instance): MonitorAlert {
 
 async function openIncident(server: Server, alert: MonitorAlert, timeoutMs: number): Promise<string> {
   await server.sendAlert(alert);
-  await setTimeout(POLL_INTERVAL_MS);
+  await setTimeout(pollIntervalMs);
   const find = async () => {
     const incidents = await server.api.listAll('list-incidents');
     return incidents.find(({ title }) => title === alert.labels.alertname)?.id;
   };
-  return pollUntil('an incident', find, { timeoutMs, intervalMs: POLL_INTERVAL_MS });
+  return pollUntil('an incident', find, { timeoutMs, intervalMs: pollIntervalMs });
 }
 
 /** Enters the value that a plan asks for, or approves it if it is complete. */
@@ -95,7 +95,7 @@ export async function handleIncident(server: Server, instance: Instance, timeout
   const handling: Handling = { hasInput: false, verdict: 'pending', reason: '' };
   let approved: ApprovalRequestView | undefined;
   for (const deadline = Date.now() + timeoutMs; handling.verdict === 'pending' && Date.now() < deadline; ) {
-    await setTimeout(POLL_INTERVAL_MS);
+    await setTimeout(pollIntervalMs);
     const details = await server.api.call('get-incident', { params: { incident: id } });
     handling.cause ??= details.incident.diagnosis?.findings[0]?.cause.id;
     Object.assign(handling, findVerdict(details, approved));

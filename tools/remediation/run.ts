@@ -4,7 +4,7 @@ import pMap from 'p-map';
 import { buildManifest } from '../incidents/manifests.ts';
 import { createObject } from '../incidents/recorder/changes.ts';
 import { type ControlPlane, createKubeClient, readAudit, startControlPlane, stopControlPlane } from '../k8s/kube.ts';
-import { findRegressions, type Health, INGRESS_CLASS } from './health.ts';
+import { findRegressions, type Health, ingressClass } from './health.ts';
 import { Instance } from './instance.ts';
 import { type Handling, handleIncident } from './on-call.ts';
 import type { Scenario } from './scenario.ts';
@@ -94,7 +94,7 @@ async function startFaultyCluster(
   cleanups.defer((await startMetricsServer(plane, instances)).stop);
   await createObject(
     admin,
-    buildManifest(`IngressClass ${INGRESS_CLASS}`, { spec: { controller: 'k8s.io/ingress-nginx' } }),
+    buildManifest(`IngressClass ${ingressClass}`, { spec: { controller: 'k8s.io/ingress-nginx' } }),
   );
   const kubelets = cleanups.adopt(new AbortController(), (controller) => controller.abort());
   for (const instance of instances) void runKubelet(instance, kubelets.signal);

@@ -5,17 +5,17 @@ import type { Attribution } from '../../core/ports.ts';
 import { mapClusterAccessError } from './errors.ts';
 
 /** Valid session names and source identities (AWS STS API Reference, "AssumeRole"). */
-const STS_NAME = /^[\w+=,.@-]{2,64}$/;
-const HASH_LENGTH = 8;
+const stsName = /^[\w+=,.@-]{2,64}$/;
+const hashLength = 8;
 
 /**
  * Converts a name to one that STS accepts. An invalid name is sanitized, truncated and suffixed with its hash, so that
  * different users remain distinct in CloudTrail.
  */
 export function toStsName(name: string): string {
-  if (STS_NAME.test(name)) return name;
-  const hash = createHash('sha256').update(name).digest('hex').slice(0, HASH_LENGTH);
-  return `${name.replace(/[^\w+=,.@-]/g, '-').slice(0, 64 - HASH_LENGTH - 1)}-${hash}`;
+  if (stsName.test(name)) return name;
+  const hash = createHash('sha256').update(name).digest('hex').slice(0, hashLength);
+  return `${name.replace(/[^\w+=,.@-]/g, '-').slice(0, 64 - hashLength - 1)}-${hash}`;
 }
 
 /** Temporary credentials of an assumed role. */
@@ -26,7 +26,7 @@ export interface Credentials {
 }
 
 /** The minimum that STS allows. Tokens derived from a session are used for less time than this. */
-const SESSION_SECONDS = 900;
+const sessionSeconds = 900;
 
 /**
  * Assumes a role. The session name appears in the Kubernetes audit log and in CloudTrail. The approver is recorded in
@@ -41,7 +41,7 @@ export async function assumeRole(
   const command = new AssumeRoleCommand({
     RoleArn: role,
     RoleSessionName: toStsName(attribution?.session ?? 'mendgate'),
-    DurationSeconds: SESSION_SECONDS,
+    DurationSeconds: sessionSeconds,
     ...(attribution?.approver !== undefined && { SourceIdentity: toStsName(attribution.approver) }),
   });
   let response: AssumeRoleCommandOutput;

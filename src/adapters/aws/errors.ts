@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 
-const THROTTLED = new Set([
+const throttled = new Set([
   'ThrottlingException',
   'Throttling',
   'ThrottledException',
@@ -16,8 +16,8 @@ const THROTTLED = new Set([
   'KmsThrottled',
 ]);
 /** Conflicts with a concurrent request. */
-const CONTENDED = new Set(['ConditionalRequestConflict', 'OperationAborted', 'ConflictException']);
-const DENIED = new Set([
+const contended = new Set(['ConditionalRequestConflict', 'OperationAborted', 'ConflictException']);
+const denied = new Set([
   'AccessDenied',
   'AccessDeniedException',
   'UnrecognizedClientException',
@@ -29,7 +29,7 @@ const DENIED = new Set([
   'ExpiredTokenException',
   'CredentialsProviderError',
 ]);
-const MISSING = new Set([
+const missing = new Set([
   'NoSuchBucket',
   'QueueDoesNotExist',
   'NonExistentQueue',
@@ -38,7 +38,7 @@ const MISSING = new Set([
   'ResourceNotFoundException',
 ]);
 /** Mendgate builds every request, so these indicate a bug. */
-const INVALID_REQUEST = new Set([
+const invalidRequest = new Set([
   'ValidationException',
   'InvalidArn',
   'InvalidName',
@@ -60,24 +60,24 @@ export function mapAwsError(error: unknown, subject: string): MendgateError {
   const sdkError = error as { name?: unknown; message?: unknown; $retryable?: { throttling?: boolean } };
   const name = getAwsErrorName(error);
   const message = `${subject}: ${name}: ${typeof sdkError?.message === 'string' ? sdkError.message : getFallbackMessage(error)}`;
-  if (THROTTLED.has(name) || sdkError?.$retryable?.throttling === true) {
+  if (throttled.has(name) || sdkError?.$retryable?.throttling === true) {
     return new MendgateError(
       'Throttled',
       message,
       'Try again in a moment. If throttling persists, request a quota increase from AWS.',
     );
   }
-  if (CONTENDED.has(name)) return new MendgateError('Contended', message, 'Try again in a moment.');
-  if (INVALID_REQUEST.has(name))
+  if (contended.has(name)) return new MendgateError('Contended', message, 'Try again in a moment.');
+  if (invalidRequest.has(name))
     return new MendgateError(
       'Internal',
       message,
       'This is a bug in Mendgate. Please report it and include the log line.',
     );
-  if (DENIED.has(name)) {
+  if (denied.has(name)) {
     return new MendgateError('Unavailable', message, 'Check the credentials and the IAM policy of the role.');
   }
-  if (MISSING.has(name))
+  if (missing.has(name))
     return new MendgateError('Unavailable', message, 'Deploy the stack, or check the resource name and region.');
   // Network errors, timeouts and internal service errors.
   return new MendgateError('Unavailable', message, 'Check the connection to AWS and try again.');

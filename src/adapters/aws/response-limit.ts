@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 
 /** Position of {@link limitResponseSize} in a client's middleware stack: it must see the body before the deserializer. */
-export const BEFORE_PARSING = { step: 'deserialize', priority: 'low' } as const;
+export const beforeParsing = { step: 'deserialize', priority: 'low' } as const;
 
 /**
  * Creates AWS SDK middleware that rejects oversized responses. The SDK itself buffers a body of any size.

@@ -3,7 +3,7 @@ import type { Json } from '../../contracts/common/json.ts';
 import type { SpecOf } from '../../contracts/connectors/connection.ts';
 import type { AwsRequest, ConnectorResult, ShellRequest } from '../../contracts/connectors/request.ts';
 import { assumeRole } from '../aws/assume-role.ts';
-import { BEFORE_PARSING, limitResponseSize } from '../aws/response-limit.ts';
+import { beforeParsing, limitResponseSize } from '../aws/response-limit.ts';
 import { type Call, LimitError } from './call.ts';
 import { type Invoke, pollOperation, startAutomation, startCommand } from './systems-manager.ts';
 
@@ -68,7 +68,7 @@ function createInvoker(spec: SpecOf<'aws'>, service: string, call: Call): Invoke
     call.onStop(() => client.destroy());
     client.middlewareStack.add(
       limitResponseSize(maxResponseBytes, () => new LimitError('the response is too large')),
-      BEFORE_PARSING,
+      beforeParsing,
     );
     client.middlewareStack.add(
       (next) => (args) => {

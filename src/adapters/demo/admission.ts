@@ -7,7 +7,7 @@ import { applyDeploymentDefaults, applyServiceDefaults, applyTemplateDefaults } 
 import * as schemas from './schemas.ts';
 
 /** More pods would make reads slow. */
-const MAX_REPLICAS = 100;
+const maxReplicas = 100;
 
 /**
  * Validates a Deployment update and applies defaults, as the API server does.
@@ -29,7 +29,7 @@ export function admitDeployment(object: KubeObject, before: Deployment): { objec
   if (template.spec.initContainers?.length)
     throwNotSimulated('initContainers', 'only regular containers are supported');
   if (Number(deployment.spec.minReadySeconds ?? 0) > 0) throwNotSimulated('minReadySeconds', 'remove the field');
-  if (replicas > MAX_REPLICAS) throwNotSimulated(`more than ${MAX_REPLICAS} replicas`, 'use fewer replicas');
+  if (replicas > maxReplicas) throwNotSimulated(`more than ${maxReplicas} replicas`, 'use fewer replicas');
   return { object: deployment, warnings: findDuplicateEnvWarnings(containers, 'spec.template.spec.containers') };
 }
 

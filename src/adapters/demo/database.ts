@@ -11,11 +11,11 @@ export interface DemoDatabase {
 }
 
 /** Distinguishes this file from the main database and from those of other applications. */
-const APPLICATION_ID = 0x4d505241;
-const BUSY_TIMEOUT_MS = 2_000;
+const ownApplicationId = 0x4d505241;
+const busyTimeoutMs = 2_000;
 // Primary result codes (sqlite.org/rescode.html).
-const BUSY = 5;
-const LOCKED = 6;
+const busy = 5;
+const locked = 6;
 
 /**
  * Opens or creates the database.
@@ -31,13 +31,13 @@ export function openDemoDatabase(path: string, schema: string): DemoDatabase {
     }
   };
   const sqlite = withErrorMapping(() => {
-    const opened = new DatabaseSync(path, { timeout: BUSY_TIMEOUT_MS });
+    const opened = new DatabaseSync(path, { timeout: busyTimeoutMs });
     try {
       verifyApplicationId(opened, path);
       opened.exec('PRAGMA journal_mode = WAL');
       // WAL prevents corruption, but only FULL preserves the latest commits after a power failure.
       opened.exec('PRAGMA synchronous = FULL');
-      opened.exec(`PRAGMA application_id = ${APPLICATION_ID}`);
+      opened.exec(`PRAGMA application_id = ${ownApplicationId}`);
       opened.exec(schema);
       return opened;
     } catch (error) {
@@ -76,7 +76,7 @@ export function openDemoDatabase(path: string, schema: string): DemoDatabase {
 function verifyApplicationId(sqlite: DatabaseSync, path: string): void {
   const applicationId = sqlite.prepare('PRAGMA application_id').get()?.application_id;
   const tables = sqlite.prepare('SELECT count(*) AS n FROM sqlite_schema').get()?.n;
-  if (applicationId === APPLICATION_ID || (applicationId === 0 && tables === 0)) return;
+  if (applicationId === ownApplicationId || (applicationId === 0 && tables === 0)) return;
   throw new MendgateError(
     'Unavailable',
     `${path} is not a demo cluster database`,
@@ -90,7 +90,7 @@ function mapDatabaseError(error: unknown, path: string): MendgateError {
   const message = typeof sqliteError?.message === 'string' ? sqliteError.message : String(error);
   // The low byte of an extended result code is the primary code.
   const code = typeof sqliteError?.errcode === 'number' ? sqliteError.errcode & 0xff : undefined;
-  if (code === BUSY || code === LOCKED)
+  if (code === busy || code === locked)
     return new MendgateError('Contended', `${path} is being written by another process`, 'Try again in a moment.');
   const hint = 'Check write permissions and free disk space, or move the file to start a new demo cluster.';
   if (code !== undefined || typeof (error as { code?: unknown })?.code === 'string')

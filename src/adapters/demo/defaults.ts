@@ -1,7 +1,7 @@
 import type { Container, Deployment, PodTemplate, Service } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity, unitQuantity } from '../../contracts/kubernetes/quantity.ts';
 
-const BINARY_SUFFIXES = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
+const binarySuffixes = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 
 /** Normalizes binary quantities as the API server does (`1024Mi` to `1Gi`). Other units are unchanged. */
 function canonicalizeQuantity(value: string | number): string {
@@ -10,11 +10,11 @@ function canonicalizeQuantity(value: string | number): string {
   if (!text.endsWith('i') || quantity === undefined || quantity % unitQuantity !== 0n || quantity <= 0n) return text;
   let exponent = 0;
   let amount = quantity / unitQuantity;
-  while (exponent < BINARY_SUFFIXES.length - 1 && amount % 1024n === 0n) {
+  while (exponent < binarySuffixes.length - 1 && amount % 1024n === 0n) {
     amount /= 1024n;
     exponent += 1;
   }
-  return `${amount}${BINARY_SUFFIXES[exponent]}`;
+  return `${amount}${binarySuffixes[exponent]}`;
 }
 
 /** Returns a copy of a Deployment with the Kubernetes 1.36 API defaults applied. */

@@ -6,12 +6,12 @@ export const hashParts = (...parts: readonly (string | number)[]): string =>
   bytesToHex(sha256(utf8ToBytes(JSON.stringify(parts))));
 
 // The alphabet of the Kubernetes name generator, which omits vowels and similar-looking characters.
-const SUFFIX_ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
+const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789';
 
 /** Generates a deterministic name suffix in the style of `generateName`. */
 export function generateSuffix(length: number, ...parts: readonly (string | number)[]): string {
   const bytes = sha256(utf8ToBytes(JSON.stringify(parts)));
-  return Array.from(bytes.subarray(0, length), (byte) => SUFFIX_ALPHABET[byte % SUFFIX_ALPHABET.length]).join('');
+  return Array.from(bytes.subarray(0, length), (byte) => suffixAlphabet[byte % suffixAlphabet.length]).join('');
 }
 
 /**

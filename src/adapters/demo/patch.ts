@@ -12,7 +12,7 @@ import type { DeploymentRecord, ServiceRecord } from './state.ts';
 import { createClusterView, getObject } from './views/cluster.ts';
 
 /** More than any plan needs. A real API server accepts 10,000. */
-const MAX_OPERATIONS = 1_000;
+const maxOperations = 1_000;
 
 /**
  * Returns a patched copy of an object.
@@ -22,8 +22,8 @@ const MAX_OPERATIONS = 1_000;
 function applyJsonPatch(object: KubeObject, ops: readonly PatchOp[], ref: ObjectRef): KubeObject {
   const prefix = `patch ${formatObjectRef(ref)}`;
   const hint = 'The plan refers to a path that does not exist in this object. Create a new plan.';
-  if (ops.length > MAX_OPERATIONS)
-    throw new MendgateError('Unprocessable', `${prefix}: ${ops.length} operations`, `Send at most ${MAX_OPERATIONS}.`);
+  if (ops.length > maxOperations)
+    throw new MendgateError('Unprocessable', `${prefix}: ${ops.length} operations`, `Send at most ${maxOperations}.`);
   const draft = structuredClone(object);
   for (const op of ops) {
     let failure: Error | null | undefined;
@@ -140,10 +140,12 @@ const buildDryRunResult = (object: KubeObject, before: KubeObject): KubeObject =
   },
 });
 
-const REVISION = 'deployment.kubernetes.io/revision';
+const revisionAnnotation = 'deployment.kubernetes.io/revision';
 const preserveRevision = (object: KubeObject, before: KubeObject) => {
-  const revision = before.metadata.annotations?.[REVISION];
-  return revision === undefined ? {} : { annotations: { ...object.metadata.annotations, [REVISION]: revision } };
+  const revision = before.metadata.annotations?.[revisionAnnotation];
+  return revision === undefined
+    ? {}
+    : { annotations: { ...object.metadata.annotations, [revisionAnnotation]: revision } };
 };
 
 function admitUpdate(
@@ -158,7 +160,7 @@ function admitUpdate(
   const { status: _status, ...content } = object as KubeObject & { status?: unknown };
   const { annotations, labels } = content.metadata;
   const { annotations: _annotations, labels: _labels, ...systemMetadata } = record.object.metadata;
-  const { [REVISION]: _revision, ...userAnnotations } = annotations ?? {};
+  const { [revisionAnnotation]: _revision, ...userAnnotations } = annotations ?? {};
   return {
     object: {
       ...content,

@@ -20,7 +20,7 @@ export interface Scenario {
   alert?: { workload: string; alertname: string; summary: string; description: string; secondsAgo: number };
 }
 
-const DAY = 86_400;
+const day = 86_400;
 
 /** Builds a pod template with one container, `app`, that serves HTTP on port 8080. */
 export function buildAppTemplate(
@@ -49,7 +49,7 @@ export function buildAppTemplate(
 const healthyWorkload = (name: string, replicas: number, env: Record<string, string> = {}): WorkloadSeed => ({
   name,
   replicas,
-  revisions: [{ secondsAgo: 9 * DAY, template: buildAppTemplate(name, {}, env) }],
+  revisions: [{ secondsAgo: 9 * day, template: buildAppTemplate(name, {}, env) }],
   requirements: { listensOn: 8080, validImages: [`registry.example/shop/${name}:1.4.2`] },
 });
 const withMemoryLimit = (limit: string): Partial<Container> => ({
@@ -98,7 +98,7 @@ export const scenarios = {
   'demo-memory': buildShopScenario(
     {
       ...cart,
-      revisions: [{ secondsAgo: 9 * DAY, template: buildAppTemplate('cart', withMemoryLimit('64Mi')) }],
+      revisions: [{ secondsAgo: 9 * day, template: buildAppTemplate('cart', withMemoryLimit('64Mi')) }],
       requirements: { ...cart.requirements, memory: '100Mi', sinceSecondsAgo: 240 },
     },
     crashLooping('cart'),
@@ -107,7 +107,7 @@ export const scenarios = {
   'demo-leak': buildShopScenario(
     {
       ...search,
-      revisions: [{ secondsAgo: 9 * DAY, template: buildAppTemplate('search', withMemoryLimit('128Mi')) }],
+      revisions: [{ secondsAgo: 9 * day, template: buildAppTemplate('search', withMemoryLimit('128Mi')) }],
       requirements: { ...search.requirements, leaks: true, sinceSecondsAgo: 300 },
     },
     crashLooping('search'),

@@ -8,7 +8,7 @@ import { type DemoState, getNamespacedName } from './state.ts';
 import type { Timings } from './timings.ts';
 
 /** The field manager of seeded objects. */
-const DEPLOYER = 'deploy-pipeline';
+const deployer = 'deploy-pipeline';
 
 /** Adds a Deployment and schedules its first reconciliation. */
 function createDeployment(
@@ -39,7 +39,7 @@ function createDeployment(
         labels,
         managedFields: [
           {
-            manager: DEPLOYER,
+            manager: deployer,
             operation: 'Update',
             apiVersion: 'apps/v1',
             time: formatTimestamp(at),

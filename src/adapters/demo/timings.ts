@@ -41,4 +41,4 @@ export const defaultTimings: Timings = {
 };
 
 /** Retention of an event after its last occurrence. Matches the API server default. */
-export const EVENT_TTL_MS = 3_600_000;
+export const eventTtlMs = 3_600_000;

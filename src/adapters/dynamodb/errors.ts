@@ -1,7 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 
 /** Transaction conflicts and throttling. A retry may succeed. */
-const CONTENDED = new Set([
+const contended = new Set([
   'TransactionConflictException',
   'TransactionInProgressException',
   'ReplicatedWriteConflictException',
@@ -11,20 +11,20 @@ const CONTENDED = new Set([
   'Throttling',
   'LimitExceededException',
 ]);
-const CONTENDED_REASONS = new Set([
+const contendedReasons = new Set([
   'TransactionConflict',
   'ThrottlingError',
   'ProvisionedThroughputExceeded',
   'RequestLimitExceeded',
 ]);
 /** Mendgate builds every request, so these indicate a bug. */
-const INVALID_REQUEST = new Set([
+const invalidRequest = new Set([
   'ValidationException',
   'SerializationException',
   'IdempotentParameterMismatchException',
   'ItemCollectionSizeLimitExceededException',
 ]);
-const DENIED = new Set(['AccessDeniedException', 'UnrecognizedClientException', 'InvalidSignatureException']);
+const denied = new Set(['AccessDeniedException', 'UnrecognizedClientException', 'InvalidSignatureException']);
 
 /** Converts a DynamoDB error to a `MendgateError`. Callers handle failed conditions first. */
 export function mapDynamoError(error: unknown, table: string): MendgateError {
@@ -36,13 +36,13 @@ export function mapDynamoError(error: unknown, table: string): MendgateError {
     const codes = (sdkError.CancellationReasons ?? [])
       .map(({ Code }) => Code ?? 'None')
       .filter((code) => code !== 'None');
-    return codes.length > 0 && codes.every((code) => CONTENDED_REASONS.has(code))
+    return codes.length > 0 && codes.every((code) => contendedReasons.has(code))
       ? contentionError(message)
       : internalError(message);
   }
-  if (CONTENDED.has(name)) return contentionError(message);
-  if (INVALID_REQUEST.has(name)) return internalError(message);
-  if (DENIED.has(name)) {
+  if (contended.has(name)) return contentionError(message);
+  if (invalidRequest.has(name)) return internalError(message);
+  if (denied.has(name)) {
     return new MendgateError(
       'Unavailable',
       message,

@@ -8,9 +8,9 @@ import { describeEksCluster, type EksDescription } from './describe-cluster.ts';
 import { createEksToken } from './token.ts';
 
 /** Tokens are valid for 15 minutes and cached for 10. Endpoints expire too, because a cluster can be recreated. */
-const CACHE_TTL_MS = 10 * 60_000;
+const cacheTtlMs = 10 * 60_000;
 /** A rejected token younger than this is not refreshed, because a new one would also be rejected. */
-const MIN_REFRESH_AGE_MS = 5_000;
+const minRefreshAgeMs = 5_000;
 
 /** The address and credentials of an EKS API server. */
 export interface EksConnection {
@@ -42,7 +42,7 @@ export function createEksConnector(options: {
   ): Promise<EksDescription> => {
     const cached = descriptions.get(config.id);
     if (cached !== undefined && cached.until > now()) return cached.value;
-    const fresh = { until: now() + CACHE_TTL_MS, value: describe() };
+    const fresh = { until: now() + cacheTtlMs, value: describe() };
     descriptions.set(config.id, fresh);
     fresh.value.catch(() => descriptions.get(config.id) === fresh && descriptions.delete(config.id));
     return fresh.value;
@@ -69,7 +69,7 @@ export function createEksConnector(options: {
     let current = { at: now(), session: signIn() };
     const getSession = (fresh: boolean) => {
       const age = now() - current.at;
-      if (age > CACHE_TTL_MS || (fresh && age > MIN_REFRESH_AGE_MS)) {
+      if (age > cacheTtlMs || (fresh && age > minRefreshAgeMs)) {
         const next = { at: now(), session: signIn() };
         current = next;
         // Do not cache a failure.
@@ -86,7 +86,7 @@ export function createEksConnector(options: {
       server,
       description: `role ${role} at EKS cluster ${name} in ${region}`,
       unauthorizedHint: `The cluster has no access entry for that role: aws eks create-access-entry --region ${region} --cluster-name ${name} --principal-arn ${role} --kubernetes-groups ${getRbacGroup(identity)}`,
-      ttlMs: CACHE_TTL_MS,
+      ttlMs: cacheTtlMs,
       async credentials(fresh) {
         const { token } = await getSession(fresh);
         return { ca: caCertificate, headers: { authorization: `Bearer ${token}` } };

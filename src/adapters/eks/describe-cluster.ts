@@ -3,11 +3,11 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Credentials } from '../aws/assume-role.ts';
 import { getAwsErrorName, mapClusterAccessError } from '../aws/errors.ts';
-import { BEFORE_PARSING, limitResponseSize } from '../aws/response-limit.ts';
+import { beforeParsing, limitResponseSize } from '../aws/response-limit.ts';
 
-const MAX_RESPONSE_BYTES = 1024 * 1024;
-const ATTEMPT_TIMEOUT_MS = 10_000;
-const MAX_ATTEMPTS = 3;
+const maxResponseBytes = 1024 * 1024;
+const attemptTimeoutMs = 10_000;
+const maxAttempts = 3;
 
 /** The SDK does not validate responses, and a bearer token is sent to this endpoint: it must be HTTPS. */
 const DescribedCluster = z.object({
@@ -43,14 +43,14 @@ export async function describeEksCluster(options: {
     region,
     credentials,
     ...(endpoint !== undefined && { endpoint }),
-    maxAttempts: MAX_ATTEMPTS,
-    requestHandler: { requestTimeout: ATTEMPT_TIMEOUT_MS, throwOnRequestTimeout: true },
+    maxAttempts: maxAttempts,
+    requestHandler: { requestTimeout: attemptTimeoutMs, throwOnRequestTimeout: true },
   });
-  const tooLarge = () => new Error(`response exceeds ${MAX_RESPONSE_BYTES} bytes`);
-  client.middlewareStack.add(limitResponseSize(MAX_RESPONSE_BYTES, tooLarge), BEFORE_PARSING);
+  const tooLarge = () => new Error(`response exceeds ${maxResponseBytes} bytes`);
+  client.middlewareStack.add(limitResponseSize(maxResponseBytes, tooLarge), beforeParsing);
   try {
     // `requestTimeout` ends with the response headers; the signal also covers the body.
-    const abortSignal = AbortSignal.timeout(MAX_ATTEMPTS * ATTEMPT_TIMEOUT_MS);
+    const abortSignal = AbortSignal.timeout(maxAttempts * attemptTimeoutMs);
     const { cluster } = await client.send(new DescribeClusterCommand({ name }), { abortSignal });
     return parseDescription(cluster, subject);
   } catch (error) {

@@ -3,10 +3,10 @@ import { SignatureV4 } from '@smithy/signature-v4';
 import type { Credentials } from '../aws/assume-role.ts';
 
 /** Expiry of the presigned URL. EKS ignores it and accepts a token for 15 minutes after signing. */
-const EXPIRES_SECONDS = 60;
-const CLUSTER_HEADER = 'x-k8s-aws-id';
+const expiresSeconds = 60;
+const clusterHeader = 'x-k8s-aws-id';
 /** Same order as the AWS CLI, so that both produce identical tokens. */
-const QUERY_PARAMETERS = [
+const queryParameters = [
   'Action',
   'Version',
   'X-Amz-Algorithm',
@@ -45,11 +45,11 @@ export async function createEksToken(options: {
       hostname,
       path: '/',
       query: { Action: 'GetCallerIdentity', Version: '2011-06-15' },
-      headers: { host: hostname, [CLUSTER_HEADER]: cluster },
+      headers: { host: hostname, [clusterHeader]: cluster },
     },
-    { signingDate: at, expiresIn: EXPIRES_SECONDS, unhoistableHeaders: new Set([CLUSTER_HEADER]) },
+    { signingDate: at, expiresIn: expiresSeconds, unhoistableHeaders: new Set([clusterHeader]) },
   );
-  const queryString = QUERY_PARAMETERS.map((name) => `${name}=${encodeRfc3986(String(query[name]))}`).join('&');
+  const queryString = queryParameters.map((name) => `${name}=${encodeRfc3986(String(query[name]))}`).join('&');
   return `k8s-aws-v1.${Buffer.from(`https://${hostname}/?${queryString}`).toString('base64url')}`;
 }
 

@@ -31,7 +31,7 @@ export interface DataDirectory {
 }
 
 const LockOwner = z.object({ pid: z.int() });
-const ENCRYPTION_KEY_BYTES = 32;
+const encryptionKeyBytes = 32;
 
 /**
  * Opens and locks a data directory, creating it if needed.
@@ -117,11 +117,11 @@ function lockedError(path: string, layout: DataLayout): MendgateError {
 export function loadEncryptionKey(layout: DataLayout): Uint8Array {
   if (!existsSync(layout.encryptionKey)) {
     if (existsSync(layout.database)) throw encryptionKeyError(layout.encryptionKey, 'is missing');
-    writePrivateFile(layout.encryptionKey, randomBytes(ENCRYPTION_KEY_BYTES));
+    writePrivateFile(layout.encryptionKey, randomBytes(encryptionKeyBytes));
   }
   const key = readFileSync(layout.encryptionKey);
-  if (key.length !== ENCRYPTION_KEY_BYTES)
-    throw encryptionKeyError(layout.encryptionKey, `has ${key.length} bytes, not ${ENCRYPTION_KEY_BYTES}`);
+  if (key.length !== encryptionKeyBytes)
+    throw encryptionKeyError(layout.encryptionKey, `has ${key.length} bytes, not ${encryptionKeyBytes}`);
   return new Uint8Array(key);
 }
 

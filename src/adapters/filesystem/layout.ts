@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { TEMP_SUFFIX, writePrivateFile } from './private-file.ts';
+import { tempSuffix, writePrivateFile } from './private-file.ts';
 
 /** Returns the paths of the files in a data directory. */
 export const getDataLayout = (path: string) => ({
@@ -22,7 +22,7 @@ export const getDataLayout = (path: string) => ({
 export type DataLayout = ReturnType<typeof getDataLayout>;
 
 /** The format version in the marker file. */
-const DATA_FORMAT = 'mendgate.data/1';
+const dataFormat = 'mendgate.data/1';
 
 /**
  * Writes the marker file to a new or empty directory, or validates an existing marker. Any other directory is rejected,
@@ -30,7 +30,7 @@ const DATA_FORMAT = 'mendgate.data/1';
  */
 export function initializeDataDirectory(path: string, layout: DataLayout): void {
   makeDirectory(path);
-  if (!validateDataDirectory(path)) writePrivateFile(layout.marker, `${JSON.stringify({ format: DATA_FORMAT })}\n`);
+  if (!validateDataDirectory(path)) writePrivateFile(layout.marker, `${JSON.stringify({ format: dataFormat })}\n`);
   // The directory contains keys and tokens. Copying it may have loosened its permissions.
   if ((statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o700);
 }
@@ -49,10 +49,10 @@ export function validateDataDirectory(path: string): boolean {
         'Use a new or empty directory.',
       );
     }
-  } else if (existingFormat !== DATA_FORMAT) {
+  } else if (existingFormat !== dataFormat) {
     throw new MendgateError(
       'Unavailable',
-      `${path} has format ${existingFormat}, but this version of Mendgate supports ${DATA_FORMAT}`,
+      `${path} has format ${existingFormat}, but this version of Mendgate supports ${dataFormat}`,
       'Use the version of Mendgate that created it, or another directory.',
     );
   }
@@ -88,7 +88,7 @@ export function makeDirectory(path: string): void {
 const isIgnorableEntry = (name: string, layout: DataLayout): boolean =>
   name === 'lost+found' ||
   name === '.DS_Store' ||
-  (name.startsWith(basename(layout.marker)) && name.endsWith(TEMP_SUFFIX));
+  (name.startsWith(basename(layout.marker)) && name.endsWith(tempSuffix));
 
 function readMarker(layout: DataLayout): string | undefined {
   let text: string;

@@ -2,11 +2,11 @@ import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } fro
 import { dirname } from 'node:path';
 
 /** Suffix of temporary files. Those left by a crashed process are safe to delete. */
-export const TEMP_SUFFIX = '.unfinished';
+export const tempSuffix = '.unfinished';
 
 /** Writes a file atomically and durably with mode 0600. File system errors are thrown unchanged. */
 export function writePrivateFile(path: string, content: string | Uint8Array): void {
-  const tempPath = `${path}.${process.pid}${TEMP_SUFFIX}`;
+  const tempPath = `${path}.${process.pid}${tempSuffix}`;
   // A leftover file from a process with the same PID might have looser permissions.
   rmSync(tempPath, { force: true });
   const file = openSync(tempPath, 'wx', 0o600);

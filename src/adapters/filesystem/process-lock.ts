@@ -1,8 +1,8 @@
 import { DatabaseSync } from 'node:sqlite';
 
 /** Allows a concurrent `isLocked` check to finish. */
-const ACQUIRE_TIMEOUT_MS = 250;
-const SQLITE_BUSY = 5;
+const acquireTimeoutMs = 250;
+const sqliteBusy = 5;
 /** Prevents garbage collection, which would release the lock. */
 const activeLocks = new Set<DatabaseSync>();
 
@@ -13,7 +13,7 @@ const activeLocks = new Set<DatabaseSync>();
  * @returns Undefined if this or another process already has the lock.
  */
 export function acquireLock(path: string): { release(): void } | undefined {
-  const lock = new DatabaseSync(path, { timeout: ACQUIRE_TIMEOUT_MS });
+  const lock = new DatabaseSync(path, { timeout: acquireTimeoutMs });
   try {
     // Nothing is written, so no journal file is needed.
     lock.exec('PRAGMA journal_mode = MEMORY');
@@ -46,4 +46,4 @@ export function isLocked(path: string): boolean {
   }
 }
 
-const isBusy = (error: unknown): boolean => ((error as { errcode?: number }).errcode ?? 0) % 256 === SQLITE_BUSY;
+const isBusy = (error: unknown): boolean => ((error as { errcode?: number }).errcode ?? 0) % 256 === sqliteBusy;

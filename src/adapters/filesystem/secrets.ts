@@ -12,7 +12,7 @@ export interface LocalSecrets extends Secrets, SecretWriter {}
  * Excludes path separators and leading dots to prevent path traversal. Reserved suffixes are excluded so that a name
  * cannot refer to the previous value of another secret.
  */
-const SECRET_NAME = /^(?!.*\.(?:previous|unfinished)$)[A-Za-z0-9_-]+(?:\.[A-Za-z0-9_-]+)*$/;
+const secretName = /^(?!.*\.(?:previous|unfinished)$)[A-Za-z0-9_-]+(?:\.[A-Za-z0-9_-]+)*$/;
 
 /** Every alert reads a secret, and checking a file's metadata is much cheaper than reading it. */
 interface CachedFile {
@@ -20,11 +20,11 @@ interface CachedFile {
   content: string[];
 }
 /** Callers can request arbitrary names, so the cache needs a limit. */
-const MAX_CACHED_FILES = 1_000;
+const maxCachedFiles = 1_000;
 
 /** Stores each secret in `dir` as a file with mode 0600. Rotation keeps the old value in `<name>.previous`. */
 export function createFileSecrets(dir: string): LocalSecrets {
-  const cache = new LRUCache<string, CachedFile>({ max: MAX_CACHED_FILES });
+  const cache = new LRUCache<string, CachedFile>({ max: maxCachedFiles });
   const readCached = (file: string): string[] => {
     const version = getFileVersion(file);
     const cached = cache.get(file);
@@ -35,7 +35,7 @@ export function createFileSecrets(dir: string): LocalSecrets {
     return content;
   };
   const getSecretPath = (name: string): string => {
-    if (name.length > 128 || !SECRET_NAME.test(name)) {
+    if (name.length > 128 || !secretName.test(name)) {
       throw new MendgateError(
         'InvalidInput',
         `${JSON.stringify(name.slice(0, 140))} is not a valid secret name`,

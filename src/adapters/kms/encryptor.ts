@@ -4,11 +4,11 @@ import type { Encryptor } from '../../core/ports.ts';
 import { getAwsErrorName, mapAwsError } from '../aws/errors.ts';
 import { encryptionContextKey } from '../aws/permissions.ts';
 
-const VERSION = 'k1';
+const formatVersion = 'k1';
 /** The KMS `Encrypt` limit minus one prefix byte. A task token has at most 2,048 bytes. */
-const MAX_PLAINTEXT_BYTES = 4095;
-const MAX_CIPHERTEXT_BYTES = 6144;
-const DECRYPTION_ERRORS = new Set(['InvalidCiphertextException', 'IncorrectKeyException']);
+const maxPlaintextBytes = 4095;
+const maxCiphertextBytes = 6144;
+const decryptionErrors = new Set(['InvalidCiphertextException', 'IncorrectKeyException']);
 
 /**
  * Creates an encryptor backed by a KMS key. `context` becomes the encryption context, so CloudTrail records what was
@@ -19,11 +19,11 @@ export function createKmsEncryptor({ client, keyId }: { client: KMSClient; keyId
   return {
     async encrypt(plaintext, context) {
       const bytes = Buffer.from(plaintext);
-      if (bytes.length > MAX_PLAINTEXT_BYTES) {
+      if (bytes.length > maxPlaintextBytes) {
         throw new MendgateError(
           'TooLarge',
           `cannot encrypt ${bytes.length} bytes`,
-          `Encrypt at most ${MAX_PLAINTEXT_BYTES} bytes.`,
+          `Encrypt at most ${maxPlaintextBytes} bytes.`,
         );
       }
       // KMS rejects empty plaintext, so a prefix byte is always added.
@@ -35,7 +35,7 @@ export function createKmsEncryptor({ client, keyId }: { client: KMSClient; keyId
           EncryptionContext: toEncryptionContext(context),
         });
         const { CiphertextBlob: ciphertext } = await client.send(command);
-        return `${VERSION}.${Buffer.from(ciphertext ?? []).toString('base64url')}`;
+        return `${formatVersion}.${Buffer.from(ciphertext ?? []).toString('base64url')}`;
       } catch (error) {
         throw mapAwsError(error, `key ${keyId}`);
       }
@@ -45,8 +45,8 @@ export function createKmsEncryptor({ client, keyId }: { client: KMSClient; keyId
       const bytes = Buffer.from(text ?? '', 'base64url');
       // Several base64 strings decode to the same bytes. Accept only the canonical one.
       const isCanonical = bytes.toString('base64url') === text;
-      const hasValidLength = bytes.length > 0 && bytes.length <= MAX_CIPHERTEXT_BYTES;
-      if (version !== VERSION || rest.length > 0 || !isCanonical || !hasValidLength) throw decryptionError();
+      const hasValidLength = bytes.length > 0 && bytes.length <= maxCiphertextBytes;
+      if (version !== formatVersion || rest.length > 0 || !isCanonical || !hasValidLength) throw decryptionError();
       try {
         // `KeyId` makes KMS reject ciphertext from any other key.
         const command = new DecryptCommand({
@@ -59,7 +59,7 @@ export function createKmsEncryptor({ client, keyId }: { client: KMSClient; keyId
           .subarray(1)
           .toString('utf8');
       } catch (error) {
-        if (DECRYPTION_ERRORS.has(getAwsErrorName(error))) throw decryptionError();
+        if (decryptionErrors.has(getAwsErrorName(error))) throw decryptionError();
         throw mapAwsError(error, `key ${keyId}`);
       }
     },

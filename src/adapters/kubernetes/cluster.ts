@@ -14,9 +14,9 @@ import { readLogs } from './logs.ts';
 import { getStatusMessage, isObjectNotFound, mapApiError, parseStatus, parseWarnings } from './response.ts';
 import { createTransport } from './transport.ts';
 
-const MAX_OBJECT_BYTES = 16 * 1024 * 1024;
+const maxObjectBytes = 16 * 1024 * 1024;
 /** Allows for network latency and the one-second resolution of the `Date` header. */
-const CLOCK_SKEW_TOLERANCE_SECONDS = 15;
+const clockSkewToleranceSeconds = 15;
 
 /** Implements the `Cluster` port for one connection. Reads are retried; writes are not. */
 export function createKubernetesCluster(connection: Connection, limits: RequestLimits): Cluster {
@@ -26,7 +26,7 @@ export function createKubernetesCluster(connection: Connection, limits: RequestL
 
   const get = async (ref: ObjectRef): Promise<KubeObject | undefined> => {
     const path = getApiPath(ref.kind, ref.namespace, ref.name);
-    const response = await transport.read({ method: 'GET', path, maxBytes: MAX_OBJECT_BYTES });
+    const response = await transport.read({ method: 'GET', path, maxBytes: maxObjectBytes });
     if (isObjectNotFound(response)) return undefined;
     if (response.status !== 200) throw mapApiError(response, { verb: 'get', resource: formatObjectRef(ref), caller });
     return parseResponse(KubeObject, response, formatObjectRef(ref));
@@ -37,14 +37,14 @@ export function createKubernetesCluster(connection: Connection, limits: RequestL
       method,
       path,
       body: { type: 'application/json', text: JSON.stringify(value) },
-      maxBytes: MAX_OBJECT_BYTES,
+      maxBytes: maxObjectBytes,
     });
 
   return {
     demo: false,
     toClusterTime(at) {
       const skewSeconds = transport.getClockSkewMs() / 1000;
-      return Math.abs(skewSeconds) < CLOCK_SKEW_TOLERANCE_SECONDS ? at : addSeconds(at, Math.round(skewSeconds));
+      return Math.abs(skewSeconds) < clockSkewToleranceSeconds ? at : addSeconds(at, Math.round(skewSeconds));
     },
     list: (kind, namespace, options) => listAll(transport, caller, limits, kind, namespace, options),
     listCustomResources: (...args) => listCustomResources(transport, caller, limits, ...args),
@@ -56,7 +56,7 @@ export function createKubernetesCluster(connection: Connection, limits: RequestL
       const query = new URLSearchParams({ fieldSelector: `metadata.name=${name}` });
       for (const version of versions) {
         const path = `/apis/${group}/${version}/${plural}?${query}`;
-        const response = await transport.read({ method: 'GET', path, maxBytes: MAX_OBJECT_BYTES });
+        const response = await transport.read({ method: 'GET', path, maxBytes: maxObjectBytes });
         if (response.status === 200)
           return parseResponse(z.object({ items: z.array(KubeObject) }), response, plural).items;
         if (response.status !== 404) throw mapApiError(response, { verb: 'list', resource: plural, caller });
@@ -69,7 +69,7 @@ export function createKubernetesCluster(connection: Connection, limits: RequestL
       const path = `${getApiPath(ref.kind, ref.namespace, ref.name)}?${buildWriteQuery(options)}`;
       const send = (operations: readonly PatchOp[]) => {
         const body = { type: 'application/json-patch+json', text: encodePatch(operations) };
-        return transport.write({ method: 'PATCH', path, body, maxBytes: MAX_OBJECT_BYTES });
+        return transport.write({ method: 'PATCH', path, body, maxBytes: maxObjectBytes });
       };
       let response = await send(ops);
       // A rejected patch has changed nothing, so it is safe to send again.

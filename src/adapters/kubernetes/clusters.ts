@@ -14,7 +14,7 @@ export type ClusterConnectors = {
 };
 
 /** EKS connections are cached per session, so the cache needs a limit. */
-const MAX_CACHED_CLUSTERS = 32;
+const maxCachedClusters = 32;
 
 /**
  * Implements the `Clusters` port. `open` resolves the connection, and the API server is not contacted until the first
@@ -59,7 +59,7 @@ export function createKubernetesClusters(
       const entry = { cluster: opening, expiresAt: Number.POSITIVE_INFINITY };
       cache.delete(key);
       cache.set(key, entry);
-      for (const oldest of cache.keys()) if (cache.size > MAX_CACHED_CLUSTERS) cache.delete(oldest);
+      for (const oldest of cache.keys()) if (cache.size > maxCachedClusters) cache.delete(oldest);
       // Do not cache failures, so that a configuration fix needs no restart.
       opening.catch(() => cache.get(key) === entry && cache.delete(key));
       return opening;

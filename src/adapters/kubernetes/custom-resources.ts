@@ -9,8 +9,8 @@ import { type Collection, listCollection, parseResponse } from './list.ts';
 import { mapApiError } from './response.ts';
 import type { Transport } from './transport.ts';
 
-const MAX_DISCOVERY_BYTES = 4 * 1024 * 1024;
-const CONCURRENCY = 4;
+const maxDiscoveryBytes = 4 * 1024 * 1024;
+const concurrency = 4;
 const GroupList = z.object({
   groups: z.array(z.object({ name: z.string(), preferredVersion: z.object({ version: z.string() }) })).default([]),
 });
@@ -30,7 +30,7 @@ export async function listCustomResources(
   onUnreadable?: (source: string, error: Error) => void,
 ): Promise<KubeObject[]> {
   async function discover<T>(path: string, schema: z.ZodType<T>): Promise<T> {
-    const response = await transport.read({ method: 'GET', path, maxBytes: MAX_DISCOVERY_BYTES });
+    const response = await transport.read({ method: 'GET', path, maxBytes: maxDiscoveryBytes });
     if (response.status !== 200) throw mapApiError(response, { verb: 'get', resource: path, caller });
     return parseResponse(schema, response, path);
   }
@@ -64,8 +64,8 @@ export async function listCustomResources(
   const collections = await pMap(
     groups.filter(({ name }) => Object.hasOwn(customResources, name)),
     ({ name, preferredVersion }) => findCollections(name, preferredVersion.version).catch((error) => skip(name, error)),
-    { concurrency: CONCURRENCY },
+    { concurrency: concurrency },
   );
-  const lists = await pMap(collections.flat(), read, { concurrency: CONCURRENCY });
+  const lists = await pMap(collections.flat(), read, { concurrency: concurrency });
   return lists.flat().flatMap((object) => summarizeCustomResource(object) ?? []);
 }

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { clusterIdentities, getIdentityName } from '../../contracts/deployment/clusters.ts';
 import { type Connection, defaultLimits } from './connection.ts';
-import { ACCOUNTS_LABEL, getAccountName, type Manifest } from './manifests.ts';
+import { accountsLabel, getAccountName, type Manifest } from './manifests.ts';
 import type { HttpRequest } from './request.ts';
 import { mapApiError } from './response.ts';
 import { createTransport } from './transport.ts';
@@ -65,7 +65,7 @@ function getPath({ apiVersion, kind, metadata: { name, namespace } }: Manifest):
 async function pruneBindings(send: Send, manifests: readonly Manifest[], namespace: string): Promise<string[]> {
   const apiVersion = 'rbac.authorization.k8s.io/v1';
   const wanted = new Set(manifests.map(getPath));
-  const query = new URLSearchParams({ labelSelector: `${ACCOUNTS_LABEL}=${namespace}` });
+  const query = new URLSearchParams({ labelSelector: `${accountsLabel}=${namespace}` });
   const revoked: string[] = [];
   for (const kind of ['ClusterRoleBinding', 'RoleBinding']) {
     const { items } = BindingList.parse(await send('GET', `/apis/${apiVersion}/${kind.toLowerCase()}s?${query}`));

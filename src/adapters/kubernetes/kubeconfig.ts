@@ -42,8 +42,8 @@ function findExternalReference(
 
 // A named import lets the bundler drop two thirds of the client library.
 
-const MAX_BYTES = 4 * 1024 * 1024;
-const CREDENTIALS_TTL_MS = 10_000;
+const maxBytes = 4 * 1024 * 1024;
+const credentialsTtlMs = 10_000;
 
 const text = z.string();
 /** User fields that the client library silently ignores: impersonation and token files. */
@@ -86,7 +86,7 @@ export async function openKubeconfig(source: KubeconfigSource, context: string):
     async credentials(refresh) {
       if (refresh) config = await loadContext(source, context);
       // Concurrent requests share one plugin run. The library caches a token only after the first run finishes.
-      if (refresh || cached === undefined || performance.now() - cached.at > CREDENTIALS_TTL_MS)
+      if (refresh || cached === undefined || performance.now() - cached.at > credentialsTtlMs)
         cached = { at: performance.now(), options: config.credentials() };
       try {
         return await cached.options;
@@ -105,7 +105,7 @@ export async function openKubeconfig(source: KubeconfigSource, context: string):
 async function loadContext(source: KubeconfigSource, context: string) {
   const { name: path, folder } = source;
   const bytes = await source.read();
-  if (bytes.length > MAX_BYTES) throw kubeconfigError(path, 'is larger than 4 MB', 'Use a smaller kubeconfig.');
+  if (bytes.length > maxBytes) throw kubeconfigError(path, 'is larger than 4 MB', 'Use a smaller kubeconfig.');
   const kubeConfig = new KubeConfig();
   let rawConfig: z.infer<typeof KubeconfigFile>;
   try {

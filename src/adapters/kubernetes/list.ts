@@ -13,7 +13,7 @@ const ListPage = z.looseObject({
   items: z.array(z.unknown()).nullish(),
 });
 
-const MAX_EMPTY_PAGES = 20;
+const maxEmptyPages = 20;
 
 /**
  * Lists all objects of a kind as plain JSON, one page at a time.
@@ -103,7 +103,7 @@ export async function listCollection(
     if (token === '') return objects;
     // A filtering proxy may return a few empty pages. Many in a row indicate endless pagination.
     emptyPages = items?.length ? 0 : emptyPages + 1;
-    if (emptyPages > MAX_EMPTY_PAGES || performance.now() > deadline)
+    if (emptyPages > maxEmptyPages || performance.now() > deadline)
       throw new MendgateError(
         'Unavailable',
         `list ${resource}: pagination did not finish`,

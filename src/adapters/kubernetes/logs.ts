@@ -5,8 +5,8 @@ import { getStatusMessage, isObjectNotFound, mapApiError, parseStatus } from './
 import type { Transport } from './transport.ts';
 
 // `limitBytes` truncates the end of the log, which shows the crash. Request more than needed and keep the end.
-const REQUEST_LIMIT_BYTES = 8 * 1024 * 1024;
-const MAX_LOG_CHARS = 1024 * 1024;
+const requestLimitBytes = 8 * 1024 * 1024;
+const maxLogChars = 1024 * 1024;
 
 interface LogRequest {
   namespace: string;
@@ -25,11 +25,11 @@ export async function readLogs(
   const query = new URLSearchParams({
     container: request.container,
     tailLines: String(Math.max(0, Math.trunc(request.lines))),
-    limitBytes: String(REQUEST_LIMIT_BYTES),
+    limitBytes: String(requestLimitBytes),
     ...(request.previous && { previous: 'true' }),
   });
   const path = `${getApiPath('Pod', request.namespace, request.pod, 'log')}?${query}`;
-  const response = await transport.read({ method: 'GET', path, maxBytes: REQUEST_LIMIT_BYTES * 2 });
+  const response = await transport.read({ method: 'GET', path, maxBytes: requestLimitBytes * 2 });
   if (response.status === 200) {
     const text = response.body.toString('utf8');
     return isLogFileMissing(text) ? undefined : tail(text);
@@ -48,7 +48,7 @@ const isContainerNotStarted = (response: HttpResponse): boolean =>
 const isLogFileMissing = (text: string): boolean => /^unable to retrieve container logs for \S+$/.test(text.trimEnd());
 
 function tail(text: string): string {
-  if (text.length <= MAX_LOG_CHARS) return text;
-  const suffix = text.slice(-MAX_LOG_CHARS);
+  if (text.length <= maxLogChars) return text;
+  const suffix = text.slice(-maxLogChars);
   return suffix.slice(suffix.indexOf('\n') + 1);
 }

@@ -23,7 +23,7 @@ export type Manifest = {
   readonly [field: string]: unknown;
 };
 
-const RBAC_API = 'rbac.authorization.k8s.io';
+const rbacApi = 'rbac.authorization.k8s.io';
 
 /** Who gets access, and where. */
 export interface AccessOptions {
@@ -34,7 +34,7 @@ export interface AccessOptions {
 }
 
 /** Labels the objects that belong to the ServiceAccounts of one namespace. */
-export const ACCOUNTS_LABEL = 'mendgate/service-accounts';
+export const accountsLabel = 'mendgate/service-accounts';
 
 /** Returns the name of an identity's ServiceAccount and of its token Secret. */
 export const getAccountName = (identity: ClusterIdentity): string => `mendgate-${getIdentityName(identity)}`;
@@ -46,7 +46,7 @@ function buildMetadata(name: string, serviceAccounts: string | undefined, group?
     labels: {
       'app.kubernetes.io/part-of': 'mendgate',
       ...(group !== undefined && { 'mendgate/action-group': group }),
-      ...(serviceAccounts !== undefined && { [ACCOUNTS_LABEL]: serviceAccounts }),
+      ...(serviceAccounts !== undefined && { [accountsLabel]: serviceAccounts }),
     },
   };
 }
@@ -79,18 +79,18 @@ function buildRole(
     suffix = group,
   }: AccessOptions & { group?: string; suffix?: string | undefined },
 ): Manifest[] {
-  const apiVersion = `${RBAC_API}/v1`;
+  const apiVersion = `${rbacApi}/v1`;
   const name = getAccountName(identity);
   const metadata = buildMetadata(suffix === undefined ? name : `${name}-${suffix}`, serviceAccounts, group);
   const subject =
     serviceAccounts === undefined
-      ? { kind: 'Group', name: getRbacGroup(identity), apiGroup: RBAC_API }
+      ? { kind: 'Group', name: getRbacGroup(identity), apiGroup: rbacApi }
       : { kind: 'ServiceAccount', name, namespace: serviceAccounts };
   const binding = {
     apiVersion,
     kind: 'ClusterRoleBinding',
     metadata,
-    roleRef: { apiGroup: RBAC_API, kind: 'ClusterRole', name: metadata.name },
+    roleRef: { apiGroup: rbacApi, kind: 'ClusterRole', name: metadata.name },
     subjects: [subject],
   };
   const namespaced = namespaces?.map((namespace) => ({
@@ -103,7 +103,7 @@ function buildRole(
 
 // Access to these groups allows privilege escalation. Admission configuration is readable but not writable: a webhook
 // without a backend blocks rollouts, so diagnosis needs to list webhooks.
-const PRIVILEGED_API_GROUPS = [RBAC_API, 'authentication.k8s.io'];
+const privilegedApiGroups = [rbacApi, 'authentication.k8s.io'];
 const isReadOnly = (rule: RbacRule): boolean => rule.verbs.every((verb) => verb === 'get' || verb === 'list');
 
 /** Converts a rule to the API's format. Throws if it would allow privilege escalation. */
@@ -118,7 +118,7 @@ export function toPolicyRule(rule: RbacRule): {
   if (rule.apiGroup === 'admissionregistration.k8s.io' && !isReadOnly(rule))
     throw new Error(`an RBAC rule must not allow changing admission configuration: ${JSON.stringify(rule)}`);
   if (
-    PRIVILEGED_API_GROUPS.includes(rule.apiGroup) ||
+    privilegedApiGroups.includes(rule.apiGroup) ||
     rule.resources.some((resource) => resource.split('/')[0] === 'secrets')
   )
     throw new Error(`an RBAC rule must not allow access to secrets, roles or authentication: ${JSON.stringify(rule)}`);
@@ -128,9 +128,9 @@ export function toPolicyRule(rule: RbacRule): {
 }
 
 /** Name of the admission policy and its binding. */
-export const DRY_RUN_POLICY = 'mendgate-dry-run-only';
+export const dryRunPolicy = 'mendgate-dry-run-only';
 /** The message that the API server returns when the policy denies a request. */
-export const DRY_RUN_MESSAGE =
+export const dryRunMessage =
   'This identity is limited to dry runs: Mendgate uses it to validate a change before requesting ' +
   'approval. Send the request with dryRun=All; approved changes are made by the executor identity.';
 
@@ -145,7 +145,7 @@ export function buildDryRunPolicy(
   subjects: readonly Subject[] = [{ kind: 'Group', name: getRbacGroup('dryRun') }],
   serviceAccounts?: string,
 ): Manifest[] {
-  const metadata = buildMetadata(DRY_RUN_POLICY, serviceAccounts);
+  const metadata = buildMetadata(dryRunPolicy, serviceAccounts);
   const expression = subjects.map(toCelCondition).join(' || ');
   if (expression === '') throw new Error('the dry-run policy needs at least one subject');
   return [
@@ -169,7 +169,7 @@ export function buildDryRunPolicy(
         validations: [
           {
             expression: 'has(request.dryRun) && request.dryRun == true',
-            message: DRY_RUN_MESSAGE,
+            message: dryRunMessage,
             reason: 'Forbidden',
           },
         ],

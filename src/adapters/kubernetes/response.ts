@@ -99,7 +99,7 @@ const isAdmissionDenial = (message: string): boolean => {
   return message.includes('admission webhook "') || message.includes(' is forbidden: ');
 };
 
-const MAX_WARNINGS = 20;
+const maxWarnings = 20;
 
 /** Extracts the messages from a `Warning` header (RFC 7234, section 5.5), such as `299 - "spec.x: deprecated"`. */
 export function parseWarnings(header: string | string[] | undefined): string[] {
@@ -107,5 +107,5 @@ export function parseWarnings(header: string | string[] | undefined): string[] {
   const texts: string[] = [];
   for (const [, quoted = ''] of line.matchAll(/(?:^|,)\s*\d{3} [^\s",]+ "((?:[^"\\]|\\.)*)"/g))
     texts.push(quoted.replace(/\\(.)/g, '$1').slice(0, 1000));
-  return texts.slice(0, MAX_WARNINGS);
+  return texts.slice(0, maxWarnings);
 }

@@ -11,7 +11,7 @@ import { type HttpResponse, type HttpRequest as Request, type RequestOutcome, se
 /** A request to the API server. The transport decides whether to use compression. */
 export type ApiRequest = Omit<Request, 'compress'>;
 /** Smaller responses measure server latency more than network throughput. */
-const MIN_THROUGHPUT_SAMPLE_BYTES = 100_000;
+const minThroughputSampleBytes = 100_000;
 
 /**
  * Sends requests and resolves for any HTTP status. `read` retries; `write` does not, because the first attempt may have
@@ -41,7 +41,7 @@ export function createTransport(connection: Connection, limits: RequestLimits): 
   // Compression costs more than it saves on loopback, unless low throughput shows that the address is a tunnel.
   let compress = !local;
   const recordThroughput = (outcome: RequestOutcome): void => {
-    if (outcome.is !== 'reply' || outcome.body.length < MIN_THROUGHPUT_SAMPLE_BYTES) return;
+    if (outcome.is !== 'reply' || outcome.body.length < minThroughputSampleBytes) return;
     compress ||= outcome.body.length < (outcome.durationMs / 1000) * limits.slowBytesPerSecond;
   };
 

@@ -8,7 +8,7 @@ import { NodeHttpHandler } from '@smithy/node-http-handler';
 import * as z from 'zod';
 import type { Json } from '../../contracts/common/json.ts';
 import type { CompletionRequest } from '../../core/ports.ts';
-import { BEFORE_PARSING, limitResponseSize } from '../aws/response-limit.ts';
+import { beforeParsing, limitResponseSize } from '../aws/response-limit.ts';
 import { toStructuralSchema } from './json-schema.ts';
 import {
   type Attempt,
@@ -39,7 +39,7 @@ export function createBedrockProvider(endpoint?: string, region?: string): Provi
   });
   client.middlewareStack.add(
     limitResponseSize(maxResponseBytes, () => new ResponseTooLargeError()),
-    BEFORE_PARSING,
+    beforeParsing,
   );
   return async (request, { signal, unsupported }) => {
     const format = selectOutputFormat(request, unsupported);

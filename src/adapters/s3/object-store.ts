@@ -5,8 +5,8 @@ import type { ObjectStore } from '../../core/ports.ts';
 import { getAwsErrorName, mapAwsError } from '../aws/errors.ts';
 
 /** S3 returns a retryable 409 for concurrent conditional writes to the same key. */
-const MAX_PUT_ATTEMPTS = 3;
-const HASH = /^[0-9a-f]{64}$/;
+const maxPutAttempts = 3;
+const hashPattern = /^[0-9a-f]{64}$/;
 const toObjectKey = (sha256: string): string => `sha256/${sha256}`;
 
 /** Creates a write-once, content-addressed object store in S3. Checksums are verified on upload and download. */
@@ -36,12 +36,12 @@ export function createS3ObjectStore({ client, bucket }: { client: S3Client; buck
           // The object already exists, and the same hash means the same content.
           if (getAwsErrorName(error) === 'PreconditionFailed') return sha256;
           const mapped = mapAwsError(error, `bucket ${bucket}`);
-          if (mapped.code !== 'Contended' || attempt === MAX_PUT_ATTEMPTS) throw mapped;
+          if (mapped.code !== 'Contended' || attempt === maxPutAttempts) throw mapped;
         }
       }
     },
     async get(sha256) {
-      if (!HASH.test(sha256)) return undefined;
+      if (!hashPattern.test(sha256)) return undefined;
       const bytes = await readObject(client, bucket, sha256);
       if (bytes === undefined) return undefined;
       // Objects are used as evidence, so never return modified content.

@@ -5,7 +5,7 @@ import type { Secrets, SecretWriter } from '../../core/ports.ts';
 import { getAwsErrorName, mapAwsError } from '../aws/errors.ts';
 
 /** Same rule as in local mode, so that a secret has the same name in both deployments. */
-const SECRET_NAME = /^(?!.*\.(?:previous|unfinished)$)[A-Za-z0-9_-]+(?:\.[A-Za-z0-9_-]+)*$/;
+const secretName = /^(?!.*\.(?:previous|unfinished)$)[A-Za-z0-9_-]+(?:\.[A-Za-z0-9_-]+)*$/;
 
 /**
  * Returns the Secrets Manager ID of a secret.
@@ -13,7 +13,7 @@ const SECRET_NAME = /^(?!.*\.(?:previous|unfinished)$)[A-Za-z0-9_-]+(?:\.[A-Za-z
  * @throws MendgateError `InvalidInput` if the name is invalid.
  */
 function toSecretId(prefix: string, name: string): string {
-  if (name.length <= 128 && SECRET_NAME.test(name)) return `${prefix}/${name}`;
+  if (name.length <= 128 && secretName.test(name)) return `${prefix}/${name}`;
   const hint = 'Use at most 128 letters, digits, - and _, optionally separated by single dots.';
   throw new MendgateError('InvalidInput', `${JSON.stringify(name.slice(0, 140))} is not a valid secret name`, hint);
 }

@@ -5,9 +5,9 @@ import type { EmailSender } from '../../core/ports.ts';
 import { getAwsErrorName, mapAwsError } from '../aws/errors.ts';
 import { buildEmailHeaders, isEmailAddress } from '../shared/email.ts';
 
-const THROTTLED = new Set(['TooManyRequestsException', 'LimitExceededException']);
+const throttled = new Set(['TooManyRequestsException', 'LimitExceededException']);
 /** Errors that block all email from the account until an operator resolves them. */
-const SENDING_DISABLED = new Set([
+const sendingDisabled = new Set([
   'AccountSuspendedException',
   'SendingPausedException',
   'MailFromDomainNotVerifiedException',
@@ -48,13 +48,13 @@ function handleSendError(error: unknown, from: string, to: string): 'refused' {
   const name = getAwsErrorName(error);
   const message = `SES: ${name}: ${error instanceof Error ? error.message : 'no message'}`;
   // Includes "Daily message quota exceeded", which is also temporary.
-  if (THROTTLED.has(name))
+  if (throttled.has(name))
     throw new MendgateError(
       'Throttled',
       message,
       'Delivery is retried automatically. If throttling persists, request a quota increase from AWS.',
     );
-  if (SENDING_DISABLED.has(name))
+  if (sendingDisabled.has(name))
     throw new MendgateError('Unavailable', message, 'Check the account status and the identity in SES.');
   if (name === 'MessageRejected') {
     // In the SES sandbox, recipients must also be verified. The same message is used for senders and recipients.

@@ -2,15 +2,15 @@ import { posix } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { byCodePoint, createMemoryFile, MAX_FILES, MAX_TOTAL_BYTES, type SnapshotFile } from './files.ts';
-import { isContainerLog, MAX_LOG_BYTES } from './logs.ts';
-import { IN_PROGRESS_FILE, MANIFEST_FILE } from './manifest.ts';
+import { byCodePoint, createMemoryFile, maxFiles, maxTotalBytes, type SnapshotFile } from './files.ts';
+import { isContainerLog, maxLogBytes } from './logs.ts';
+import { inProgressFile, manifestFile } from './manifest.ts';
 
 /** Most of a bundle is old log lines, which are decompressed but not kept. */
-const MAX_EXPANDED_BYTES = 8 * MAX_TOTAL_BYTES;
-const MAX_NESTING = 2;
-const HEAD_BYTES = 1024;
-const CHUNK_BYTES = 1024 * 1024;
+const maxExpandedBytes = 8 * maxTotalBytes;
+const maxNesting = 2;
+const headBytes = 1024;
+const chunkBytes = 1024 * 1024;
 
 /** What all archives of a snapshot have used, so that nesting cannot multiply the limits. */
 interface Usage {
@@ -37,7 +37,7 @@ export async function expandArchives(
     try {
       const extract = await selectExtractor(file);
       if (extract === undefined) return void result.push(file);
-      if (depth === MAX_NESTING) throw new Error('nested too deeply');
+      if (depth === maxNesting) throw new Error('nested too deeply');
       await extract(file, (path) => collectEntry(path, entries, usage));
     } catch (error) {
       const reason = error instanceof Error ? error.message.slice(0, 200) : 'unknown error';
@@ -55,7 +55,7 @@ const isTar = (head: Buffer): boolean => head.toString('latin1', 257, 262) === '
 async function selectExtractor(file: SnapshotFile): Promise<Extractor | undefined> {
   // Rotated and audit logs are large, and diagnosis does not use them.
   if (/\/.*\.log[.\d-]{0,30}\.gz$/.test(file.path)) return undefined;
-  const head = await file.read(0, HEAD_BYTES).catch(() => Buffer.alloc(0));
+  const head = await file.read(0, headBytes).catch(() => Buffer.alloc(0));
   const magic = head.toString('hex', 0, 4);
   if (magic === '504b0304') return extractZip;
   if (isTar(head)) return (_, openEntry) => extractTar(Readable.from(readChunks(file)), openEntry);
@@ -69,7 +69,7 @@ async function selectExtractor(file: SnapshotFile): Promise<Extractor | undefine
 }
 
 async function* readChunks(file: SnapshotFile): AsyncGenerator<Buffer> {
-  for (let from = 0; from < file.bytes; from += CHUNK_BYTES) yield await file.read(from, from + CHUNK_BYTES);
+  for (let from = 0; from < file.bytes; from += chunkBytes) yield await file.read(from, from + chunkBytes);
 }
 
 /** A pipeline destroys its last stream with the error, which the reader of that stream then receives. */
@@ -101,7 +101,7 @@ async function extractTar(source: Readable, openEntry: OpenEntry): Promise<void>
 }
 
 async function extractZip(file: SnapshotFile, openEntry: OpenEntry): Promise<void> {
-  if (file.bytes > MAX_TOTAL_BYTES) throw new Error('larger than 512 MB; extract it first');
+  if (file.bytes > maxTotalBytes) throw new Error('larger than 512 MB; extract it first');
   const { Uint8ArrayReader, ZipReader } = await import('@zip.js/zip.js/lib/zip-core-native.js');
   const content = new Uint8ArrayReader(new Uint8Array(await file.read()));
   const reader = new ZipReader(content, { useWebWorkers: false, filenameValidation: 'tolerant' });
@@ -114,9 +114,9 @@ async function extractZip(file: SnapshotFile, openEntry: OpenEntry): Promise<voi
 }
 
 function collectEntry(name: string, entries: SnapshotFile[], usage: Usage): ReturnType<OpenEntry> {
-  if (++usage.entries > MAX_FILES) throw new Error(`more than ${MAX_FILES} entries`);
+  if (++usage.entries > maxFiles) throw new Error(`more than ${maxFiles} entries`);
   const path = posix.join('/', name.slice(0, 4096)).slice(1);
-  const maxKept = isContainerLog(path) ? MAX_LOG_BYTES : Number.POSITIVE_INFINITY;
+  const maxKept = isContainerLog(path) ? maxLogBytes : Number.POSITIVE_INFINITY;
   const chunks: Uint8Array[] = [];
   let size = 0;
   return {
@@ -125,7 +125,7 @@ function collectEntry(name: string, entries: SnapshotFile[], usage: Usage): Retu
       size += chunk.length;
       usage.expanded += chunk.length;
       while (size - (chunks[0]?.length ?? 0) > maxKept) size -= chunks.shift()?.length ?? 0;
-      if (usage.kept + size > MAX_TOTAL_BYTES || usage.expanded > MAX_EXPANDED_BYTES)
+      if (usage.kept + size > maxTotalBytes || usage.expanded > maxExpandedBytes)
         throw new Error('too large; extract it first');
     },
     end() {
@@ -138,7 +138,7 @@ function collectEntry(name: string, entries: SnapshotFile[], usage: Usage): Retu
 
 /** Removes the folder around an archived Mendgate snapshot. In other archives, it may be the name of a namespace. */
 function removeWrapper(entries: SnapshotFile[]): SnapshotFile[] {
-  const manifest = entries.find(({ path }) => [MANIFEST_FILE, IN_PROGRESS_FILE].includes(posix.basename(path)));
+  const manifest = entries.find(({ path }) => [manifestFile, inProgressFile].includes(posix.basename(path)));
   const prefix = `${posix.dirname(manifest?.path ?? '')}/`;
   if (!entries.every(({ path }) => path.startsWith(prefix))) return entries;
   return entries.map((entry) => ({ ...entry, path: entry.path.slice(prefix.length) }));

@@ -3,23 +3,23 @@ import { tryParseJson } from '../../contracts/common/json.ts';
 import { decodeText } from './files.ts';
 
 /** Parsing 1 to 2 MB of YAML takes about a second and 100 MB of memory. */
-const MAX_YAML_CHARS = 16 * 1024 * 1024;
+const maxYamlChars = 16 * 1024 * 1024;
 
 /** Parses a JSON or YAML file, detecting the format from its content. Errors are passed to `report`, not thrown. */
 export function parseDocuments(name: string, bytes: Uint8Array, report: (problem: string) => void): unknown[] {
   const text = removeTerminalText(decodeText(bytes));
   if (text.includes('\0')) report('binary');
   else if (!/\S/.test(text)) report('empty');
-  else if (/^\s*[[{]/.test(text) || OBJECT_START.exec(text)?.[0].startsWith('{'))
+  else if (/^\s*[[{]/.test(text) || objectStart.exec(text)?.[0].startsWith('{'))
     return parseJsonDocuments(name, text, report);
   else return parseYamlDocuments(text, report);
   return [];
 }
 
-const OBJECT_START = /^(?:\{\s{0,20}"(?:kind|apiVersion|items)"|(?:- )?(?:apiVersion|kind): )/m;
+const objectStart = /^(?:\{\s{0,20}"(?:kind|apiVersion|items)"|(?:- )?(?:apiVersion|kind): )/m;
 
 /** Whether the start of a file looks like Kubernetes objects in JSON or YAML. */
-export const hasObjects = (head: Uint8Array): boolean => OBJECT_START.test(decodeText(head));
+export const hasObjects = (head: Uint8Array): boolean => objectStart.test(decodeText(head));
 
 /** Removes shell prompts and kubectl's own messages, which are often captured with its output. */
 const removeTerminalText = (text: string): string =>
@@ -53,7 +53,7 @@ function parseConcatenatedJson(text: string, report: (problem: string) => void):
     const document = tryParseJson(text.slice(from, end));
     // Skip log lines that only resemble JSON.
     if (document !== undefined) documents.push(document);
-    else if (OBJECT_START.test(text.slice(from, end))) damaged.push(documents.length + damaged.length + 1);
+    else if (objectStart.test(text.slice(from, end))) damaged.push(documents.length + damaged.length + 1);
     starts.lastIndex = end;
   }
   if (documents.length === 0) return undefined;
@@ -63,8 +63,8 @@ function parseConcatenatedJson(text: string, report: (problem: string) => void):
 const indexOrEnd = (index: number, text: string): number => (index < 0 ? text.length : index);
 
 function parseYamlDocuments(text: string, report: (problem: string) => void): unknown[] {
-  if (text.length > MAX_YAML_CHARS) {
-    report(`YAML larger than ${MAX_YAML_CHARS / 1048576} MB: create the dump with -o json`);
+  if (text.length > maxYamlChars) {
+    report(`YAML larger than ${maxYamlChars / 1048576} MB: create the dump with -o json`);
     return [];
   }
   const documents: unknown[] = [];

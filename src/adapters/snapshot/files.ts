@@ -33,10 +33,10 @@ const createDiskFile = (path: string, realPath: string, bytes: number): Snapshot
 });
 
 /** Limits standard input, the files that are parsed, and the content that is kept from archives. */
-export const MAX_TOTAL_BYTES = 512 * 1024 * 1024;
-const MAX_DEPTH = 12;
+export const maxTotalBytes = 512 * 1024 * 1024;
+const maxDepth = 12;
 /** Limits the files in a directory, and those in all archives. */
-export const MAX_FILES = 50_000;
+export const maxFiles = 50_000;
 
 interface FileList {
   files: SnapshotFile[];
@@ -66,7 +66,7 @@ export async function listSnapshotFiles(source: string): Promise<FileList> {
 
 async function readStream(name: string, stream: Readable): Promise<FileList> {
   const { default: readBody } = await import('raw-body');
-  const content = await readBody(stream, { limit: MAX_TOTAL_BYTES }).finally(() => stream.destroy());
+  const content = await readBody(stream, { limit: maxTotalBytes }).finally(() => stream.destroy());
   return { files: [createMemoryFile(name, content)], unreadable: [] };
 }
 
@@ -86,7 +86,7 @@ async function listDirectory(root: string): Promise<FileList> {
     });
     for (const name of names.sort(byCodePoint)) {
       if (name.startsWith('.')) continue;
-      if (files.length >= MAX_FILES) return;
+      if (files.length >= maxFiles) return;
       await visit(join(folder, name), [...parents, name]);
     }
   }
@@ -103,8 +103,8 @@ async function listDirectory(root: string): Promise<FileList> {
       if (stats.isFile()) files.push(createDiskFile(path, realPath, stats.size));
       else if (stats.isDirectory() && !seen.has(realPath)) {
         seen.add(realPath);
-        if (segments.length < MAX_DEPTH) await walk(realPath, segments);
-        else unreadable.push({ source: `folder ${path}`, reason: `deeper than ${MAX_DEPTH} folders: not read` });
+        if (segments.length < maxDepth) await walk(realPath, segments);
+        else unreadable.push({ source: `folder ${path}`, reason: `deeper than ${maxDepth} folders: not read` });
       }
     } catch (error) {
       unreadable.push({ source: `file ${path}`, reason: describeReadError(error) });
@@ -112,10 +112,10 @@ async function listDirectory(root: string): Promise<FileList> {
   }
 
   await walk(root, []);
-  if (files.length >= MAX_FILES)
+  if (files.length >= maxFiles)
     unreadable.push({
       source: 'the whole snapshot',
-      reason: `more than ${MAX_FILES} files: the remaining files were not read`,
+      reason: `more than ${maxFiles} files: the remaining files were not read`,
     });
   return { files, unreadable };
 }
@@ -127,7 +127,7 @@ export const byCodePoint = (a: string, b: string): number => (a < b ? -1 : a > b
 export const describeReadError = (error: unknown): string =>
   error instanceof Error && 'code' in error ? `cannot be read (${error.code})` : 'cannot be read';
 
-const ENCODING_SAMPLE_BYTES = 256;
+const encodingSampleBytes = 256;
 
 /**
  * Decodes UTF-8, UTF-16 (written by PowerShell) or Windows-1252. Never throws; binary data keeps its NUL bytes.
@@ -148,7 +148,7 @@ export function decodeText(bytes: Uint8Array, head: Uint8Array = bytes): string 
 export function detectUtf16(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
   if (head[0] === 0xff && head[1] === 0xfe) return 'utf-16le';
   if (head[0] === 0xfe && head[1] === 0xff) return 'utf-16be';
-  const sample = head.subarray(0, ENCODING_SAMPLE_BYTES);
+  const sample = head.subarray(0, encodingSampleBytes);
   const zeros = [0, 1].map((odd) => sample.filter((byte, index) => index % 2 === odd && byte === 0).length) as [
     number,
     number,

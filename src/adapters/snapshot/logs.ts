@@ -13,11 +13,11 @@ interface LogSection extends ByteRange {
   outer: ByteRange;
 }
 
-const CHUNK_BYTES = 256 * 1024;
+const chunkBytes = 256 * 1024;
 /** Longer than any marker, since names have at most 253 characters. */
-const OVERLAP_BYTES = 1024;
+const overlapBytes = 1024;
 /** The end marker is on the last log line if the log has no trailing newline. */
-const MARKER = /==== (START|END) logs for container (\S{1,253}) of pod ([^\s/]{1,63})\/(\S{1,253}) ====\r?\n?/g;
+const markerPattern = /==== (START|END) logs for container (\S{1,253}) of pod ([^\s/]{1,63})\/(\S{1,253}) ====\r?\n?/g;
 
 /**
  * Finds the logs in a dump, reading it in chunks because it can be hundreds of megabytes. Other markers inside a log
@@ -26,10 +26,10 @@ const MARKER = /==== (START|END) logs for container (\S{1,253}) of pod ([^\s/]{1
 async function findLogSections(file: SnapshotFile): Promise<LogSection[]> {
   const sections: LogSection[] = [];
   let open: LogSection | undefined;
-  for (let position = 0; position < file.bytes; position += CHUNK_BYTES) {
-    const chunk = await file.read(position, position + CHUNK_BYTES + OVERLAP_BYTES);
-    for (const match of chunk.toString('latin1').matchAll(MARKER)) {
-      if (match.index >= CHUNK_BYTES) break;
+  for (let position = 0; position < file.bytes; position += chunkBytes) {
+    const chunk = await file.read(position, position + chunkBytes + overlapBytes);
+    for (const match of chunk.toString('latin1').matchAll(markerPattern)) {
+      if (match.index >= chunkBytes) break;
       const [text, marker, container = '', namespace = '', pod = ''] = match;
       const key = toLogKey({ namespace, pod, container });
       const offset = position + match.index;
@@ -69,9 +69,9 @@ export interface LogIndex {
 }
 
 /** Only the end of a log is read. */
-export const MAX_LOG_BYTES = 1024 * 1024;
+export const maxLogBytes = 1024 * 1024;
 /** Enough to detect the encoding. */
-const HEAD_BYTES = 256;
+const headBytes = 256;
 
 /** Creates an empty log index. `add` returns false for files that are not logs. */
 export function createLogIndex(): LogIndex {
@@ -125,19 +125,19 @@ interface LogSource {
 const toLogKey = ({ namespace, pod, container = '', previous = false }: LogSource): string =>
   [namespace, pod, container, previous].join('/');
 
-const POD = '(?<namespace>[^/]+)/(?<pod>[^/]+)';
-const CONTAINER = '(?<container>[^/]+?)';
+const podPattern = '(?<namespace>[^/]+)/(?<pod>[^/]+)';
+const containerPattern = '(?<container>[^/]+?)';
 const logLayouts = [
   // must-gather and `oc adm inspect`
-  `(?<namespace>[^/]+)/pods/(?<pod>[^/]+)/${CONTAINER}/[^/]+/logs/(?:current|(?<previous>previous))\\.log`,
+  `(?<namespace>[^/]+)/pods/(?<pod>[^/]+)/${containerPattern}/[^/]+/logs/(?:current|(?<previous>previous))\\.log`,
   // Troubleshoot
-  `logs/${POD}/${CONTAINER}(?<previous>-previous)?\\.log`,
+  `logs/${podPattern}/${containerPattern}(?<previous>-previous)?\\.log`,
   // Sonobuoy
-  `podlogs/${POD}/logs/${CONTAINER}(?<previous>-previous)?\\.txt`,
+  `podlogs/${podPattern}/logs/${containerPattern}(?<previous>-previous)?\\.txt`,
   // kubectl cluster-info dump
-  `${POD}/logs\\.txt`,
+  `${podPattern}/logs\\.txt`,
   // Mendgate
-  `${POD}/${CONTAINER}(?<previous>\\.previous)?\\.log`,
+  `${podPattern}/${containerPattern}(?<previous>\\.previous)?\\.log`,
 ].map((layout) => new RegExp(`(?:^|/)${layout}$`));
 
 function parseLogPath(path: string): LogSource | undefined {
@@ -163,23 +163,23 @@ function parseDumpedLog(log: string, { namespace, pod, container, lines }: LogRe
 async function readTail(file: SnapshotFile, { from, to }: ByteRange = { from: 0, to: file.bytes }): Promise<string> {
   try {
     const end = Math.min(to, file.bytes);
-    const length = Math.min(end - from, MAX_LOG_BYTES);
+    const length = Math.min(end - from, maxLogBytes);
     // Start at an even offset in case the log is UTF-16.
     const start = end - length + ((end - length - from) % 2);
-    const text = decodeText(await file.read(start, end), await file.read(from, from + HEAD_BYTES));
+    const text = decodeText(await file.read(start, end), await file.read(from, from + headBytes));
     return stripTimestamps(start > from ? text.slice(text.indexOf('\n') + 1) : text);
   } catch (error) {
     return throwReadError(file, error);
   }
 }
 
-const TIMESTAMP_PREFIX = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}\.\d{9}(?:Z|[+-]\d{2}:\d{2}) /;
+const timestampPrefix = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}\.\d{9}(?:Z|[+-]\d{2}:\d{2}) /;
 /** Removes the kubelet timestamps added by must-gather and `--timestamps`, which log analysis does not expect. */
 function stripTimestamps(text: string): string {
-  if (!TIMESTAMP_PREFIX.test(text)) return text;
+  if (!timestampPrefix.test(text)) return text;
   const lines = text.split('\n');
-  const hasTimestamps = lines.every((line) => line === '' || TIMESTAMP_PREFIX.test(line));
-  return hasTimestamps ? lines.map((line) => line.replace(TIMESTAMP_PREFIX, '')).join('\n') : text;
+  const hasTimestamps = lines.every((line) => line === '' || timestampPrefix.test(line));
+  return hasTimestamps ? lines.map((line) => line.replace(timestampPrefix, '')).join('\n') : text;
 }
 
 function lastLines(text: string, lines: number): string {

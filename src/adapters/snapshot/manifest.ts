@@ -6,7 +6,7 @@ import { Instant } from '../../contracts/common/time.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
 
 /** Marker file that exists until a snapshot is complete. */
-export const IN_PROGRESS_FILE = 'snapshot.in-progress.json';
+export const inProgressFile = 'snapshot.in-progress.json';
 
 const InProgressMarker = z.strictObject({
   schema: z.literal('mendgate.snapshot-in-progress/1'),
@@ -32,16 +32,16 @@ export async function beginSnapshot(dir: string, namespaces: readonly string[] |
     );
   const run = (previous?.run ?? 0) + 1;
   const marker = { schema: 'mendgate.snapshot-in-progress/1', ...(namespaces && { namespaces }), run };
-  await writeFile(join(dir, IN_PROGRESS_FILE), `${JSON.stringify(marker)}\n`, { mode: 0o600 });
+  await writeFile(join(dir, inProgressFile), `${JSON.stringify(marker)}\n`, { mode: 0o600 });
   return { run };
 }
 
 /** Marks a snapshot as complete. */
-export const finishSnapshot = (dir: string): Promise<void> => rm(join(dir, IN_PROGRESS_FILE));
+export const finishSnapshot = (dir: string): Promise<void> => rm(join(dir, inProgressFile));
 
 async function readMarker(dir: string): Promise<z.infer<typeof InProgressMarker>> {
   try {
-    return InProgressMarker.parse(JSON.parse(await readFile(join(dir, IN_PROGRESS_FILE), 'utf8')));
+    return InProgressMarker.parse(JSON.parse(await readFile(join(dir, inProgressFile), 'utf8')));
   } catch {
     throw new MendgateError(
       'Conflict',
@@ -52,7 +52,7 @@ async function readMarker(dir: string): Promise<z.infer<typeof InProgressMarker>
 }
 
 /** Name of the manifest at the root of a snapshot. */
-export const MANIFEST_FILE = 'snapshot.json';
+export const manifestFile = 'snapshot.json';
 
 /** Records when `mendgate snapshot` ran and what it requested. Existing snapshots depend on these key names. */
 export const SnapshotManifest = z.strictObject({

@@ -7,7 +7,7 @@ import { decodeText } from './files.ts';
 import { findKind, findKindByFileName, findKindWithUnsupportedVersion, getApiVersion } from './kinds.ts';
 import { createTimestampTracker, findNewestTimestamp, type TimestampTracker } from './timestamps.ts';
 
-const MAX_PROBLEMS = 10;
+const maxProblems = 10;
 
 /** The objects of one kind in a file. If `list` is true, they came from a List and the set is complete. */
 export interface ObjectGroup {
@@ -38,7 +38,7 @@ export function parseSnapshotFile(
   let problems = 0;
   const report = (problem: string): void => {
     problems++;
-    if (problems <= MAX_PROBLEMS) parsed.problems.push(problem);
+    if (problems <= maxProblems) parsed.problems.push(problem);
   };
   const [name = '', folder = ''] = path.split('/').reverse();
   const kindFromPath = findKindByFileName(name.replace(/\.[^.]*$/, '')) ?? findKindByFileName(folder);
@@ -52,7 +52,7 @@ export function parseSnapshotFile(
   const isSideFile =
     kindFromPath === undefined && (folder !== '' || !isDamaged) && (isCommandOutput || !mentionsObjects(bytes));
   if (isSideFile && parsed.groups.length === 0) return { ...parsed, problems: [] };
-  if (problems > MAX_PROBLEMS) parsed.problems.push(`and ${problems - MAX_PROBLEMS} more problems`);
+  if (problems > maxProblems) parsed.problems.push(`and ${problems - maxProblems} more problems`);
   return parsed;
 
   function read(value: unknown): void {

@@ -14,17 +14,17 @@ import {
   describeReadError,
   detectUtf16,
   listSnapshotFiles,
-  MAX_TOTAL_BYTES,
+  maxTotalBytes,
   type SnapshotFile,
 } from './files.ts';
 import { createLogIndex, type LogRequest } from './logs.ts';
-import { IN_PROGRESS_FILE, MANIFEST_FILE, SnapshotManifest } from './manifest.ts';
+import { inProgressFile, manifestFile, SnapshotManifest } from './manifest.ts';
 import { parseSnapshotFile } from './parser.ts';
 import { createSignalIndex } from './signals.ts';
 import { advanceByLogs, createTimestampTracker } from './timestamps.ts';
 
-const MAX_FILE_BYTES = 64 * 1024 * 1024;
-const HEAD_BYTES = 4096;
+const maxFileBytes = 64 * 1024 * 1024;
+const headBytes = 4096;
 
 /** A loaded snapshot directory. */
 export interface Snapshot {
@@ -83,26 +83,26 @@ export async function loadSnapshot(source: string): Promise<Snapshot> {
   };
 
   async function readFile(stored: SnapshotFile, reject: (reason: string) => void): Promise<void> {
-    const head = await stored.read(0, HEAD_BYTES);
+    const head = await stored.read(0, headBytes);
     if (!/\.(json|ya?ml)$/i.test(stored.path) && !hasObjects(head)) return;
-    if (stored.path === IN_PROGRESS_FILE) {
+    if (stored.path === inProgressFile) {
       unreadable.push({
         source: 'the whole snapshot',
         reason: 'incomplete: run the snapshot again with the same directory',
       });
       return;
     }
-    const isUtf16 = detectUtf16(head) !== undefined && stored.bytes <= MAX_FILE_BYTES;
+    const isUtf16 = detectUtf16(head) !== undefined && stored.bytes <= maxFileBytes;
     const file = isUtf16 ? createMemoryFile(stored.path, Buffer.from(decodeText(await stored.read()))) : stored;
     const ranges = await logs.addEmbedded(file);
     const size = ranges.reduce((sum, { from, to }) => sum + to - from, 0);
-    if (size > MAX_FILE_BYTES) return reject('larger than 64 MB');
+    if (size > maxFileBytes) return reject('larger than 64 MB');
     total += size;
-    if (total > MAX_TOTAL_BYTES) return reject('the snapshot is larger than 512 MB: not read');
+    if (total > maxTotalBytes) return reject('the snapshot is larger than 512 MB: not read');
     const parts: Buffer[] = [];
     for (const { from, to } of ranges) parts.push(await file.read(from, to));
     const content = createMemoryFile(file.path, Buffer.concat(parts));
-    if (file.path === MANIFEST_FILE && !hasObjects(head)) await readManifest(content, reject);
+    if (file.path === manifestFile && !hasObjects(head)) await readManifest(content, reject);
     else if (!(await signals.add(content, reject))) await readObjects(content, reject);
   }
 

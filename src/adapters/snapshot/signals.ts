@@ -13,7 +13,7 @@ export interface SignalRows<S extends SignalType> {
 }
 type Fields = Record<string, unknown>;
 
-const MAX_PROBLEMS = 5;
+const maxProblems = 5;
 /** Properties that may contain the rows when the document is not an array. */
 const rowKeys = {
   metrics: ['metrics', 'series', 'items'],
@@ -37,9 +37,9 @@ export function parseSignalRows<S extends SignalType>(signal: S, document: unkno
   for (const [index, row] of rows.entries()) {
     const parsed = isRecord(row) ? signalSchemas[signal].safeParse(normalizers[signal](withoutNulls(row))) : undefined;
     if (parsed?.success) items.push(parsed.data as SignalItem<S>);
-    else if (++invalidCount <= MAX_PROBLEMS) problems.push(`row ${index}: ${describeIssue(parsed?.error)}`);
+    else if (++invalidCount <= maxProblems) problems.push(`row ${index}: ${describeIssue(parsed?.error)}`);
   }
-  if (invalidCount > MAX_PROBLEMS) problems.push(`${invalidCount - MAX_PROBLEMS} more invalid rows`);
+  if (invalidCount > maxProblems) problems.push(`${invalidCount - maxProblems} more invalid rows`);
   return { items, problems };
 }
 

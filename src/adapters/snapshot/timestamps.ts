@@ -2,7 +2,7 @@ import { type Instant, parseInstant, secondsBetween } from '../../contracts/comm
 import { type KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Cluster } from '../../core/ports.ts';
 
-const MAX_DEPTH = 64;
+const maxDepth = 64;
 /** Fields that record past times. `deletionTimestamp` is excluded because it can be in the future. */
 const timestampFields = new Set([
   'creationTimestamp',
@@ -42,7 +42,7 @@ export function findNewestTimestamp(
   for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     const { value, depth, trusted, freeForm } = next;
     if (typeof value !== 'object' || value === null) continue;
-    if (depth > MAX_DEPTH) return 'nested too deeply';
+    if (depth > maxDepth) return 'nested too deeply';
     for (const [key, inner] of Object.entries(value)) {
       if (key === 'toString' && !freeForm) return 'unexpected toString field';
       if (typeof inner === 'object')
@@ -67,7 +67,7 @@ export interface TimestampTracker {
   /** Returns the newest timestamp, ignoring nodes whose clocks are ahead. */
   newest(): Instant | undefined;
 }
-const MAX_SKEW_SECONDS = 600;
+const maxSkewSeconds = 600;
 
 /**
  * Creates a tracker that estimates when a snapshot was taken. One fast node clock would make everything else appear
@@ -87,7 +87,7 @@ export function createTimestampTracker(): TimestampTracker {
         parseInstant(object.metadata.creationTimestamp),
       ];
       if (object.kind !== 'Event' || occurredAt === undefined || receivedAt === undefined) return;
-      if (secondsBetween(receivedAt, occurredAt) > MAX_SKEW_SECONDS) skewed.add(writer);
+      if (secondsBetween(receivedAt, occurredAt) > maxSkewSeconds) skewed.add(writer);
     },
     newest() {
       const all = [...byWriter];
@@ -105,10 +105,10 @@ function getWriterNode({ kind, metadata, spec, source }: KubeObject): string {
   return typeof node === 'string' ? node : '';
 }
 
-const MAX_SAMPLED_PODS = 40;
+const maxSampledPods = 40;
 /** A node reports its status every five minutes, so the objects cannot have been listed much later than that. */
-const MAX_ADVANCE_SECONDS = 330;
-const ZONED_TIMESTAMP = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)/;
+const maxAdvanceSeconds = 330;
+const zonedTimestamp = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)/;
 
 /**
  * Refines the estimated time of a snapshot. In a quiet cluster the newest timestamp is that of the fault, which then
@@ -119,14 +119,14 @@ const ZONED_TIMESTAMP = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d
 export async function advanceByLogs(cluster: Pick<Cluster, 'list' | 'logs'>, newest: Instant): Promise<Instant> {
   // Diagnosis reports unreadable pods and logs.
   const pods = await cluster.list('Pod', undefined).catch(() => []);
-  const step = Math.ceil(pods.length / MAX_SAMPLED_PODS);
+  const step = Math.ceil(pods.length / maxSampledPods);
   const times: Instant[] = [];
   for (const object of pods.filter((_, index) => index % step === 0)) {
     const { namespace = '', name: pod } = object.metadata;
     const container = Pod.safeParse(object).data?.spec.containers[0]?.name ?? '';
     const line = await cluster.logs({ namespace, pod, container, previous: false, lines: 1 }).catch(() => undefined);
-    const time = parseInstant(ZONED_TIMESTAMP.exec(line?.slice(0, 500) ?? '')?.[0]);
-    if (time !== undefined && time > newest && secondsBetween(newest, time) <= MAX_ADVANCE_SECONDS) times.push(time);
+    const time = parseInstant(zonedTimestamp.exec(line?.slice(0, 500) ?? '')?.[0]);
+    if (time !== undefined && time > newest && secondsBetween(newest, time) <= maxAdvanceSeconds) times.push(time);
   }
   return times.sort().at(-2) ?? newest;
 }

@@ -9,7 +9,7 @@ import { SignalType } from '../../contracts/diagnosis/signals.ts';
 import { highVolumeKinds, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, EvidenceRedactor } from '../../core/ports.ts';
 import { getApiVersion, getListFileName } from './kinds.ts';
-import { beginSnapshot, finishSnapshot, MANIFEST_FILE, type SnapshotManifest } from './manifest.ts';
+import { beginSnapshot, finishSnapshot, manifestFile, type SnapshotManifest } from './manifest.ts';
 import { signalFiles } from './signals.ts';
 
 /** The objects of one kind and the namespaces in which they were listed. */
@@ -51,10 +51,10 @@ async function listAllKinds(
   return listings;
 }
 
-const LOG_LINES = 1000;
-const MAX_LOGS = 1000;
-const LOG_CONCURRENCY = 8;
-const SIGNAL_BUDGET = { calls: 100, bytes: 64_000_000, seconds: 60 };
+const logLines = 1000;
+const maxLogs = 1000;
+const logConcurrency = 8;
+const signalBudget = { calls: 100, bytes: 64_000_000, seconds: 60 };
 
 /** Progress of one phase of {@link writeSnapshot}. */
 export interface SnapshotProgress {
@@ -135,7 +135,7 @@ export async function writeSnapshot(
   manifest.unreadable.sort((a, b) => (a.source < b.source ? -1 : 1));
   manifest.noLogs.sort();
   manifest.at = cluster.toClusterTime?.(options.at) ?? options.at;
-  await writeAtomically(MANIFEST_FILE, `${JSON.stringify(manifest, null, 1)}\n`);
+  await writeAtomically(manifestFile, `${JSON.stringify(manifest, null, 1)}\n`);
   await finishSnapshot(dir);
   return { objects, logs, unreadable: manifest.unreadable };
 
@@ -169,11 +169,11 @@ export async function writeSnapshot(
       [item.namespace, item.pod, item.container].every(isSafeName),
     );
     const all = [...new Map(valid.map((item) => [formatQuery({ verb: 'logs', ...item }), item])).values()];
-    const selected = all.slice(0, MAX_LOGS);
-    if (all.length > MAX_LOGS)
+    const selected = all.slice(0, maxLogs);
+    if (all.length > maxLogs)
       manifest.unreadable.push({
-        source: `${all.length - MAX_LOGS} more logs`,
-        reason: `a snapshot is limited to ${MAX_LOGS} logs`,
+        source: `${all.length - maxLogs} more logs`,
+        reason: `a snapshot is limited to ${maxLogs} logs`,
       });
     let [done, written] = [0, 0];
     await pMap(
@@ -183,7 +183,7 @@ export async function writeSnapshot(
         done += 1;
         options.onProgress?.({ phase: 'logs', done, total: selected.length });
       },
-      { concurrency: LOG_CONCURRENCY },
+      { concurrency: logConcurrency },
     );
     return written;
   }
@@ -199,7 +199,7 @@ export async function writeSnapshot(
 
   /** Caches the logs that `selectLogs` reads, to avoid fetching them twice. */
   async function fetchAndCacheLog(request: LogRef): Promise<string | undefined> {
-    const text = await cluster.logs({ ...request, lines: LOG_LINES });
+    const text = await cluster.logs({ ...request, lines: logLines });
     logCache.set(formatQuery({ verb: 'logs', ...request }), text);
     return text;
   }
@@ -211,7 +211,7 @@ export async function writeSnapshot(
     const source = formatQuery({ verb: 'logs', ...request });
     const found = logCache.has(source)
       ? { text: logCache.get(source) }
-      : await attempt(source, async () => ({ text: await cluster.logs({ ...request, lines: LOG_LINES }) }));
+      : await attempt(source, async () => ({ text: await cluster.logs({ ...request, lines: logLines }) }));
     if (found === undefined) return false;
     if (found.text === undefined) manifest.noLogs.push(`${request.namespace}/${request.pod}/${name}`);
     else await writeAtomically(path, redactor.text(found.text));
@@ -221,7 +221,7 @@ export async function writeSnapshot(
   /** Includes all namespaces, because calls cross namespace boundaries. */
   async function writeSignals(signal: SignalType): Promise<void> {
     const found = await attempt(formatQuery({ verb: 'signals', of: signal }), async () => ({
-      items: await cluster.signals?.read(signal, { at: options.at, budget: SIGNAL_BUDGET }),
+      items: await cluster.signals?.read(signal, { at: options.at, budget: signalBudget }),
     }));
     const rows = found?.items?.map((item) => JSON.stringify(redactor.repeats(redactor.json(item)))).join(',\n');
     if (rows !== undefined)

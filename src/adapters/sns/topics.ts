@@ -13,10 +13,10 @@ import {
   parseCertificates,
 } from './verification.ts';
 
-const MAX_RESPONSE_BYTES = 64 * 1024;
-const CACHE_SIZE = 32;
+const maxResponseBytes = 64 * 1024;
+const cacheSize = 32;
 /** Rate limit for uncached certificates. SNS rotates its certificate about once a year. */
-const MAX_FETCHES_PER_MINUTE = 20;
+const maxFetchesPerMinute = 20;
 
 /**
  * Verifies SNS messages and confirms subscriptions. `timeoutMs` applies to each request; SNS waits 15 seconds for the
@@ -31,14 +31,14 @@ export function createSnsTopics(options: {
   timeoutMs?: number;
 }): SnsVerifier {
   const { clock, fetch = globalThis.fetch, timeoutMs = 5_000 } = options;
-  const get = (url: string) => fetchText(fetch, url, { maxBytes: MAX_RESPONSE_BYTES, timeoutMs });
-  const cache = new LRUCache<string, Promise<readonly X509Certificate[] | undefined>>({ max: CACHE_SIZE });
+  const get = (url: string) => fetchText(fetch, url, { maxBytes: maxResponseBytes, timeoutMs });
+  const cache = new LRUCache<string, Promise<readonly X509Certificate[] | undefined>>({ max: cacheSize });
   let fetchTimes: number[] = [];
 
   const fetchCertificates = async (url: string): Promise<readonly X509Certificate[] | undefined> => {
     const now = toMillis(clock.now());
     fetchTimes = fetchTimes.filter((at) => at > now - 60_000);
-    if (fetchTimes.length >= MAX_FETCHES_PER_MINUTE)
+    if (fetchTimes.length >= maxFetchesPerMinute)
       throw new MendgateError('Throttled', 'too many SNS certificate requests', 'Resend the message in a minute.');
     fetchTimes.push(now);
     const { status, text } = await get(url);

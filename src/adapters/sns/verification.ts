@@ -38,14 +38,14 @@ export function getConfirmationUrl(message: SnsMessage): string | undefined {
   return SubscribeURL === expected ? expected : undefined;
 }
 
-const MAX_CHAIN_LENGTH = 6;
+const maxChainLength = 6;
 /** The key size that SNS uses. Shorter RSA keys are insecure. */
-const MIN_KEY_BITS = 2048;
+const minKeyBits = 2048;
 
 /** Parses a PEM file that starts with the signing certificate. Returns undefined if it is invalid. */
 export function parseCertificates(pem: string): readonly X509Certificate[] | undefined {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g) ?? [];
-  if (blocks.length === 0 || blocks.length > MAX_CHAIN_LENGTH) return undefined;
+  if (blocks.length === 0 || blocks.length > maxChainLength) return undefined;
   try {
     return blocks.map((block) => new X509Certificate(block));
   } catch {
@@ -76,7 +76,7 @@ export function getSigningKey(
   }
   const { publicKey: key } = leaf;
   const bits = key.asymmetricKeyDetails?.modulusLength ?? 0;
-  return key.asymmetricKeyType === 'rsa' && bits >= MIN_KEY_BITS ? key : undefined;
+  return key.asymmetricKeyType === 'rsa' && bits >= minKeyBits ? key : undefined;
 }
 
 const isValidAt = (certificate: X509Certificate, now: number): boolean =>

@@ -20,8 +20,8 @@ export interface Database {
 }
 
 /** Identifies a Mendgate database: the first four letters of the name in ASCII. */
-const APPLICATION_ID = 0x4d454e44;
-const BUSY_TIMEOUT_MS = 2_000;
+const ownApplicationId = 0x4d454e44;
+const busyTimeoutMs = 2_000;
 
 interface OpenOptions {
   /** The path of a SQLite extension to load. */
@@ -41,7 +41,7 @@ export function openDatabase(
     // SQLite would create a world-readable file.
     if (path !== ':memory:') closeSync(openSync(path, 'a', 0o600));
     sqlite = new DatabaseSync(path, {
-      timeout: BUSY_TIMEOUT_MS,
+      timeout: busyTimeoutMs,
       enableForeignKeyConstraints: true,
       allowExtension: extension !== undefined,
     });
@@ -75,7 +75,7 @@ export function openDatabaseReadOnly(path: string): Database {
     const immutable = !existsSync(`${path}-wal`);
     // The option is available only in a file: URI, where %, ? and # must be escaped.
     const uri = `file:${path.replace(/[%?#]/g, encodeURIComponent)}?immutable=1`;
-    sqlite = new DatabaseSync(immutable ? uri : path, { readOnly: true, timeout: BUSY_TIMEOUT_MS });
+    sqlite = new DatabaseSync(immutable ? uri : path, { readOnly: true, timeout: busyTimeoutMs });
     verifyDatabase(sqlite, path);
     const database = wrapDatabase(sqlite, path);
     const version = getSchemaVersion(database, path, migrations);
@@ -96,7 +96,7 @@ export function openDatabaseReadOnly(path: string): Database {
 function verifyDatabase(sqlite: DatabaseSync, path: string, skipIntegrityCheck = false): void {
   const applicationId = getNumber(sqlite.prepare('PRAGMA application_id').get(), 'application_id');
   const tables = getNumber(sqlite.prepare('SELECT count(*) AS n FROM sqlite_schema').get(), 'n');
-  if (applicationId !== APPLICATION_ID && (applicationId !== 0 || tables > 0)) {
+  if (applicationId !== ownApplicationId && (applicationId !== 0 || tables > 0)) {
     throw new MendgateError(
       'Unavailable',
       `${path} is the database of another application`,
@@ -132,7 +132,7 @@ function migrate(database: Database, path: string, steps: readonly string[]): vo
   steps.slice(version).forEach((step, index) => {
     database.transaction(() => {
       // PRAGMA does not accept bound parameters.
-      database.run(`PRAGMA application_id = ${APPLICATION_ID}`);
+      database.run(`PRAGMA application_id = ${ownApplicationId}`);
       for (const statement of splitStatements(step)) database.run(statement);
       database.run(`PRAGMA user_version = ${version + index + 1}`);
     });

@@ -1,15 +1,15 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 
 // Primary result codes (sqlite.org/rescode.html).
-const BUSY = 5;
-const LOCKED = 6;
-const NOMEM = 7;
-const READONLY = 8;
-const IOERR = 10;
-const CORRUPT = 11;
-const FULL = 13;
-const CANTOPEN = 14;
-const NOTADB = 26;
+const busy = 5;
+const locked = 6;
+const nomem = 7;
+const readonly = 8;
+const ioerr = 10;
+const corrupt = 11;
+const full = 13;
+const cantopen = 14;
+const notadb = 26;
 
 /** Converts a SQLite or file system error to a `MendgateError` with a hint. */
 export function mapSqliteError(error: unknown, path: string): MendgateError {
@@ -21,31 +21,31 @@ export function mapSqliteError(error: unknown, path: string): MendgateError {
   // The low byte of an extended result code is the primary code.
   const code = typeof sqliteError?.errcode === 'number' ? sqliteError.errcode & 0xff : undefined;
   switch (code) {
-    case BUSY:
-    case LOCKED:
+    case busy:
+    case locked:
       return new MendgateError('Contended', `${path} is being written by another process`, 'Try again in a moment.');
-    case NOTADB:
+    case notadb:
       return unavailable(
         'not a SQLite database',
         'This is not a Mendgate data directory. Use another directory, move the file, or restore it from a backup.',
       );
-    case CORRUPT:
+    case corrupt:
       return unavailable(
         'the database is corrupt',
         'Restore it from a backup, or move the file to start with an empty database.',
       );
-    case FULL:
+    case full:
       // Webhook senders receive this message, so it has no path.
       return new MendgateError(
         'Unavailable',
         'the disk is full',
         'Free up disk space. Unacknowledged writes were not saved.',
       );
-    case IOERR:
-    case NOMEM:
+    case ioerr:
+    case nomem:
       return unavailable('reading or writing failed', 'Check the disk and available memory.');
-    case READONLY:
-    case CANTOPEN:
+    case readonly:
+    case cantopen:
       return unavailable('the file cannot be opened for writing', 'Give this user write permission.');
     default:
   }

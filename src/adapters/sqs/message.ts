@@ -2,26 +2,22 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ObjectStore } from '../../core/ports.ts';
 
 /** Below the SQS limit of 1 MiB, so that messages in the dead-letter queue stay easy to inspect. */
-const MAX_INLINE_BYTES = 256 * 1024;
+const maxInlineBytes = 256 * 1024;
 /** JSON never starts with this prefix. A body that does is sent by reference to avoid ambiguity. */
-const REFERENCE_PREFIX = 'mendgate-object:';
-const REFERENCE = /^mendgate-object:([0-9a-f]{64})$/;
+const referencePrefix = 'mendgate-object:';
+const reference = /^mendgate-object:([0-9a-f]{64})$/;
 /**
  * The characters that `SendMessage` allows, minus those above U+FFFF, which some emulators reject. Bodies are mostly
  * base64 and IDs, so this rarely matters.
  */
-const ALLOWED_CHARACTERS = /^[\t\n\r\u0020-\ud7ff\ue000-\ufffd]+$/;
+const allowedCharacters = /^[\t\n\r\u0020-\ud7ff\ue000-\ufffd]+$/;
 
 /** Returns the body itself if SQS accepts it. Otherwise stores it as an object and returns a reference. */
 export async function encodeSqsMessage(body: string, objects: Pick<ObjectStore, 'put'>): Promise<string> {
-  if (
-    !body.startsWith(REFERENCE_PREFIX) &&
-    ALLOWED_CHARACTERS.test(body) &&
-    Buffer.byteLength(body) <= MAX_INLINE_BYTES
-  )
+  if (!body.startsWith(referencePrefix) && allowedCharacters.test(body) && Buffer.byteLength(body) <= maxInlineBytes)
     return body;
   // JSON encoding preserves lone surrogates, which UTF-8 cannot represent.
-  return `${REFERENCE_PREFIX}${await objects.put(Buffer.from(JSON.stringify(body)))}`;
+  return `${referencePrefix}${await objects.put(Buffer.from(JSON.stringify(body)))}`;
 }
 
 /**
@@ -30,7 +26,7 @@ export async function encodeSqsMessage(body: string, objects: Pick<ObjectStore, 
  * @throws MendgateError `Unprocessable` if the referenced object no longer exists.
  */
 export async function decodeSqsMessage(message: string, objects: Pick<ObjectStore, 'get'>): Promise<string> {
-  const sha256 = REFERENCE.exec(message)?.[1];
+  const sha256 = reference.exec(message)?.[1];
   if (sha256 === undefined) return message;
   const bytes = await objects.get(sha256);
   if (bytes === undefined) {

@@ -11,9 +11,9 @@ import { getAwsErrorName, mapAwsError } from '../aws/errors.ts';
 
 type MachineName = Parameters<Workflows['start']>[0];
 /** Stricter than Step Functions requires, so that names need no escaping in ARNs or logs. */
-const EXECUTION_NAME = /^[A-Za-z0-9_-]{1,80}$/;
+const executionName = /^[A-Za-z0-9_-]{1,80}$/;
 /** Any of these can occur when a task has completed or timed out, or its execution has ended. */
-const EXPIRED_TOKEN_ERRORS = new Set(['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken']);
+const expiredTokenErrors = new Set(['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken']);
 
 /** Runs Step Functions Standard workflows. `machines` contains state machine or alias ARNs. */
 export function createStepFunctionsWorkflows(options: {
@@ -39,7 +39,7 @@ export function createStepFunctionsWorkflows(options: {
         await client.send(new SendTaskSuccessCommand({ taskToken: token, output: JSON.stringify(output) }));
         return 'accepted';
       } catch (error) {
-        if (EXPIRED_TOKEN_ERRORS.has(getAwsErrorName(error))) return 'gone';
+        if (expiredTokenErrors.has(getAwsErrorName(error))) return 'gone';
         throw mapAwsError(error, 'task callback');
       }
     },
@@ -74,7 +74,7 @@ export async function describeExecution(
 }
 
 function validateExecutionName(name: string): string {
-  if (EXECUTION_NAME.test(name)) return name;
+  if (executionName.test(name)) return name;
   const hint = 'This is a bug in Mendgate. Please report it and include the log line.';
   throw new MendgateError('Internal', `${JSON.stringify(name.slice(0, 100))} is not a valid execution name`, hint);
 }

@@ -29,12 +29,12 @@ export interface SocketRegistry extends WebSocketGateway {
 }
 
 /** Interval at which `heartbeat` must be called. */
-export const HEARTBEAT_SECONDS = 30;
+export const heartbeatSeconds = 30;
 /** About 250 frames. A client that falls further behind is disconnected and must resynchronize. */
-const MAX_BUFFERED_BYTES = 64 * 1024;
+const maxBufferedBytes = 64 * 1024;
 /** Close codes from RFC 6455, section 7.4.1. */
-const GOING_AWAY = 1001;
-const POLICY_VIOLATION = 1008;
+const goingAway = 1001;
+const policyViolation = 1008;
 
 interface SocketEntry {
   socket: WebSocketLike;
@@ -75,7 +75,7 @@ export function createSocketRegistry({
     async push(connection, frame) {
       const entry = entries.get(connection);
       if (entry === undefined) return 'gone';
-      if (entry.socket.bufferedAmount > MAX_BUFFERED_BYTES) {
+      if (entry.socket.bufferedAmount > maxBufferedBytes) {
         // A close frame would be queued behind the backlog.
         disconnect(connection, (socket) => socket.terminate());
         return 'gone';
@@ -84,16 +84,14 @@ export function createSocketRegistry({
       entry.lastMessageAt = clock.now();
       return 'sent';
     },
-    close: async (connection) => disconnect(connection, (socket) => socket.close(POLICY_VIOLATION, 'policy violation')),
+    close: async (connection) => disconnect(connection, (socket) => socket.close(policyViolation, 'policy violation')),
     heartbeat() {
       const now = clock.now();
       for (const [connection, entry] of [...entries]) {
         if (secondsBetween(entry.openedAt, now) >= webSocketLimits.connectionSeconds)
-          disconnect(connection, (socket) =>
-            socket.close(GOING_AWAY, 'maximum connection duration reached: reconnect'),
-          );
+          disconnect(connection, (socket) => socket.close(goingAway, 'maximum connection duration reached: reconnect'));
         else if (secondsBetween(entry.lastMessageAt, now) >= webSocketLimits.idleSeconds)
-          disconnect(connection, (socket) => socket.close(GOING_AWAY, 'idle timeout: send ping to stay connected'));
+          disconnect(connection, (socket) => socket.close(goingAway, 'idle timeout: send ping to stay connected'));
         else if (entry.awaitingPong) disconnect(connection, (socket) => socket.terminate());
         else {
           entry.awaitingPong = true;
@@ -102,8 +100,7 @@ export function createSocketRegistry({
       }
     },
     closeAll(reason) {
-      for (const connection of [...entries.keys()])
-        disconnect(connection, (socket) => socket.close(GOING_AWAY, reason));
+      for (const connection of [...entries.keys()]) disconnect(connection, (socket) => socket.close(goingAway, reason));
     },
   };
 }

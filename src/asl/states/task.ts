@@ -6,9 +6,9 @@ import { isObject, type Json, type JsonObject } from '../json.ts';
 import type { StateFrame, StateLoader } from '../state.ts';
 import { loadTransition } from './transition.ts';
 
-const INVOKE = 'arn:aws:states:::lambda:invoke';
-const INVOKE_WITH_TOKEN = `${INVOKE}.waitForTaskToken`;
-const FIELDS = [
+const invoke = 'arn:aws:states:::lambda:invoke';
+const invokeWithToken = `${invoke}.waitForTaskToken`;
+const fields = [
   'Type',
   'Comment',
   'Resource',
@@ -26,14 +26,14 @@ const FIELDS = [
   'Next',
   'End',
 ];
-const MAX_SECONDS = 99_999_999;
+const maxSeconds = 99_999_999;
 
 /** Compiles a Task state that invokes a Lambda function and optionally waits for a task token. */
 export const loadTask: StateLoader = (raw, location) => {
-  checkFields(raw, FIELDS, location);
-  const waitsForToken = raw.Resource === INVOKE_WITH_TOKEN;
-  if (raw.Resource !== INVOKE && !waitsForToken)
-    location.child('Resource').report(`only ${INVOKE} and ${INVOKE_WITH_TOKEN} are supported`);
+  checkFields(raw, fields, location);
+  const waitsForToken = raw.Resource === invokeWithToken;
+  if (raw.Resource !== invoke && !waitsForToken)
+    location.child('Resource').report(`only ${invoke} and ${invokeWithToken} are supported`);
   const flow = loadDataFlow(raw, location, waitsForToken);
   const transition = loadTransition(raw, location);
   const functionName = loadFunctionName(raw.Parameters, location.child('Parameters'));
@@ -105,13 +105,13 @@ function loadSeconds(
 ): SecondsResolver {
   const field = `${key}Path`;
   checkMutuallyExclusive(raw, key, field, location);
-  const fixed = readNumber(raw, key, location, { min: 1, max: MAX_SECONDS, integer: true });
+  const fixed = readNumber(raw, key, location, { min: 1, max: maxSeconds, integer: true });
   const path = loadSourcePath(raw[field], location.child(field));
   if (path === undefined) return () => fixed;
   return (frame, input) => {
     const value = resolvePath(path, input, frame, field);
-    if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= MAX_SECONDS) return value;
-    throw runtimeError(`${field} must resolve to an integer from 1 to ${MAX_SECONDS}`);
+    if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= maxSeconds) return value;
+    throw runtimeError(`${field} must resolve to an integer from 1 to ${maxSeconds}`);
   };
 }
 

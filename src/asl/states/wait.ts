@@ -6,21 +6,21 @@ import type { StateFrame, StateLoader } from '../state.ts';
 import { parseTimestamp } from '../timestamp.ts';
 import { loadTransition } from './transition.ts';
 
-const TIME_FIELDS = ['Seconds', 'SecondsPath', 'Timestamp', 'TimestampPath'];
-const FIELDS = ['Type', 'Comment', 'InputPath', 'OutputPath', 'Next', 'End', ...TIME_FIELDS];
+const timeFields = ['Seconds', 'SecondsPath', 'Timestamp', 'TimestampPath'];
+const fields = ['Type', 'Comment', 'InputPath', 'OutputPath', 'Next', 'End', ...timeFields];
 
 /** AWS, "Wait workflow state": "an integer value from 0 to 99999999". */
-const MAX_SECONDS = 99_999_999;
+const maxSeconds = 99_999_999;
 
 /** Compiles a Wait state. The delay is measured from state entry, so a restart does not reset it. */
 export const loadWait: StateLoader = (raw, location) => {
-  checkFields(raw, FIELDS, location);
+  checkFields(raw, fields, location);
   const flow = loadDataFlow(raw, location);
   const transition = loadTransition(raw, location);
-  const present = TIME_FIELDS.filter((key) => raw[key] !== undefined);
+  const present = timeFields.filter((key) => raw[key] !== undefined);
   if (present.length !== 1) {
     location.report(
-      `exactly one of ${TIME_FIELDS.join(', ')} is required, found ${present.length === 0 ? 'none' : present.join(' and ')}`,
+      `exactly one of ${timeFields.join(', ')} is required, found ${present.length === 0 ? 'none' : present.join(' and ')}`,
     );
   }
   const until = loadWakeTime(raw, location);
@@ -34,7 +34,7 @@ export const loadWait: StateLoader = (raw, location) => {
 };
 
 function loadWakeTime(raw: JsonObject, location: DefinitionLocation): (frame: StateFrame, input: Json) => number {
-  const seconds = readNumber(raw, 'Seconds', location, { min: 0, max: MAX_SECONDS, integer: true });
+  const seconds = readNumber(raw, 'Seconds', location, { min: 0, max: maxSeconds, integer: true });
   const timestamp = readString(raw, 'Timestamp', location);
   const secondsPath = loadSourcePath(raw.SecondsPath, location.child('SecondsPath'));
   const timestampPath = loadSourcePath(raw.TimestampPath, location.child('TimestampPath'));
@@ -57,6 +57,6 @@ function expectTimestamp(value: Json): number {
 }
 
 function expectSeconds(value: Json): number {
-  if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= MAX_SECONDS) return value;
-  throw runtimeError(`SecondsPath must resolve to an integer from 0 to ${MAX_SECONDS}`);
+  if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= maxSeconds) return value;
+  throw runtimeError(`SecondsPath must resolve to an integer from 0 to ${maxSeconds}`);
 }

@@ -3,7 +3,7 @@ import pLimit from 'p-limit';
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { listDependencies, type ServiceManifest } from '../../contracts/probes/manifest.ts';
-import type { Fix } from '../../contracts/probes/report.ts';
+import type { ServiceFix } from '../../contracts/probes/report.ts';
 import type { ApprovedAction, ApprovedManifest } from '../../contracts/probes/review.ts';
 import type { RemediationOutcome } from '../../contracts/remediation/remediation.ts';
 import { formatPlan } from '../output/plan.ts';
@@ -24,7 +24,7 @@ interface Outcome {
   incident?: string;
 }
 /** What became of one approved action. */
-export type ActionResult = Pick<Fix, 'service' | 'action' | 'title'> & Outcome;
+export type ActionResult = Pick<ServiceFix, 'service' | 'action' | 'title'> & Outcome;
 
 const maxConcurrentFixes = 5;
 const pollIntervalMs = 500;

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises';
 import { Option } from 'commander';
-import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { ApprovalDetails, DecisionRequest } from '../../contracts/api/approvals.ts';
 import { type DecisionResponse, isCompletePlan } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
@@ -15,7 +15,7 @@ import { parseRunTime } from '../run-time.ts';
 import type { Session } from '../session.ts';
 import { reviewCommands } from './approval-reviews.ts';
 
-type Verdict = 'approved' | 'rejected' | 'need_more_info';
+type Verdict = DecisionRequest['verdict'];
 
 interface DecisionOptions {
   all?: boolean;

@@ -6,7 +6,7 @@ import { type FormatOptions, formatEvidence, formatSection, formatTarget } from 
 import { colorize, wrap } from './terminal.ts';
 import { humanizeTimes } from './time.ts';
 
-const MAX_ITEMS = 6;
+const maxItems = 6;
 
 /** Formats the unhealthy resources that match no known cause. Returns no lines if there are none. */
 export function formatUnexplained(gaps: readonly EvidenceGap[], options: FormatOptions): string[] {
@@ -73,7 +73,7 @@ export function formatEvidenceGaps(gaps: readonly EvidenceGap[], options: Format
   const lines = [colorize(['bold', 'yellow'], 'Evidence gaps')];
   for (const { category, items } of groups.values()) {
     const distinct = [...new Set(items)];
-    const visible = distinct.slice(0, options.verbose ? undefined : MAX_ITEMS);
+    const visible = distinct.slice(0, options.verbose ? undefined : maxItems);
     const omitted = distinct.length - visible.length;
     const text = `${category.label}: ${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`;
     lines.push(...wrap(text, options.width - 5).map((item, index) => `${index === 0 ? '   ' : '     '}${item}`));

@@ -21,12 +21,12 @@ interface ResourceEvidence {
   object: Target;
 }
 
-const LABEL_WIDTH = 12;
-const HANGING_INDENT = 2;
-const MAX_EVIDENCE_LINES = 4;
-const MAX_EVIDENCE_LENGTH = 220;
-const MAX_AFFECTED = 6;
-const MAX_ACTIONS = 3;
+const labelWidth = 12;
+const hangingIndent = 2;
+const maxEvidenceLines = 4;
+const maxEvidenceLength = 220;
+const maxAffected = 6;
+const maxActions = 3;
 
 /** Formats a finding: cause, resource, evidence, affected workloads and recommended fixes. */
 export function formatFinding(finding: Finding, options: FormatOptions): string[] {
@@ -45,7 +45,7 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
     ...formatSection('Evidence', formatEvidence(finding, options), options),
   ];
   const visible = affected
-    .slice(0, options.verbose ? undefined : MAX_AFFECTED)
+    .slice(0, options.verbose ? undefined : maxAffected)
     .map((item) => formatTarget(item, object.namespace));
   const omitted = affected.length - visible.length;
   if (visible.length > 0)
@@ -53,20 +53,18 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
       ...formatSection('Affected', [`${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`], options),
     );
   lines.push(...formatActions(finding, options), ...formatResolution(finding, options));
-  if (options.verbose) lines.push(colorize('gray', `   ${'Cause'.padEnd(LABEL_WIDTH - 3)}${cause.id}`));
+  if (options.verbose) lines.push(colorize('gray', `   ${'Cause'.padEnd(labelWidth - 3)}${cause.id}`));
   return lines;
 }
 
 /** Formats paragraphs next to a label of up to eight characters, with a hanging indent. */
 export function formatSection(label: string, paragraphs: readonly string[], { width }: FormatOptions): string[] {
   const lines = paragraphs.flatMap((text) =>
-    wrap(text, width - LABEL_WIDTH - HANGING_INDENT).map((line, index) =>
-      index === 0 ? line : ' '.repeat(HANGING_INDENT) + line,
+    wrap(text, width - labelWidth - hangingIndent).map((line, index) =>
+      index === 0 ? line : ' '.repeat(hangingIndent) + line,
     ),
   );
-  return lines.map(
-    (line, index) => `   ${colorize('cyan', (index === 0 ? label : '').padEnd(LABEL_WIDTH - 3))}${line}`,
-  );
+  return lines.map((line, index) => `   ${colorize('cyan', (index === 0 ? label : '').padEnd(labelWidth - 3))}${line}`);
 }
 
 /** Formats a resource as `Kind namespace/name`, omitting the namespace if it equals `currentNamespace`. */
@@ -84,7 +82,7 @@ export function formatEvidence({ evidence, object }: ResourceEvidence, { at, ver
         evidence.slice(0, index).some((item) => hasOverlap(message, item.message))
       ),
   );
-  const visible = distinct.slice(0, MAX_EVIDENCE_LINES).map(({ from, message }) => {
+  const visible = distinct.slice(0, maxEvidenceLines).map(({ from, message }) => {
     const source = shortenSource(sanitizeLine(from), object);
     const text = formatMessage(from, message, at)
       .replace(revisionDetailsPattern, '$1')
@@ -97,17 +95,17 @@ export function formatEvidence({ evidence, object }: ResourceEvidence, { at, ver
 
 /** Truncates the middle of long text, because wrapped errors start with the operation and end with the cause. */
 function truncateMiddle(text: string): string {
-  if (text.length <= MAX_EVIDENCE_LENGTH) return text;
-  const head = text.slice(0, MAX_EVIDENCE_LENGTH / 3).replace(/\s\S*$/, '');
-  const tail = text.slice(-(MAX_EVIDENCE_LENGTH * 2) / 3).replace(/^\S*\s/, '');
+  if (text.length <= maxEvidenceLength) return text;
+  const head = text.slice(0, maxEvidenceLength / 3).replace(/\s\S*$/, '');
+  const tail = text.slice(-(maxEvidenceLength * 2) / 3).replace(/^\S*\s/, '');
   return `${head} … ${tail}`;
 }
 
-const MIN_OVERLAP = 40;
+const minOverlap = 40;
 /** Whether a message shares a long substring with an earlier line. */
 function hasOverlap(message: string, earlier: string): boolean {
-  for (let offset = 0; offset + MIN_OVERLAP <= message.length; offset += MIN_OVERLAP / 2)
-    if (earlier.includes(message.slice(offset, offset + MIN_OVERLAP))) return true;
+  for (let offset = 0; offset + minOverlap <= message.length; offset += minOverlap / 2)
+    if (earlier.includes(message.slice(offset, offset + minOverlap))) return true;
   return false;
 }
 
@@ -144,7 +142,7 @@ function formatResolution({ resolution }: Finding, options: FormatOptions): stri
       [heading, ...steps.map((step, index) => `${index + 1}. ${sanitizeLine(step)}`)],
       options,
     ),
-    ...commands.map((command) => ' '.repeat(LABEL_WIDTH + HANGING_INDENT) + sanitizeLine(command)),
+    ...commands.map((command) => ' '.repeat(labelWidth + hangingIndent) + sanitizeLine(command)),
     ...formatSection('Rollback', rollbackSteps.map(sanitizeLine), options),
   ];
 }
@@ -152,23 +150,23 @@ function formatResolution({ resolution }: Finding, options: FormatOptions): stri
 const commandSeparator = /: (?=kubectl )/;
 
 function formatActions({ actions, object }: Finding, options: FormatOptions): string[] {
-  const visible = actions.slice(0, options.verbose ? undefined : MAX_ACTIONS);
+  const visible = actions.slice(0, options.verbose ? undefined : maxActions);
   return visible.flatMap((action, index) => {
     const [text = '', command] = describeAction(action, object).split(commandSeparator);
-    const lines = wrap(text, options.width - LABEL_WIDTH - HANGING_INDENT);
+    const lines = wrap(text, options.width - labelWidth - hangingIndent);
     const execution = describeExecution(action);
     const risk = `${action.risk} risk`;
     const note = `(${execution}, ${colorize(riskStyle[action.risk] ?? 'reset', risk)})`;
     const last = lines.at(-1) ?? '';
     // Append the note to the last line if it fits.
-    if (LABEL_WIDTH + HANGING_INDENT + last.length + execution.length + risk.length + 5 <= options.width)
+    if (labelWidth + hangingIndent + last.length + execution.length + risk.length + 5 <= options.width)
       lines.splice(-1, 1, `${last} ${note}`);
     else lines.push(note);
     // Never wrap the command, so that it can be copied.
     if (command !== undefined) lines.push(command);
     return lines.map((line, row) => {
-      const label = colorize('cyan', (index + row === 0 ? 'Fix' : '').padEnd(LABEL_WIDTH - 3));
-      return `   ${label}${row === 0 ? '' : ' '.repeat(HANGING_INDENT)}${line}`;
+      const label = colorize('cyan', (index + row === 0 ? 'Fix' : '').padEnd(labelWidth - 3));
+      return `   ${label}${row === 0 ? '' : ' '.repeat(hangingIndent)}${line}`;
     });
   });
 }

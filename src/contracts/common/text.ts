@@ -1,9 +1,9 @@
-const ESC = String.fromCharCode(0x1b);
-const BEL = String.fromCharCode(0x07);
-const CSI = String.fromCharCode(0x9b);
+const esc = String.fromCharCode(0x1b);
+const bel = String.fromCharCode(0x07);
+const csi = String.fromCharCode(0x9b);
 /** ECMA-48 sequences: colors and cursor movement (7-bit and 8-bit CSI), titles and links (OSC), and single escapes. */
 const escapeSequences = new RegExp(
-  `(?:${ESC}\\[|${CSI})[0-?]*[ -/]*[@-~]|${ESC}\\][^${BEL}${ESC}]{0,500}(?:${BEL}|${ESC}\\\\)|${ESC}[@-Z\\\\-_]`,
+  `(?:${esc}\\[|${csi})[0-?]*[ -/]*[@-~]|${esc}\\][^${bel}${esc}]{0,500}(?:${bel}|${esc}\\\\)|${esc}[@-Z\\\\-_]`,
   'g',
 );
 const bidi = '\\u061c\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069';

@@ -30,13 +30,13 @@ export const isCustomResourceType = (apiVersion: unknown, kind: unknown): boolea
   !apiVersion.includes('.k8s.io/') &&
   !Object.hasOwn(kinds, kind);
 
-const SPEC_FIELDS =
+const specFields =
   /^(?:name|kind|secretName|suspend|paused|template|spec|target|destination|limits|cpu|memory|\w{1,40}Ref)$/;
-const STATUS_FIELDS =
+const statusFields =
   /^(?:conditions|phase|state|error|type|status|reason|message|lastTransitionTime|observedGeneration|resources|cpu|memory)$/;
-const MAX_DEPTH = 4;
-const MAX_ITEMS = 30;
-const MAX_TEXT_LENGTH = 2000;
+const maxDepth = 4;
+const maxItems = 30;
+const maxTextLength = 2000;
 
 /**
  * Reduces a custom resource to its identity, references, limits and conditions. The other fields have an unknown schema,
@@ -52,16 +52,16 @@ export function summarizeCustomResource(value: unknown): KubeObject | undefined 
     apiVersion: object.apiVersion,
     kind: object.kind,
     metadata: metadata as KubeObject['metadata'],
-    spec: pickFields(object.spec ?? {}, SPEC_FIELDS),
-    status: pickFields(object.status ?? {}, STATUS_FIELDS),
+    spec: pickFields(object.spec ?? {}, specFields),
+    status: pickFields(object.status ?? {}, statusFields),
   };
 }
 
 function pickFields(value: unknown, names: RegExp, depth = 0): unknown {
-  if (typeof value === 'string') return value.slice(0, MAX_TEXT_LENGTH);
+  if (typeof value === 'string') return value.slice(0, maxTextLength);
   if (typeof value !== 'object' || value === null) return value;
-  if (depth >= MAX_DEPTH) return {};
-  if (Array.isArray(value)) return value.slice(0, MAX_ITEMS).map((item) => pickFields(item, names, depth + 1));
+  if (depth >= maxDepth) return {};
+  if (Array.isArray(value)) return value.slice(0, maxItems).map((item) => pickFields(item, names, depth + 1));
   const entries = Object.entries(value).filter(([key, item]) => item !== null && names.test(key));
   return Object.fromEntries(entries.map(([key, item]) => [key, pickFields(item, names, depth + 1)]));
 }

@@ -20,8 +20,8 @@ export const Problem = z.strictObject({
 export type Problem = z.infer<typeof Problem>;
 
 /** A concrete use of a strategy. `hash` identifies the change that it makes, including the values that it replaces. */
-export const Fix = z.strictObject({ title: z.string(), hash: z.string(), call: ActionCall });
-export type Fix = z.infer<typeof Fix>;
+export const AppliedFix = z.strictObject({ title: z.string(), hash: z.string(), call: ActionCall });
+export type AppliedFix = z.infer<typeof AppliedFix>;
 
 /** How an attempt failed. */
 export const FailureMode = z.enum(['cause_persisted', 'new_problem', 'step_failed', 'unhealthy']);
@@ -80,7 +80,7 @@ export const Episode = Problem.extend({
   at: Instant,
   /** The strategy's name. */
   strategy: z.string(),
-  fix: Fix,
+  fix: AppliedFix,
   /** The connections that the plan uses. */
   connections: z.array(z.string()).optional(),
   /** The probability of success that the plan stated. Null for a manual fix. */

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { formatResource, Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
-import { Dataset, Fix, Problem } from './episode.ts';
+import { AppliedFix, Dataset, Problem } from './episode.ts';
 
 /** Where a record applies: everywhere, in one namespace or on one resource. */
 export const StrategyScope = z.discriminatedUnion('level', [
@@ -32,7 +32,7 @@ export const StrategyCounts = z.record(
 export type StrategyCounts = z.infer<typeof StrategyCounts>;
 
 /** The record of one fix on one resource. */
-export const FixRecord = Fix.extend({
+export const FixRecord = AppliedFix.extend({
   counts: StrategyCounts,
   weights: Weights,
   /** Its latest success or failure. */

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { ProposedFinding } from '../llm/investigation.ts';
-import { Fix } from './report.ts';
+import { ServiceFix } from './report.ts';
 
 const text = z.string().max(1000);
 
@@ -26,8 +26,8 @@ export const Hypothesis = z.strictObject({
   issue: z.string().max(20),
   statements: ProposedFinding.shape.statements,
   explanation: text,
-  confidence: Fix.shape.confidence,
-  fixes: z.array(z.strictObject({ action: Fix.shape.action, reasoning: text })).max(2),
+  confidence: ServiceFix.shape.confidence,
+  fixes: z.array(z.strictObject({ action: ServiceFix.shape.action, reasoning: text })).max(2),
 });
 export type Hypothesis = z.infer<typeof Hypothesis>;
 

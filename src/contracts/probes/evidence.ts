@@ -2,10 +2,10 @@ import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
 import { AnalysisResult, EvidenceGap } from '../diagnosis/diagnosis.ts';
 import { Probe } from './manifest.ts';
-import { Fix, ServiceResult } from './report.ts';
+import { ServiceFix, ServiceResult } from './report.ts';
 
 /** The `facts` of a probe's analysis result: its fixes, best first, and the probes that would verify them. */
-export const ProbeFacts = z.strictObject({ fixes: z.array(Fix), probes: z.array(Probe) });
+export const ProbeFacts = z.strictObject({ fixes: z.array(ServiceFix), probes: z.array(Probe) });
 
 /** What the probes of a manifest showed when an incident was investigated. */
 export const ProbeEvidence = z.strictObject({

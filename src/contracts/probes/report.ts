@@ -38,7 +38,7 @@ export const ServiceResult = z.strictObject({ name: ServiceName, status: ProbeSt
 export type ServiceResult = z.infer<typeof ServiceResult>;
 
 /** An executable fix. Several fixes for one service are alternatives, best first. */
-export const Fix = z.strictObject({
+export const ServiceFix = z.strictObject({
   service: ServiceName,
   action: z.enum(['container.start', 'container.restart', 'container.set-memory', 'runbook.run']),
   title: z.string(),
@@ -49,7 +49,7 @@ export const Fix = z.strictObject({
   confidenceLabel: z.enum(['high', 'medium', 'low']),
   reasoning: z.string(),
 });
-export type Fix = z.infer<typeof Fix>;
+export type ServiceFix = z.infer<typeof ServiceFix>;
 
 /** A finding about a service, whose `object` has the kind `Application`, with what a reviewer needs to decide on it. */
 export const Issue = Finding.omit({ actions: true, measured: true, resolution: true }).extend({
@@ -66,14 +66,14 @@ export const Issue = Finding.omit({ actions: true, measured: true, resolution: t
   logExcerpt: z.array(z.string()),
   metrics: ContainerMetrics.optional(),
   attachments: z.array(z.string()),
-  fixes: z.array(Fix),
+  fixes: z.array(ServiceFix),
 });
 export type Issue = z.infer<typeof Issue>;
 
 /** A ULID, so IDs sort by time. */
 export const ReportId = z.string().regex(/^[0-9A-Za-z]{26}$/, 'must be a report ID');
 
-const ActionList = z.array(Fix.pick({ service: true, action: true }));
+const ActionList = z.array(ServiceFix.pick({ service: true, action: true }));
 
 /** The output of `mendgate probe --format json`. This is a public interface; changes must be additive. */
 export const ProbeReport = z.strictObject({
@@ -107,7 +107,7 @@ export function formatSummary({ summary }: Pick<ProbeReport, 'summary'>): string
 }
 
 /** Formats a fix with its risk and confidence. */
-export const formatFix = ({ title, risk, confidenceLabel, origin }: Fix): string =>
+export const formatFix = ({ title, risk, confidenceLabel, origin }: ServiceFix): string =>
   `${title} (${risk} risk, ${confidenceLabel} confidence${origin === 'llm' ? ', proposed by the LLM' : ''})`;
 
 /** Lists the labeled facts of an issue, which every report format shows. */

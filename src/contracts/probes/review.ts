@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Probe } from './manifest.ts';
-import { Fix, Issue, type ProbeReport, ReportId } from './report.ts';
+import { Issue, type ProbeReport, ReportId, ServiceFix } from './report.ts';
 
 /** A reviewer's decision on one issue. `fixes` are positions in the issue's list, from 0. */
 export const ReviewDecision = z.strictObject({
@@ -19,9 +19,9 @@ export type Review = z.infer<typeof Review>;
 /** An approved fix with everything that is needed to plan and verify it. */
 export const ApprovedAction = z.strictObject({
   issue: Issue.pick({ id: true, severity: true, cause: true, evidence: true, affected: true }),
-  fix: Fix,
+  fix: ServiceFix,
   /** The recommended action, if the reviewer chose this one instead. */
-  overrides: Fix.shape.action.optional(),
+  overrides: ServiceFix.shape.action.optional(),
   probes: z.array(Probe).min(1).max(30),
 });
 export type ApprovedAction = z.infer<typeof ApprovedAction>;

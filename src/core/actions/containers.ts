@@ -1,7 +1,7 @@
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import { parseQuantity, quantityToNumber } from '../../contracts/kubernetes/quantity.ts';
 import { type ContainerState, isStopped } from '../../contracts/probes/observations.ts';
-import { type Fix, formatMebibytes } from '../../contracts/probes/report.ts';
+import { formatMebibytes, type ServiceFix } from '../../contracts/probes/report.ts';
 import type { DockerStep } from '../../contracts/remediation/step.ts';
 import type { Action } from './action.ts';
 
@@ -18,7 +18,7 @@ interface ContainerChange {
 /** What an action would do to a container. */
 export interface ContainerDraft {
   title: string;
-  params: Fix['params'];
+  params: ServiceFix['params'];
   changes: ContainerChange[];
 }
 
@@ -71,7 +71,7 @@ function raiseMemory(container: ContainerState, guardrails: Guardrails): Contain
 }
 
 /** The actions on containers. They are not in `actions`, because runbooks and API callers cannot name a container. */
-export const containerActions: Record<Exclude<Fix['action'], 'runbook.run'>, ContainerAction> = {
+export const containerActions: Record<Exclude<ServiceFix['action'], 'runbook.run'>, ContainerAction> = {
   'container.start': {
     risk: 'low',
     build: (container) => (isStopped(container) ? toDraft(container, start(container)) : undefined),

@@ -27,7 +27,7 @@ export type SuppressionRules = SuppressionSettings & { silences: Silence[] };
 /** Why an alert is suppressed. */
 export type Suppression = Pick<SuppressedAlert, 'kind' | 'reason'> & { timeoutSeconds?: number };
 
-type Candidate = Pick<SuppressedAlert, 'alert' | 'webhook' | 'cluster'>;
+type ReceivedAlert = Pick<SuppressedAlert, 'alert' | 'webhook' | 'cluster'>;
 
 /** Loads the suppression settings and the silences. */
 export async function loadSuppressionRules(
@@ -39,7 +39,11 @@ export async function loadSuppressionRules(
 }
 
 /** Returns the first heartbeat, filter, silence or maintenance window that applies to an alert. */
-export function findSuppression(rules: SuppressionRules, candidate: Candidate, now: Instant): Suppression | undefined {
+export function findSuppression(
+  rules: SuppressionRules,
+  candidate: ReceivedAlert,
+  now: Instant,
+): Suppression | undefined {
   const applies = ({ match, except = [] }: { match: AlertMatcher; except?: AlertMatcher[] | undefined }) =>
     matchesAlert(match, candidate) && !except.some((matcher) => matchesAlert(matcher, candidate));
 
@@ -54,7 +58,7 @@ export function findSuppression(rules: SuppressionRules, candidate: Candidate, n
 }
 
 /** A name can be both a field and a label, such as `severity`. Either value may match. */
-function matchesAlert(matcher: AlertMatcher, { alert, webhook, cluster }: Candidate): boolean {
+function matchesAlert(matcher: AlertMatcher, { alert, webhook, cluster }: ReceivedAlert): boolean {
   const { title, source, severity, environment, namespace, workload, service, resource } = alert;
   const fields = {
     title,

@@ -6,7 +6,7 @@ import type { RecommendedActionId } from '../../contracts/diagnosis/recommended-
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import { computeFailureStats } from '../model/failure-stats.ts';
 import { type Detection, toTarget } from '../model/finding.ts';
-import type { ClusterState, Verdict } from '../model/types.ts';
+import type { CauseResult, ClusterState } from '../model/types.ts';
 import type { Fix } from './fix.ts';
 
 /** The schema of each fact of a cause, by name. */
@@ -71,11 +71,11 @@ export interface CauseDefinition<S extends FactSchemas> extends RankingHints, Wi
 /** A cause as diagnosis and planning use it. */
 export interface Cause extends Omit<CauseDefinition<FactSchemas>, 'detect' | 'fixes'> {
   readonly fixes: readonly Fix<AnalysisResult['facts']>[];
-  analyze(cluster: ClusterState, candidate: KubeObject): Verdict;
+  analyze(cluster: ClusterState, candidate: KubeObject): CauseResult;
 }
 
 /** Below 1 to allow for causes that Mendgate does not know. */
-const MAX_CONFIDENCE = 0.98;
+const maxConfidence = 0.98;
 
 /** Defines a cause. The compiler checks the facts that it reports, and those that its fixes read, against `facts`. */
 export function defineCause<S extends FactSchemas>({ detect, fixes, ...cause }: CauseDefinition<S>): Cause {
@@ -92,7 +92,7 @@ export function defineCause<S extends FactSchemas>({ detect, fixes, ...cause }: 
         version,
         object: { ...toTarget(view), ...(container === undefined ? {} : { container }) },
         cause: { id, title },
-        confidence: Math.round(Math.min(MAX_CONFIDENCE, Math.max(0, confidence)) * 100) / 100,
+        confidence: Math.round(Math.min(maxConfidence, Math.max(0, confidence)) * 100) / 100,
         evidence: evidence.map(({ from, message }) => ({ from, message })),
         facts: omitUndefined(facts),
         failureStats: computeFailureStats(cluster, pods, container),

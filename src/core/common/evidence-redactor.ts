@@ -11,7 +11,7 @@ const omittedFields = new Set(['kubectl.kubernetes.io/last-applied-configuration
 /** Fields that can repeat a secret. Names, labels and selectors link objects, so they are not searched. */
 const freeTextFields = new Set(['annotations', 'args', 'command', 'data', 'message', 'note', 'path', 'text', 'value']);
 const nameFields = new Set(['name', 'namespace', 'secretName', 'key']);
-const MAX_KNOWN_SECRETS = 5000;
+const maxKnownSecrets = 5000;
 
 /** A password such as `postgres` also occurs as an ordinary word, and replacing that would corrupt the evidence. */
 const isDistinctive = (secret: string): boolean =>
@@ -41,7 +41,7 @@ export function createEvidenceRedactor(key?: string): EvidenceRedactor {
   }
   const texts = createRedactor(pseudonymize);
   const objects = createRedactor((secret) => {
-    if (known.size < MAX_KNOWN_SECRETS && !known.has(secret.trim()) && isDistinctive(secret.trim())) {
+    if (known.size < maxKnownSecrets && !known.has(secret.trim()) && isDistinctive(secret.trim())) {
       known.add(secret.trim());
       knownPattern = undefined;
     }

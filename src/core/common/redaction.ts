@@ -20,13 +20,13 @@ const hide: Replacer = () => 'secret:redacted';
 const isPlaceholder = (text: string): boolean => /^(?:secret:(?:[\da-f]{8}|redacted)|<secret-\d+>)$/.test(text);
 /** Words, object names, numbers and timestamps. They are most of a cluster's strings, so they are not scanned. */
 const harmlessText = /^(?:[\w./]{0,11}|[\d:.TZ-]{1,40}|(?!xox|sk-|glpat)[a-z\d]{0,15}(?:[./-][a-z\d]{0,15}){0,20})$/;
-const MAX_PASSES = 4;
+const maxPasses = 4;
 
 function replaceInText(original: string, replace: Replacer, isConfiguration = false): string {
   if (harmlessText.test(original)) return original;
   let text = original;
   // A replacement can change how the surrounding quotes are read, so repeat until nothing is found.
-  for (let pass = 0; pass < MAX_PASSES; pass++) {
+  for (let pass = 0; pass < maxPasses; pass++) {
     let [redacted, offset] = ['', 0];
     for (const [start, end] of findSecrets(text, isConfiguration)) {
       redacted += text.slice(offset, start) + replace(text.slice(start, end));
@@ -49,7 +49,7 @@ export interface Redactor {
 
 /** Fields that hold system-generated or public values. */
 const generatedFields = new Set(['uid', 'resourceVersion', 'containerID', 'caBundle']);
-const MAX_CACHED_TEXTS = 20_000;
+const maxCachedTexts = 20_000;
 /** Stands for a space within one argument of a command line. */
 const innerSpace = '\ue001';
 
@@ -60,7 +60,7 @@ function memoize(scan: (text: string) => string): (text: string) => string {
     const cached = cache.get(input);
     if (cached !== undefined) return cached;
     const output = scan(input);
-    if (cache.size >= MAX_CACHED_TEXTS) cache.clear();
+    if (cache.size >= maxCachedTexts) cache.clear();
     if (input.length <= 500) cache.set(input, output);
     return output;
   };

@@ -6,13 +6,13 @@ import type { Cause } from '../causes/cause.ts';
 import { getCausesForKind, isSymptom } from '../causes/registry.ts';
 import { isUncollected } from '../model/cluster-state/uncollected.ts';
 import { formatObjectRef } from '../model/finding.ts';
-import type { ClusterState, Verdict } from '../model/types.ts';
+import type { CauseResult, ClusterState } from '../model/types.ts';
 import { isWorkloadKind } from '../model/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../model/workloads/workload-view.ts';
 import { withControllerReports } from './controller-reports.ts';
 import { withPodContext } from './pod-context.ts';
 
-type FindingVerdict = Extract<Verdict, { is: 'finding' }>;
+type FindingResult = Extract<CauseResult, { is: 'finding' }>;
 
 /** The combined output of all analyzers for one candidate, healthy or not. */
 export interface CandidateReport {
@@ -51,8 +51,8 @@ export function analyzeCandidate(
   const groupKeys = new Map<AnalysisResult, string>();
   const latentCauses: string[] = [];
   const gaps: EvidenceGap[] = [];
-  const fallbacks: FindingVerdict[] = [];
-  function link(verdict: FindingVerdict): AnalysisResult {
+  const fallbacks: FindingResult[] = [];
+  function link(verdict: FindingResult): AnalysisResult {
     const reported = withControllerReports(cluster, verdict.analysis, view);
     const analysis = view === undefined ? reported : withPodContext(cluster, reported, view);
     if (verdict.isLatent) latentCauses.push(analysis.cause.id);
@@ -97,7 +97,7 @@ function filterRelevantGaps(
  * Runs one analyzer. An exception becomes an `unknown` verdict, so that a failing analyzer neither aborts the diagnosis
  * nor makes the object appear healthy.
  */
-export function runAnalyzer(analyzer: Cause, cluster: ClusterState, candidate: KubeObject): Verdict {
+export function runAnalyzer(analyzer: Cause, cluster: ClusterState, candidate: KubeObject): CauseResult {
   try {
     return analyzer.analyze(cluster, candidate);
   } catch (error) {

@@ -16,7 +16,7 @@ import { describeStarting } from './starting.ts';
 import { analyzeRules, mergeRuleFindings } from './user-rules.ts';
 
 /** Keeps a stored diagnosis small while a whole cluster restarts. */
-const MAX_STARTING = 50;
+const maxStarting = 50;
 
 /** The ranked results and evidence gaps of a cluster analysis. */
 export interface ClusterAnalysis {
@@ -61,7 +61,7 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
   const incomplete = findIncomplete(cluster, reports, analyses);
   const added = analyzeRules(cluster, record.rules ?? [], { scope, isWanted: filter.has });
   return {
-    starting: starting.slice(0, MAX_STARTING),
+    starting: starting.slice(0, maxStarting),
     analyses: mergeRuleFindings(analyses, added.analyses),
     incomplete,
     affected: ranked.affected,

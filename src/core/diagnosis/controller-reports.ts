@@ -5,7 +5,7 @@ import { listRelatedReports } from '../model/controllers/custom-resources.ts';
 import type { ClusterState } from '../model/types.ts';
 import type { WorkloadView } from '../model/workloads/workload-view.ts';
 
-const MAX_RELATED_REPORTS = 3;
+const maxRelatedReports = 3;
 
 /**
  * Adds what controllers report about a workload's related objects to a result. If any report contains a well-known
@@ -21,7 +21,7 @@ export function withControllerReports(
   );
   const related = (view === undefined ? [] : listRelatedReports(cluster, view))
     .filter(({ from }) => !cited.has(from))
-    .slice(0, MAX_RELATED_REPORTS);
+    .slice(0, maxRelatedReports);
   const evidence = [...analysis.evidence, ...related.map(({ from, message }) => ({ from, message }))];
   // Application logs have their own analyzers, and the kubelet pulls images with the role of the node.
   const reports = evidence.filter(({ from, message }) => !parseEvidenceSource(from).isLog && !/pull/i.test(message));

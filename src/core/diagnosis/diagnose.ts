@@ -13,7 +13,7 @@ import type { Scope } from './scope.ts';
 import { interpretEvidence } from './target-kinds.ts';
 
 /** The highest confidence of a finding whose possible upstream cause could not be checked. */
-const MAX_INCOMPLETE_CONFIDENCE = 0.8;
+const maxIncompleteConfidence = 0.8;
 
 /**
  * Diagnoses the collected cluster state. The output is deterministic for a given record.
@@ -35,7 +35,7 @@ export function diagnose(
     starting = [],
   } = interpretEvidence(record).analyze(scope);
   const calibrate = (analysis: AnalysisResult) =>
-    Math.min(analysis.confidence, incomplete?.has(analysis) ? MAX_INCOMPLETE_CONFIDENCE : 1);
+    Math.min(analysis.confidence, incomplete?.has(analysis) ? maxIncompleteConfidence : 1);
   const cluster = createClusterState(record);
   let evidenceCount = 0;
   const findings = ranked.map((analysis, index) => {

@@ -17,9 +17,9 @@ import { listWorkloadSummaries, matchesServiceSelector } from '../model/network/
 import type { ClusterState } from '../model/types.ts';
 import { getWorkloadView } from '../model/workloads/workload-view.ts';
 
-const MAX_NODES = 20;
-const MAX_SERIES = 4;
-const MAX_SAMPLES = 60;
+const maxNodes = 20;
+const maxSeries = 4;
+const maxSamples = 60;
 
 /** Builds the dependency graph and the metric chart of a finding. Each is omitted if it would be empty. */
 export function describeImpact(
@@ -40,7 +40,7 @@ function buildGraph(cluster: ClusterState, cause: Target, affected: readonly Tar
   const seen = new Set([toTargetKey(cause)]);
   const add = (from: number, object: Target): void => {
     const key = toTargetKey(object);
-    if (!seen.has(key) && nodes.length < MAX_NODES) {
+    if (!seen.has(key) && nodes.length < maxNodes) {
       edges.push({ from, to: nodes.length });
       nodes.push({ object, role: affectedKeys.has(key) ? 'affected' : 'dependent' });
     }
@@ -121,7 +121,7 @@ function buildChart(cluster: ClusterState, analysis: AnalysisResult): MetricChar
   return {
     title: metricDefinitions[metric.name].label,
     unit,
-    series: [metric, ...peers].slice(0, MAX_SERIES).map((item) => ({
+    series: [metric, ...peers].slice(0, maxSeries).map((item) => ({
       name: (item.labels.pod ?? item.labels.service ?? analysis.object.name).slice(0, 253),
       samples: downsample(item).map(([at, value]) => [at, value / scale]),
     })),
@@ -141,7 +141,7 @@ function findReference(
 /** Keeps the sample of each interval that is furthest from the baseline, so that spikes remain visible. */
 function downsample({ samples, baseline }: Metric): Metric['samples'] {
   const getDistance = ([, value]: Metric['samples'][number]) => Math.abs(value - (baseline?.median ?? 0));
-  return chunk([...samples], Math.ceil(samples.length / MAX_SAMPLES)).map((interval) =>
+  return chunk([...samples], Math.ceil(samples.length / maxSamples)).map((interval) =>
     interval.reduce((best, sample) => (getDistance(sample) > getDistance(best) ? sample : best)),
   );
 }

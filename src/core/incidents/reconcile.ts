@@ -40,15 +40,15 @@ interface State {
 }
 
 /** `later` keeps the outbox row, so that the sweep decides again every minute. */
-type Verdict = 'none' | 'later' | 'close' | 'investigate' | 'expire_review';
+type NextStep = 'none' | 'later' | 'close' | 'investigate' | 'expire_review';
 
 /** Brings an incident's status in line with its alerts. It reads only stored state, so the order of events is irrelevant. */
 export async function reconcileIncident(
   ports: Pick<Ports, 'store' | 'settings' | 'clock'>,
   { tenant, incident, id }: OutboxRow,
-): Promise<Verdict> {
+): Promise<NextStep> {
   const { store } = ports;
-  return commit<Verdict>(store, { tenant, incident }, async () => {
+  return commit<NextStep>(store, { tenant, incident }, async () => {
     // Read these before the alerts: a concurrent change to an alert writes one of them and fails this transaction.
     const row = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, id));
     if (row === undefined) return { output: 'none' };
@@ -86,7 +86,7 @@ async function hasUnfinishedFix(store: Store, remediations: readonly Remediation
   return false;
 }
 
-function decide(state: State): Verdict {
+function decide(state: State): NextStep {
   const { incident, alerts, now } = state;
   // The end of a remediation queues another reconciliation.
   if (alerts.length === 0 || state.remediations.some(isExecuting)) return 'none';
@@ -101,7 +101,7 @@ function decide(state: State): Verdict {
   return isDamped ? 'later' : 'investigate';
 }
 
-function decideResolved({ incident, alerts, hasUnfinishedFix, flapping, now }: State): Verdict {
+function decideResolved({ incident, alerts, hasUnfinishedFix, flapping, now }: State): NextStep {
   if (hasEnded(incident.status) || hasUnfinishedFix) return 'none';
   const isQuiet = alerts.every(({ resolvedAt = now }) => secondsBetween(resolvedAt, now) >= flapping.quietSeconds);
   return incident.flapping && !isQuiet ? 'later' : 'close';
@@ -115,7 +115,7 @@ const getInvestigationAge = ({ incident, now }: State): number =>
 async function apply(
   store: Store,
   stored: Stored<Incident>,
-  verdict: Exclude<Verdict, 'later'>,
+  verdict: Exclude<NextStep, 'later'>,
   state: State,
 ): Promise<Transition> {
   const origin = fromStep('deliver-outbox', state.now);

@@ -7,7 +7,7 @@ export interface ChunkingOptions {
 }
 
 /** The limit of `Chunk.text`. */
-const MAX_CHUNK_LENGTH = 32_000;
+const maxChunkLength = 32_000;
 const tokenPattern = /[A-Za-z]{1,8}|\d{1,3}|\S/gu;
 
 /**
@@ -32,7 +32,7 @@ function* splitText(text: string, { maxTokens, overlapTokens }: ChunkingOptions)
   const rateCut = (index: number): number => rate(index) && rate(index) + (rate(index - overlapTokens) > 0 ? 4 : 0);
   for (let start = 0; start < starts.length; ) {
     let end = Math.min(start + maxTokens, starts.length);
-    while (end > start + 1 && slice(start, end).length > MAX_CHUNK_LENGTH) end--;
+    while (end > start + 1 && slice(start, end).length > maxChunkLength) end--;
     if (end < starts.length) {
       const earliest = (start + overlapTokens + end) / 2;
       for (let cut = end - 1; cut > earliest; cut--) if (rateCut(cut) > rateCut(end)) end = cut;

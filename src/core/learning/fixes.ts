@@ -1,7 +1,7 @@
 import type { Json } from '../../contracts/common/json.ts';
 import { formatAwsLocation, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Dataset, Episode, Fix, Problem } from '../../contracts/learning/episode.ts';
+import type { AppliedFix, Dataset, Episode, Problem } from '../../contracts/learning/episode.ts';
 import { getOrigin, type Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { type FieldChange, isIrreversible, type PatchStep } from '../../contracts/remediation/step.ts';
@@ -89,7 +89,7 @@ export function hashFix(plan: Plan): string {
 const maxParamsLength = 8000;
 
 /** Redacts a fix for storage. Oversized parameters are dropped, so that fix is counted but not offered again. */
-export function toStoredFix({ title, hash, call }: Fix): Fix {
+export function toStoredFix({ title, hash, call }: AppliedFix): AppliedFix {
   const params = JSON.stringify(call.params).length > maxParamsLength ? {} : redactJson(call.params);
   return { title: redactText(title), hash, call: { ...call, params } };
 }

@@ -18,7 +18,7 @@ export interface History {
 }
 
 /** A plan to choose from. A remembered one comes from an earlier incident instead of the current evidence. */
-export interface PlanCandidate {
+export interface UnrankedPlan {
   plan: Plan;
   isRemembered?: boolean;
 }
@@ -30,7 +30,7 @@ const alternativeDiscount = 0.8;
  * Orders plans by the last reflection's advice, then by their estimated probability of success, and states the basis of
  * each. Fixes that have failed in this remediation or thread are left out. Without a history, the order is unchanged.
  */
-export function rankPlans(candidates: readonly PlanCandidate[], history: History): Plan[] {
+export function rankPlans(candidates: readonly UnrankedPlan[], history: History): Plan[] {
   const failed = listFailedFixes(history);
   return candidates
     .map((candidate) => ({ ...candidate, hash: hashFix(candidate.plan) }))
@@ -80,7 +80,7 @@ function listEvidence({ cause, namespace, resource, fix }: Records, settings: Le
   );
 }
 
-function assess({ plan, hash, isRemembered }: PlanCandidate & { hash: string }, isFirst: boolean, history: History) {
+function assess({ plan, hash, isRemembered }: UnrankedPlan & { hash: string }, isFirst: boolean, history: History) {
   const { strategies, attempts, settings, now } = history;
   const name = getStrategyName(plan);
   const records = findRecords(strategies, name, hash);

@@ -16,7 +16,7 @@ import { loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { hashFix, listPatches, toProblem, wasUndone } from './fixes.ts';
 import { buildLearning, loadEpisodes, loadStrategies } from './memory.ts';
-import { type History, type PlanCandidate, rankPlans } from './rank.ts';
+import { type History, rankPlans, type UnrankedPlan } from './rank.ts';
 
 type SelectionPorts = Pick<Ports, 'store' | 'settings'>;
 
@@ -63,7 +63,7 @@ export async function selectBestPlan(ports: SelectionPorts, options: SelectOptio
 }
 
 /** A fix is offered again only if it would replace the same values, so an old image or limit never overwrites a newer one. */
-function recallFixes({ strategies }: History, derived: readonly Plan[], options: SelectOptions): PlanCandidate[] {
+function recallFixes({ strategies }: History, derived: readonly Plan[], options: SelectOptions): UnrankedPlan[] {
   const isDerived = ({ call, hash }: FixRecord) =>
     derived.some((plan) => plan.action.id === call.id && hashFix(plan) === hash);
   return strategies
@@ -79,7 +79,7 @@ function recallFixes({ strategies }: History, derived: readonly Plan[], options:
 }
 
 /** If a memory limit was tried and proved too low, derives the next limits from it instead of from the restored one. */
-export function reviseCandidates(
+export function reviseActionCalls(
   actions: FindingRecord['actions'],
   failure: Episode,
   context: FindingContext,

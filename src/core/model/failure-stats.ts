@@ -6,7 +6,7 @@ import { listContainers } from './pods/pod-state.ts';
 import type { ClusterState } from './types.ts';
 
 /** Event reasons that indicate a failure. */
-const FAILURE_REASONS = new Set(['BackOff', 'Failed', 'Unhealthy', 'Killing', 'FailedMount', 'FailedScheduling']);
+const failureReasons = new Set(['BackOff', 'Failed', 'Unhealthy', 'Killing', 'FailedMount', 'FailedScheduling']);
 
 /** Computes the highest restart count, the longest interval between failures and the earliest failure across pods. */
 export function computeFailureStats(
@@ -51,7 +51,7 @@ function listFailureEvents(cluster: ClusterState, pod: Pod, container: string | 
   // The statistics are supplementary, so missing events do not invalidate the finding.
   if (found.is === 'unknown') return [];
   return found.events.filter(
-    (event) => FAILURE_REASONS.has(event.reason) && (!container || !event.container || event.container === container),
+    (event) => failureReasons.has(event.reason) && (!container || !event.container || event.container === container),
   );
 }
 

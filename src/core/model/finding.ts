@@ -2,7 +2,7 @@ import type { Json } from '../../contracts/common/json.ts';
 import type { RecommendedActionId } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import type { Verdict } from './types.ts';
+import type { CauseResult } from './types.ts';
 
 /** An observation and the object, event or log it came from. */
 export interface Evidence {
@@ -24,7 +24,7 @@ interface WorkloadIdentity {
 }
 
 /** What a cause reports about an unhealthy candidate. */
-export interface FindingInput<F> extends Omit<Extract<Verdict, { is: 'finding' }>, 'is' | 'analysis'> {
+export interface FindingInput<F> extends Omit<Extract<CauseResult, { is: 'finding' }>, 'is' | 'analysis'> {
   /** The object that a user would change, or its workload view. */
   view: WorkloadIdentity | KubeObject;
   container?: string | undefined;
@@ -37,7 +37,7 @@ export interface FindingInput<F> extends Omit<Extract<Verdict, { is: 'finding' }
 }
 
 /** The result for a candidate that does not have a cause, or whose evidence is missing. */
-export type NoFinding = Exclude<Verdict, { is: 'finding' }>;
+export type NoFinding = Exclude<CauseResult, { is: 'finding' }>;
 /**
  * The result of looking for one cause on one candidate. `factName` is never set: it makes a fact that the cause does not
  * declare a compile error.

@@ -49,7 +49,7 @@ export interface LogQuery {
 }
 
 /** The outcome of checking one cause on one candidate. */
-export type Verdict =
+export type CauseResult =
   | { is: 'healthy' }
   | {
       is: 'finding';

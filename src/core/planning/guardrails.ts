@@ -133,7 +133,7 @@ function findScopeViolation({ type, ref }: KubernetesStep, action: Action, targe
 }
 
 /** No patch may change ownership, finalizers, labels or status. */
-const EDITABLE_FIELD = /^\/(?:spec|data|metadata\/annotations)(?:\/|$)/;
+const editableField = /^\/(?:spec|data|metadata\/annotations)(?:\/|$)/;
 
 function findContentViolation(step: KubernetesStep, guardrails: Guardrails): Violation | undefined {
   if (step.type === 'kubernetes.create') {
@@ -142,7 +142,7 @@ function findContentViolation(step: KubernetesStep, guardrails: Guardrails): Vio
     return key === toTargetKey(step.ref) ? undefined : toViolation('manifest', key, 'the object that the step names');
   }
   if (step.type !== 'kubernetes.patch') return undefined;
-  const forbidden = step.changes.find(({ path }) => !EDITABLE_FIELD.test(path));
+  const forbidden = step.changes.find(({ path }) => !editableField.test(path));
   if (forbidden !== undefined) return toViolation('changes', forbidden.path, 'only spec, data and annotations');
   return step.changes.flatMap((change) => listExcessiveValues(change, guardrails))[0] ?? findPatchMismatch(step);
 }

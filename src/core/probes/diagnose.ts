@@ -8,7 +8,7 @@ import { extractLogSignals } from '../model/logs/extract.ts';
 import { isDependencySignal } from '../model/logs/resolved.ts';
 import { type LogSignal, logSignalKinds } from '../model/logs/signal.ts';
 import { hashJson } from '../store/hash.ts';
-import { type FixContext, suggestFixes } from './fixes.ts';
+import { type ServiceFixContext, suggestFixes } from './fixes.ts';
 
 /** An unhealthy service and what its own probes show. */
 interface Failure {
@@ -27,7 +27,7 @@ const causeOrder = Object.keys(probeCauses) as ProbeCauseId[];
 export function diagnoseServices(
   manifest: ServiceManifest,
   results: readonly ServiceResult[],
-  context: FixContext & { at: Instant },
+  context: ServiceFixContext & { at: Instant },
 ): Issue[] {
   const services = new Map(manifest.services.map((service) => [service.name, service]));
   const failures = results.flatMap((result) => {
@@ -119,7 +119,7 @@ function listAddresses({ service }: Failure): Set<string> {
   return new Set([service.name, ...addresses].map((address) => address.toLowerCase()));
 }
 
-function buildIssue(manifest: string, root: Failure, affected: readonly Failure[], context: FixContext): Issue {
+function buildIssue(manifest: string, root: Failure, affected: readonly Failure[], context: ServiceFixContext): Issue {
   const { service, result, signals } = root;
   const signal = signals.find(({ kind }) => kind !== 'crashed');
   const { id, title, advice } = describeCause(root, signal);

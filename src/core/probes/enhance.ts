@@ -8,19 +8,19 @@ import {
   type ProbeToolCall,
   ScreenshotText,
 } from '../../contracts/probes/agent.ts';
-import type { Fix, Issue, ServiceResult } from '../../contracts/probes/report.ts';
+import type { Issue, ServiceFix, ServiceResult } from '../../contracts/probes/report.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
 import { addObservation, addStep, gatherEvidence, type Transcript, toolTimeShare } from '../llm/investigation/loop.ts';
 import { joinLastLines, joinLines, maxObservationLength } from '../llm/investigation/render.ts';
 import type { ToolResult } from '../llm/investigation/tools.ts';
 import { checkCitations, maxLlmConfidence, sanitizeReply } from '../llm/investigation/validate.ts';
 import { selectContainerResult } from './diagnose.ts';
-import { buildFix, type FixContext } from './fixes.ts';
+import { buildFix, type ServiceFixContext } from './fixes.ts';
 import type { ProbeContext, ProbePorts } from './run-probe.ts';
 import { createProbeContext, type ProbeRequest, type ProbeRun, probeService, summarize } from './run-probes.ts';
 
 /** The state of one investigation. */
-interface Run extends Transcript, ProbeRequest, FixContext {
+interface Run extends Transcript, ProbeRequest, ServiceFixContext {
   ports: LlmPorts & Partial<ProbePorts>;
   /** Absent on a server, where code that calls an LLM has no access to the services and reads only the report. */
   live: ProbeContext | undefined;
@@ -200,7 +200,7 @@ function applyHypothesis(run: Run, issue: Issue, hypothesis: Hypothesis): Issue 
   };
 }
 
-function addFixes(run: Run, issue: Issue, hypothesis: Hypothesis): Fix[] {
+function addFixes(run: Run, issue: Issue, hypothesis: Hypothesis): ServiceFix[] {
   const service = run.manifest.services.find(({ name }) => name === issue.service) ?? { name: issue.service };
   const result = findResult(run, issue.service);
   const target = { service, container: result && selectContainerResult(result)?.container };

@@ -1,7 +1,7 @@
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { Service } from '../../contracts/probes/manifest.ts';
 import type { ContainerState } from '../../contracts/probes/observations.ts';
-import type { Fix, ProbeStatus } from '../../contracts/probes/report.ts';
+import type { ProbeStatus, ServiceFix } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
 import type { Origin } from '../../contracts/remediation/plan.ts';
 import { containerActions } from '../actions/containers.ts';
@@ -10,7 +10,7 @@ import { isDependencySignal } from '../model/logs/resolved.ts';
 import type { LogSignal } from '../model/logs/signal.ts';
 
 /** The settings that limit and label fixes. */
-export interface FixContext {
+export interface ServiceFixContext {
   settings: ProbeSettings;
   guardrails: Guardrails;
 }
@@ -24,7 +24,7 @@ interface Symptoms extends FixTarget {
   cause: ProbeCauseId;
   signal: LogSignal | undefined;
 }
-type Suggestion = Pick<Fix, 'action' | 'confidence' | 'reasoning'> & { origin?: Origin };
+type ChosenAction = Pick<ServiceFix, 'action' | 'confidence' | 'reasoning'> & { origin?: Origin };
 
 const restartableCauses: readonly ProbeCauseId[] = [
   'container.unhealthy',
@@ -41,20 +41,20 @@ const leakSignals: readonly LogSignal['kind'][] = [
 ];
 
 /** Returns the fixes that the evidence supports, best first. */
-export function suggestFixes(symptoms: Symptoms, context: FixContext): Fix[] {
+export function suggestFixes(symptoms: Symptoms, context: ServiceFixContext): ServiceFix[] {
   const runbook = suggest('runbook.run', 0.7, 'The manifest names this runbook for the service.');
   return [...suggestContainerFixes(symptoms), runbook]
     .flatMap((suggestion) => buildFix(suggestion, symptoms, context) ?? [])
     .sort((a, b) => b.confidence - a.confidence);
 }
 
-const suggest = (action: Fix['action'], confidence: number, reasoning: string): Suggestion => ({
+const suggest = (action: ServiceFix['action'], confidence: number, reasoning: string): ChosenAction => ({
   action,
   confidence,
   reasoning,
 });
 
-function suggestContainerFixes({ cause, signal, status }: Symptoms): Suggestion[] {
+function suggestContainerFixes({ cause, signal, status }: Symptoms): ChosenAction[] {
   if (cause === 'container.oom-killed')
     return [
       suggest('container.set-memory', 0.85, 'The kernel killed the process for using too much memory.'),
@@ -81,10 +81,10 @@ function suggestContainerFixes({ cause, signal, status }: Symptoms): Suggestion[
 
 /** Completes a suggestion with observed values. Returns undefined if the action is disabled or does not apply. */
 export function buildFix(
-  suggestion: Suggestion,
+  suggestion: ChosenAction,
   target: FixTarget,
-  { settings, guardrails }: FixContext,
-): Fix | undefined {
+  { settings, guardrails }: ServiceFixContext,
+): ServiceFix | undefined {
   const { action, confidence, reasoning, origin = 'rules' } = suggestion;
   const call = describeCall(action, target, guardrails);
   if (call === undefined || guardrails.disabledActions?.includes(action)) return undefined;
@@ -103,10 +103,10 @@ export function buildFix(
 
 /** Returns an action's call for the target's state, or undefined if it does not apply. */
 function describeCall(
-  action: Fix['action'],
+  action: ServiceFix['action'],
   { service: { runbook }, container }: FixTarget,
   guardrails: Guardrails,
-): Pick<Fix, 'title' | 'params' | 'risk'> | undefined {
+): Pick<ServiceFix, 'title' | 'params' | 'risk'> | undefined {
   if (action !== 'runbook.run') {
     const { risk, build } = containerActions[action];
     const draft = container && build(container, guardrails);

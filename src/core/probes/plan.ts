@@ -1,7 +1,7 @@
 import type { Resource } from '../../contracts/common/resource.ts';
 import { listProbes, type Probe, type ServiceManifest } from '../../contracts/probes/manifest.ts';
 import type { ContainerState } from '../../contracts/probes/observations.ts';
-import type { Fix, Issue, ProbeReport } from '../../contracts/probes/report.ts';
+import type { Issue, ProbeReport, ServiceFix } from '../../contracts/probes/report.ts';
 import type { ApprovedAction, Review } from '../../contracts/probes/review.ts';
 import type { Plan, Risk } from '../../contracts/remediation/plan.ts';
 import type { DockerStep } from '../../contracts/remediation/step.ts';
@@ -15,7 +15,7 @@ export const probeAnalyzerId = 'probes';
 /** A fix, the issue that it addresses and the probes that verify it. */
 export interface FixRequest {
   issue: Pick<Issue, 'cause' | 'evidence' | 'affected'>;
-  fix: Fix;
+  fix: ServiceFix;
   probes: Probe[];
 }
 

@@ -1,6 +1,6 @@
 import pMap from 'p-map';
 import { listProbes, type Service, type ServiceManifest } from '../../contracts/probes/manifest.ts';
-import type { Fix, Issue, ProbeReport, ProbeStatus, ServiceResult } from '../../contracts/probes/report.ts';
+import type { Issue, ProbeReport, ProbeStatus, ServiceFix, ServiceResult } from '../../contracts/probes/report.ts';
 import { diagnoseServices } from './diagnose.ts';
 import { getServiceStatus } from './evaluate.ts';
 import { type ProbeContext, type ProbePorts, prepareProbes, runProbe } from './run-probe.ts';
@@ -75,8 +75,8 @@ export async function probeService(
 /** Builds the parts of a report that follow from its services and issues. */
 export function summarize(services: ServiceResult[], issues: Issue[]) {
   const count = (status: ProbeStatus) => services.filter((service) => service.status === status).length;
-  const isSafe = ({ risk, origin }: Fix) => risk === 'low' && origin === 'rules';
-  const toEntry = ({ service, action }: Fix) => ({ service, action });
+  const isSafe = ({ risk, origin }: ServiceFix) => risk === 'low' && origin === 'rules';
+  const toEntry = ({ service, action }: ServiceFix) => ({ service, action });
   const fixes = issues.flatMap((issue) => issue.fixes);
   const safeActions = fixes.filter(isSafe).map(toEntry);
   const needsReview = fixes.filter((fix) => !isSafe(fix)).map(toEntry);

@@ -26,14 +26,14 @@ type Input = z.infer<typeof Input>;
  * `stale` means that new alerts joined and evidence must be collected again. `unexplained` means no findings while an
  * alert is firing. `merged` means that another incident handles the root cause.
  */
-type Verdict = HealthStatus | 'stale' | 'unexplained' | 'merged';
+type DiagnosisOutcome = HealthStatus | 'stale' | 'unexplained' | 'merged';
 
 /** Stores the findings that explain the incident's resources, and merges it if another has the same root cause. */
 export const diagnoseIncident = defineStep({
   id: 'diagnose-incident',
   name: 'Diagnose incident',
   input: Input,
-  async run(ports, input): Promise<{ verdict: Verdict }> {
+  async run(ports, input): Promise<{ verdict: DiagnosisOutcome }> {
     const { tenant, incident } = input;
     const receipt = getStepIdempotencyKey('diagnose-incident', input);
     const { verdict, owner } = await commit(ports.store, { tenant, incident, receipt }, () =>
@@ -47,7 +47,7 @@ export const diagnoseIncident = defineStep({
 async function prepareDiagnosis(
   { store, objects, settings }: StepPorts<'diagnose-incident'>,
   input: Input,
-): Promise<ChangeSet<{ verdict: Verdict; owner: RootCauseOwner | null }>> {
+): Promise<ChangeSet<{ verdict: DiagnosisOutcome; owner: RootCauseOwner | null }>> {
   const { tenant, incident, now } = input;
   const stored = await requireInvestigatedIncident(store, input);
   if (hasStaleEvidence(stored.value, now)) return { output: { verdict: 'stale', owner: null } };

@@ -21,7 +21,7 @@ import type { ApprovalStepOutput } from './evaluate-policy.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 type Result = 'approved' | 'rejected' | 'expired' | 'withdrawn' | 'superseded';
-type Verdict = Result | 'pending' | Confirmation['approved']['next'];
+type DecisionOutcome = Result | 'pending' | Confirmation['approved']['next'];
 
 /**
  * Reads the decision on a plan or confirmation from the store after a callback or timeout, neither of which decides
@@ -37,14 +37,14 @@ export const readDecision = defineStep({
     const proposal = (await loadRemediationContext(store, input)).proposal.value;
     const id = deriveCurrentRequestId(proposal);
     const workflow = (await settings.read(tenant, 'workflow')).value;
-    const toOutput = (verdict: Verdict, waitSeconds = 1, runAt = now) => ({
+    const toOutput = (verdict: DecisionOutcome, waitSeconds = 1, runAt = now) => ({
       verdict,
       waitSeconds,
       // biome-ignore lint/complexity/useMathMinMax: instants are strings.
       notBefore: getEarliestRunTime(workflow.windows, runAt > now ? runAt : now),
     });
     const receipt = `${getStepIdempotencyKey('read-decision', input)}#${id}`;
-    return commit<ApprovalStepOutput<Verdict>>(store, { tenant, incident, receipt }, async () => {
+    return commit<ApprovalStepOutput<DecisionOutcome>>(store, { tenant, incident, receipt }, async () => {
       const context = await loadRemediationContext(store, input);
       if (context.remediation.value.status === 'ended') return { output: toOutput('withdrawn') };
       const request = await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, id));

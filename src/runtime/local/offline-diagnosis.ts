@@ -25,7 +25,7 @@ import { buildOfflinePlans, type OfflinePlans } from './offline-plans.ts';
 import { findPackageRoot } from './package-root.ts';
 
 /** For an interactive command, a partial result is more useful than a longer wait. */
-const COLLECTION_TIMEOUT_SECONDS = 90;
+const collectionTimeoutSeconds = 90;
 
 /** A snapshot directory or a kubeconfig context. */
 export type DiagnosisTarget = { snapshot: string } | { kubeconfig: string; context: string; evidence?: Evidence };
@@ -54,7 +54,7 @@ interface OpenedTarget {
 /** Opens a snapshot, or a live cluster with a deadline for all reads. */
 export async function openTarget(
   target: DiagnosisTarget,
-  timeoutSeconds = COLLECTION_TIMEOUT_SECONDS,
+  timeoutSeconds = collectionTimeoutSeconds,
 ): Promise<OpenedTarget> {
   if ('snapshot' in target) {
     const { cluster, at, source, unreadable } = await loadSnapshot(target.snapshot);
@@ -112,7 +112,7 @@ export async function diagnoseOffline(
     at: now,
     source,
     unreadable,
-  } = await openTarget(target, COLLECTION_TIMEOUT_SECONDS + (options.llmEnv ? config.llm.agent.timeLimitSeconds : 0));
+  } = await openTarget(target, collectionTimeoutSeconds + (options.llmEnv ? config.llm.agent.timeLimitSeconds : 0));
   const clusterState = await collectClusterState({
     cluster,
     source,

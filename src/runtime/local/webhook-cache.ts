@@ -2,7 +2,7 @@ import { getWriteKey } from '../../adapters/shared/store-limits.ts';
 import type { Item, Store } from '../../core/ports.ts';
 import { keys } from '../../core/store/keys.ts';
 
-const { sk: WEBHOOK_SORT_KEY } = keys.webhook('any');
+const { sk: webhookSortKey } = keys.webhook('any');
 
 /**
  * Caches webhook records, which are read for every alert, until any webhook is written. This is safe only if all writes
@@ -13,7 +13,7 @@ export function withWebhookCache(store: Store): Store {
   return {
     ...store,
     async get(key) {
-      if (key.sk !== WEBHOOK_SORT_KEY) return store.get(key);
+      if (key.sk !== webhookSortKey) return store.get(key);
       const cached = cache.get(key.pk);
       if (cached !== undefined) return cached;
       // A concurrent write replaces the map, so a stale result is stored in the discarded one.
@@ -24,7 +24,7 @@ export function withWebhookCache(store: Store): Store {
       return item;
     },
     async write(writes) {
-      const affectsWebhook = writes.some((write) => getWriteKey(write).sk === WEBHOOK_SORT_KEY);
+      const affectsWebhook = writes.some((write) => getWriteKey(write).sk === webhookSortKey);
       const result = await store.write(writes);
       if (affectsWebhook) cache = new Map();
       return result;

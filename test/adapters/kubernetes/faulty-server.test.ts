@@ -6,7 +6,14 @@ import { Kind, type KubeObject } from '../../../src/contracts/kubernetes/core.ts
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import type { Cluster } from '../../../src/core/ports.ts';
-import { AT, container, crashLoopStatus, pod, replicaSetName, running } from '../../core/diagnosis/builders/objects.ts';
+import {
+  collectedAt,
+  container,
+  crashLoopStatus,
+  pod,
+  replicaSetName,
+  running,
+} from '../../core/diagnosis/builders/objects.ts';
 import { cartWithNewRevision } from '../../core/diagnosis/builders/verdicts.ts';
 import { connectToFakeServer, type FakeResponse, type RequestHandler, status } from './fake-api-server.ts';
 
@@ -19,8 +26,8 @@ const findKindByPath = (path: string): Kind | undefined =>
 
 const neverResponds: RequestHandler = () => undefined;
 const endlessList: RequestHandler = () => page('{"metadata":{"continue":"more"},"items":[]}');
-const HOUR_MS = 3_600_000;
-const noTimeouts = { connectMs: HOUR_MS, requestMs: HOUR_MS, listMs: HOUR_MS, maxAttempts: 2 };
+const hourMs = 3_600_000;
+const noTimeouts = { connectMs: hourMs, requestMs: hourMs, listMs: hourMs, maxAttempts: 2 };
 
 /**
  * Diagnoses `objects` through a server that handles `faultyKind` with `handler`. Only requests that never get a
@@ -52,7 +59,7 @@ async function diagnoseCluster(cluster: Cluster) {
   const record = await collectClusterState({
     cluster,
     source: 'main',
-    at: AT,
+    at: collectedAt,
     scope: {},
     settings,
   });
@@ -60,7 +67,7 @@ async function diagnoseCluster(cluster: Cluster) {
 }
 
 /** Concurrent requests during evidence collection. */
-const CONCURRENCY = 8;
+const concurrency = 8;
 const page = (text: string): FakeResponse => ({ body: text, headers: { 'content-type': 'application/json' } });
 const faults: [string, RequestHandler][] = [
   ['never responds', neverResponds],
@@ -119,7 +126,7 @@ test('stops after the first round of requests if the server never responds', asy
   );
   expect([healthy, findings]).toEqual([false, []]);
   expect(evidenceGaps.length).toBeGreaterThan(0);
-  expect(requestCount).toBeLessThanOrEqual(CONCURRENCY);
+  expect(requestCount).toBeLessThanOrEqual(concurrency);
 });
 
 test('one endless list does not use up the time limit, but repeated slow reads do', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import {
   createSocketRegistry,
-  HEARTBEAT_SECONDS,
+  heartbeatSeconds,
   type WebSocketLike,
 } from '../../../src/adapters/websocket/connections.ts';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
@@ -32,10 +32,10 @@ function setUp(maxConnections?: number) {
     },
     /** Advances time, running heartbeats and calling `respond` between them. */
     runHeartbeats(seconds: number, connection: string, respond: () => void) {
-      for (let passed = 0; passed < seconds; passed += HEARTBEAT_SECONDS) {
-        now = addSeconds(now, HEARTBEAT_SECONDS);
+      for (let passed = 0; passed < seconds; passed += heartbeatSeconds) {
+        now = addSeconds(now, heartbeatSeconds);
         sockets.heartbeat();
-        if (passed + HEARTBEAT_SECONDS < seconds) respond();
+        if (passed + heartbeatSeconds < seconds) respond();
       }
       return connection;
     },

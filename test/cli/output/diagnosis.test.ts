@@ -5,7 +5,7 @@ import { formatDiagnosis } from '../../../src/cli/output/diagnosis.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import { kubeletStoppedCondition, node } from '../../core/diagnosis/builders/nodes.ts';
 import {
-  AT,
+  collectedAt,
   container,
   crashLoopStatus,
   deployment,
@@ -129,7 +129,7 @@ test('reports a node shared by unexplained failures once', () => {
   const diagnosis = { schema: 'mendgate.diagnosis/1', source: 'cluster', healthy: false, findings: [] } as const;
   const text = formatDiagnosis(
     { ...diagnosis, findings: [], evidenceGaps: unhealthy },
-    { at: AT, width: 80, verbose: false },
+    { at: collectedAt, width: 80, verbose: false },
   );
   expect(text).toMatch(
     /unhealthy with no known cause\n {3}All unhealthy pods run on node node-1\. Check that node first\.\n/,

@@ -9,19 +9,19 @@ function captureStdout(write: () => void): string {
   write();
   return chunks.join('');
 }
-const [ESC, CSI, BEL] = [0x1b, 0x9b, 0x07].map((code) => String.fromCharCode(code));
+const [esc, csi, bel] = [0x1b, 0x9b, 0x07].map((code) => String.fromCharCode(code));
 
 test('strips control characters except allowed colors, tabs and line feeds', () => {
   for (const style of ['bold', 'red', 'green', 'yellow', 'cyan', 'gray', 'reset'] as const) {
     const styled = styleText(style, 'x\ty\nz', { validateStream: false });
-    expect(styled).toContain(ESC);
+    expect(styled).toContain(esc);
     expect(captureStdout(() => printLine(styled))).toBe(`${styled}\n`);
   }
-  expect(captureStdout(() => printLine(`a${ESC}[2J${ESC}[8m${CSI}2K${BEL}\u202e\rb`))).toBe('a[2J[8m2Kb\n');
+  expect(captureStdout(() => printLine(`a${esc}[2J${esc}[8m${csi}2K${bel}\u202e\rb`))).toBe('a[2J[8m2Kb\n');
 });
 
 test('escapes control characters in JSON without losing data', () => {
-  const value = { message: `a${ESC}[2J${CSI}2K${BEL}\u202e\r\n\tb\u007f` };
+  const value = { message: `a${esc}[2J${csi}2K${bel}\u202e\r\n\tb\u007f` };
   const text = captureStdout(() => printJson(value));
   expect(JSON.parse(text)).toEqual(value);
   expect([...text].filter((character) => /[^\P{Cc}\n]|\u202e/u.test(character))).toEqual([]);

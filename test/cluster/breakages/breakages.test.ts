@@ -17,7 +17,7 @@ import { listScenarios } from '../../../tools/incidents/scenarios/registry.ts';
  * Injects the incident scenarios into application instances on a real control plane and diagnoses them. Scenarios that
  * modify nodes run last, one at a time. Held-out scenarios are excluded because failures print the expected result.
  */
-const CONCURRENCY = 4;
+const concurrency = 4;
 const heldOut = new Set([...listHeldOutIncidents()].map((name) => name.replace(/^\d+-/, '')));
 const testApplications = Object.values(applications).filter(({ name }) =>
   listScenarios(name).some((entry) => !heldOut.has(entry.slug)),
@@ -102,7 +102,7 @@ describe('fault injection on a real control plane', () => {
         for (let next = concurrent.shift(); next !== undefined; next = concurrent.shift())
           await runScenario(lab, next, install);
       };
-      await Promise.all(Array.from({ length: CONCURRENCY }, worker));
+      await Promise.all(Array.from({ length: concurrency }, worker));
       for (const scenario of scenarios.filter((entry) => entry.exclusive)) {
         await runScenario(lab, scenario, install);
         await resetNodes(lab);

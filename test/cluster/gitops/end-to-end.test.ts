@@ -15,7 +15,7 @@ import {
   createKubeClient,
   createWorkloadClient,
   type KubeClient,
-  PATCH_TYPES,
+  patchTypes,
   pollUntil,
   startControlPlane,
   stopControlPlane,
@@ -23,7 +23,7 @@ import {
 import { startSmtpServer, type TestSmtpServer } from '../../port-contracts/support/smtp-server.ts';
 import { writeFastConfig } from '../../process/fast-config.ts';
 import { createDataPath, launcher, type ServerProcess, startServerProcess } from '../../process/server-process.ts';
-import { appConfig, brokenDeployment, faults, SIMULATOR_ANNOTATION_PREFIX } from '../faults.ts';
+import { appConfig, brokenDeployment, faults, simulatorAnnotationPrefix } from '../faults.ts';
 import { buildAlertPayload, deploymentPath } from '../helpers.ts';
 import { type Files, type GitHost, startGitHost, token, writeFiles } from './git-host.ts';
 
@@ -57,7 +57,7 @@ beforeAll(async () => {
       },
     });
   const config = writeFastConfig({
-    diagnosis: { ignoredAnnotations: [SIMULATOR_ANNOTATION_PREFIX, 'kwok.x-k8s.io/'] },
+    diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
     recovery: { checkIntervalSeconds: 3 },
   });
   server = await startServerProcess(createDataPath(), [
@@ -155,7 +155,7 @@ async function deploy(
     const object = { ...parse(await forms[form].render(host.dir)), metadata: { name: 'cart', ...marks } };
     // This fails with a conflict if Mendgate has written to the cluster.
     const { code, text } = await admin('PATCH', `${deploymentPath(name, 'cart')}?fieldManager=sync`, object, {
-      type: PATCH_TYPES.apply,
+      type: patchTypes.apply,
     });
     expect(code, text).toBeLessThan(300);
   };
@@ -304,7 +304,7 @@ describe.concurrent('GitOps', () => {
     expect(await getLimit()).toBe('256Mi');
 
     // As a control, an ordinary patch does cause the conflict.
-    await admin('PATCH', deploymentPath('release', 'cart'), faults.oom.inject, { type: PATCH_TYPES.json });
+    await admin('PATCH', deploymentPath('release', 'cart'), faults.oom.inject, { type: patchTypes.json });
     await expect(helm('upgrade', ...release)).rejects.toThrow(/conflict/);
   });
 

@@ -6,7 +6,7 @@ import {
   type ControlPlane,
   createKubeClient,
   type KubeClient,
-  PATCH_TYPES,
+  patchTypes,
   pollUntil,
   startControlPlane,
   stopControlPlane,
@@ -66,7 +66,7 @@ const isReady = ({ status }: V1Pod) => status?.conditions?.find(({ type }) => ty
 /** Takes the node away from the simulator, and sets the status that the node controller would after its grace period. */
 async function stopKubelet(node: string): Promise<void> {
   const patch = (path: string, body: object) =>
-    admin('PATCH', `/api/v1/nodes/${node}${path}`, body, { type: PATCH_TYPES.merge });
+    admin('PATCH', `/api/v1/nodes/${node}${path}`, body, { type: patchTypes.merge });
   await patch('', { metadata: { annotations: { 'fault.sim/played': 'yes' } } });
   const since = new Date(Date.now() - 600_000).toISOString();
   const unknown = {

@@ -8,7 +8,7 @@ import {
   pollUntil,
 } from '../../../tools/k8s/kube.ts';
 import { writeFastConfig } from '../../process/fast-config.ts';
-import { appConfig, CONTAINER, faults, healthyDeployment, SIMULATOR_ANNOTATION_PREFIX } from '../faults.ts';
+import { appConfig, containerName, faults, healthyDeployment, simulatorAnnotationPrefix } from '../faults.ts';
 
 export const patience = { timeoutMs: 240_000, intervalMs: 500 };
 
@@ -16,7 +16,7 @@ export const patience = { timeoutMs: 240_000, intervalMs: 500 };
 export function buildServerArgs({ kubeconfigs }: ControlPlane, groupWaitSeconds: number): string[] {
   const config = writeFastConfig({
     workflow: { groupWaitSeconds },
-    diagnosis: { ignoredAnnotations: [SIMULATOR_ANNOTATION_PREFIX, 'kwok.x-k8s.io/'] },
+    diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
   });
   return [
     ...['--kubeconfig', kubeconfigs.mendgate, '--cluster', 'prod', '--default-config', config],
@@ -62,7 +62,7 @@ export async function waitForPods(
 /** Creates Deployments whose memory limit is too low, and waits until each has been OOMKilled repeatedly. */
 export async function deployOutOfMemory(admin: KubeClient, namespace: string, count: number): Promise<string[]> {
   const names = await deployMany(admin, namespace, count, faults.oom.inject);
-  await waitForPods(admin, namespace, count, (pod) => (getContainerStatus(pod, CONTAINER)?.restartCount ?? 0) >= 2);
+  await waitForPods(admin, namespace, count, (pod) => (getContainerStatus(pod, containerName)?.restartCount ?? 0) >= 2);
   return names;
 }
 
@@ -76,7 +76,7 @@ export function buildPodAlert(namespace: string, deployment: string, replica = 0
       alertname: 'KubePodCrashLooping',
       namespace,
       pod,
-      container: CONTAINER,
+      container: containerName,
       severity: 'warning',
       job: 'kube-state-metrics',
       service: 'monitoring-kube-state-metrics',
@@ -85,7 +85,7 @@ export function buildPodAlert(namespace: string, deployment: string, replica = 0
     },
     annotations: {
       summary: 'Pod is crash looping.',
-      description: `Pod ${namespace}/${pod} (${CONTAINER}) is in waiting state (reason: "CrashLoopBackOff").`,
+      description: `Pod ${namespace}/${pod} (${containerName}) is in waiting state (reason: "CrashLoopBackOff").`,
       runbook_url: 'https://runbooks.prometheus-operator.dev/runbooks/kubernetes/kubepodcrashlooping',
     },
     generatorURL: `http://kube-prometheus-stack-prometheus.monitoring:9090/graph?g0.expr=${encodeURIComponent(query)}`,

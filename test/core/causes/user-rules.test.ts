@@ -8,7 +8,7 @@ import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { revalidateRule } from '../../../src/core/diagnosis/user-rules.ts';
 import { app, configMap } from '../diagnosis/builders/network.ts';
 import { node } from '../diagnosis/builders/nodes.ts';
-import { AT, ago, event } from '../diagnosis/builders/objects.ts';
+import { ago, collectedAt, event } from '../diagnosis/builders/objects.ts';
 
 const rule = (fields: Partial<UserRule>): UserRule => ({ id: 'mine', title: 'Mine', advice: 'Thaw it.', ...fields });
 const frozen = rule({ log: 'ledger \\S+ is frozen', runbook: 'thaw' });
@@ -24,7 +24,7 @@ const collect = (objects: KubeObject[], rules: UserRule[], logs: Logs = () => ''
       logs: async ({ pod }) => logs(pod),
     },
     source: 'test',
-    at: AT,
+    at: collectedAt,
     scope,
     settings,
     rules,
@@ -170,5 +170,5 @@ test('a precondition holds until the rule or the evidence changes, and after a f
   expect(check([])).toMatchObject({ state: 'absent', message: 'rule.mine was deleted' });
   expect(revalidateRule(precondition, await collect(cart, [frozen]))).toMatchObject({ state: 'absent' });
   expect(check([frozen], '2020-01-01T00:00:00.000Z')).toEqual({ is: 'valid' });
-  expect(check([frozen], AT)).toMatchObject({ is: 'gone' });
+  expect(check([frozen], collectedAt)).toMatchObject({ is: 'gone' });
 });

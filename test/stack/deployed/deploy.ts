@@ -7,7 +7,7 @@ import { startOpenSearch } from '../../../tools/opensearch/server.ts';
 import { bootstrap, deploy, type Emulator, getMiniStackContext } from '../../../tools/stack/deploy.ts';
 import { startMiniStack } from '../../../tools/stack/up.ts';
 import { ensureMiniStackVenv } from '../../../tools/stack/venv.ts';
-import { SIMULATOR_ANNOTATION_PREFIX } from '../../cluster/faults.ts';
+import { simulatorAnnotationPrefix } from '../../cluster/faults.ts';
 import { startScriptedServer } from '../../llm/scripted-server.ts';
 import { writeFastConfig } from '../../process/fast-config.ts';
 import { type Issuer, startIssuer } from './issuer.ts';
@@ -83,7 +83,7 @@ export async function startDeployment(config: Parameters<typeof writeFastConfig>
     const defaultConfig = writeFastConfig({
       ...config,
       knowledge: { profiles },
-      diagnosis: { ignoredAnnotations: [SIMULATOR_ANNOTATION_PREFIX, 'kwok.x-k8s.io/'] },
+      diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
     });
     cleanups.push(async () => rmSync(defaultConfig, { recursive: true, force: true }));
     const { issuer } = issuerServer;

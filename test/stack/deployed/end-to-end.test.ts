@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, inject, test } from 'vitest';
 import type { AuditLogPage } from '../../../src/contracts/api/incidents.ts';
 import { createWorkloadClient, pollUntil, readAudit } from '../../../tools/k8s/kube.ts';
 import { readText } from '../../architecture/source-files.ts';
-import { CONTAINER, faults } from '../../cluster/faults.ts';
+import { containerName, faults } from '../../cluster/faults.ts';
 import { buildAlertPayload, deployWithFault, filterPersistedWrites } from '../../cluster/helpers.ts';
 import { runCli } from '../../process/server-process.ts';
 import { createDeploymentClient, type SentEmail } from './client.ts';
@@ -80,7 +80,7 @@ describe('end to end on the deployed stack', () => {
     expect(incident).toMatchObject({ status: 'recovered' });
 
     const cart = await createWorkloadClient(deployment.admin, namespace).deployment('cart');
-    const app = cart.spec?.template.spec?.containers.find((item) => item.name === CONTAINER);
+    const app = cart.spec?.template.spec?.containers.find((item) => item.name === containerName);
     expect(app?.resources?.limits?.memory).toBe('256Mi');
     expect(cart.status).toMatchObject({ availableReplicas: 2, updatedReplicas: 2 });
     const writes = filterPersistedWrites(readAudit(deployment.controlPlane.dir), namespace);

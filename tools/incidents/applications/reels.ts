@@ -13,7 +13,7 @@ export const registry = '318200451190.dkr.ecr.eu-central-1.amazonaws.com/vod';
 export const nodeName = (address: string): string => `ip-10-40-${address}.eu-central-1.compute.internal`;
 
 const observedAt = '2026-09-11T20:35:00Z';
-const STEP_SECONDS = 300;
+const stepSeconds = 300;
 /** Builds a two-hour series with deterministic jitter that steps from `before` to `current` for the last `minutes`. */
 export function timeSeries(
   labels: Record<string, string>,
@@ -24,7 +24,7 @@ export function timeSeries(
 ): MetricSeries {
   const end = Date.parse(observedAt) / 1000;
   const values = Array.from({ length: 24 }, (_, index): [number, number] => {
-    const time = end - (23 - index) * STEP_SECONDS;
+    const time = end - (23 - index) * stepSeconds;
     const level = time > end - minutes * 60 ? current : before;
     const jitter = 1 + 0.04 * Math.sin(index * 2.4 + name.length);
     return [

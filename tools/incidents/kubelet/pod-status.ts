@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { V1Container, V1ContainerState, V1ContainerStatus, V1Pod } from '@kubernetes/client-node';
-import { BACKDATE_OFFSET_MS } from '../recorder/timeline.ts';
+import { backdateOffsetMs } from '../recorder/timeline.ts';
 import type { ContainerState, PodBehavior } from './behaviors.ts';
 
 /** Returns a timestamp that the recorder maps to `minutes` before the observation. */
 export const backdatedTimestamp = (minutes: number, now = Date.now()): string =>
-  `${new Date(now - BACKDATE_OFFSET_MS - minutes * 60_000).toISOString().slice(0, 19)}Z`;
+  `${new Date(now - backdateOffsetMs - minutes * 60_000).toISOString().slice(0, 19)}Z`;
 /** Converts an age in minutes to a timestamp. */
 export type ToTimestamp = (minutes: number) => string;
 const hash = (text: string): string => createHash('sha256').update(text).digest('hex');

@@ -1,6 +1,6 @@
 import type { V1Pod } from '@kubernetes/client-node';
 import { requestOrThrow } from '../../k8s/api.ts';
-import { type KubeClient, PATCH_TYPES } from '../../k8s/kube.ts';
+import { type KubeClient, patchTypes } from '../../k8s/kube.ts';
 import type { PodBehavior, PodEvent } from './behaviors.ts';
 import {
   backdatedTimestamp,
@@ -11,9 +11,9 @@ import {
 } from './pod-status.ts';
 
 /** KWOK ignores pods and nodes with this annotation, so that the recorder can set their status. */
-export const SIMULATED_ANNOTATION = 'fault.sim/played';
+export const simulatedAnnotation = 'fault.sim/played';
 
-const merge = { type: PATCH_TYPES.merge };
+const merge = { type: patchTypes.merge };
 const getPodPath = ({ metadata }: V1Pod): string => `/api/v1/namespaces/${metadata?.namespace}/pods/${metadata?.name}`;
 
 /** Takes a pod over from KWOK and reports a behavior for it. */
@@ -22,7 +22,7 @@ export async function simulatePod(admin: KubeClient, pod: V1Pod, behavior: PodBe
     admin,
     'PATCH',
     getPodPath(pod),
-    { metadata: { annotations: { [SIMULATED_ANNOTATION]: 'yes' } } },
+    { metadata: { annotations: { [simulatedAnnotation]: 'yes' } } },
     merge,
   );
   await reportPod(admin, pod, behavior, backdatedTimestamp);

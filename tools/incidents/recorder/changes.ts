@@ -2,12 +2,12 @@ import { applyPatch, type Operation } from 'rfc6902';
 import { getApiPath } from '../../../src/adapters/kubernetes/api-paths.ts';
 import { Kind } from '../../../src/contracts/kubernetes/core.ts';
 import { requestOrThrow } from '../../k8s/api.ts';
-import { type KubeClient, PATCH_TYPES } from '../../k8s/kube.ts';
-import { SIMULATED_ANNOTATION } from '../kubelet/simulate.ts';
+import { type KubeClient, patchTypes } from '../../k8s/kube.ts';
+import { simulatedAnnotation } from '../kubelet/simulate.ts';
 import { getObjectPath } from '../object-ref.ts';
 import type { Change, Manifest } from '../scenario.ts';
 
-const simulationPatch = { metadata: { annotations: { [SIMULATED_ANNOTATION]: 'yes' } } };
+const simulationPatch = { metadata: { annotations: { [simulatedAnnotation]: 'yes' } } };
 
 /**
  * Applies one change through the Kubernetes API.
@@ -29,7 +29,7 @@ export async function applyChange(
     return;
   }
   const path = getObjectPath(change.target);
-  const strategic = { type: PATCH_TYPES.strategic };
+  const strategic = { type: patchTypes.strategic };
   if ('status' in change) {
     if (change.target.startsWith('Node ')) await requestOrThrow(admin, 'PATCH', path, simulationPatch, strategic);
     await requestOrThrow(admin, 'PATCH', `${path}/status`, { status: change.status }, strategic);

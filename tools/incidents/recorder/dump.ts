@@ -22,12 +22,12 @@ async function listAll(admin: KubeClient, kind: Kind): Promise<KubeObject[]> {
 }
 
 /** Annotation that assigns a cluster-scoped object to an instance. */
-export const INSTANCE_ANNOTATION = 'fault.sim/copy';
+export const instanceAnnotation = 'fault.sim/copy';
 const suffixPattern = /-copy\d+$/;
 /** Whether an object belongs in the recording of the instance with this suffix. */
 export function belongsToInstance(object: KubeObject, suffix: string): boolean {
   const { kind, metadata } = object;
-  const ownerSuffix = metadata.annotations?.[INSTANCE_ANNOTATION];
+  const ownerSuffix = metadata.annotations?.[instanceAnnotation];
   if (ownerSuffix !== undefined) return ownerSuffix === suffix;
   if (kind === 'Namespace') return metadata.name.endsWith(suffix);
   if (kind === 'Lease') return metadata.namespace === 'kube-node-lease';

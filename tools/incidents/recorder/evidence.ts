@@ -7,7 +7,7 @@ import type { Evidence, HealthyCluster } from '../schemas.ts';
 import type { FaultedInstance } from './inject-fault.ts';
 import { stripInstanceSuffix } from './instance.ts';
 import { createNameNormalizer } from './normalize-names.ts';
-import { applyProgressDeadline, BACKDATE_OFFSET_MS, createTimeMapper, rewriteTimestamps } from './timeline.ts';
+import { applyProgressDeadline, backdateOffsetMs, createTimeMapper, rewriteTimestamps } from './timeline.ts';
 
 /** The objects of an instance before and after fault injection. */
 export interface Recording extends FaultedInstance {
@@ -114,7 +114,7 @@ const rewriteText = (text: string, rewrite: (object: KubeObject) => string): str
 function isInstallationEvent(event: KubeObject, { installedAt, injectedAt }: FaultedInstance): boolean {
   const { lastTimestamp, eventTime } = event as { lastTimestamp?: string; eventTime?: string };
   const when = Date.parse(lastTimestamp ?? eventTime ?? event.metadata.creationTimestamp ?? '');
-  return when > installedAt - BACKDATE_OFFSET_MS / 2 && when < injectedAt;
+  return when > installedAt - backdateOffsetMs / 2 && when < injectedAt;
 }
 
 /** Moves Node heartbeats and Lease renewals to just before the observation time. */

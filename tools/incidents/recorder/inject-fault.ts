@@ -6,7 +6,7 @@ import { createEvent, simulatePod } from '../kubelet/simulate.ts';
 import { getObjectPath, parseObjectRef } from '../object-ref.ts';
 import type { Change, PodRule, Scenario } from '../scenario.ts';
 import { applyChange } from './changes.ts';
-import { INSTANCE_ANNOTATION } from './dump.ts';
+import { instanceAnnotation } from './dump.ts';
 import type { RecordingEnvironment } from './environment.ts';
 import { type InstalledInstance, startOfCurrentSecond } from './install.ts';
 import type { AppInstance } from './instance.ts';
@@ -79,7 +79,7 @@ export async function injectFault(
 function tagWithInstance(change: Exclude<Change, { settle: true }>, { suffix }: AppInstance): typeof change {
   if (!('create' in change) || change.create.metadata.namespace !== undefined) return change;
   const { metadata } = change.create;
-  return { create: { ...change.create, metadata: { ...metadata, annotations: { [INSTANCE_ANNOTATION]: suffix } } } };
+  return { create: { ...change.create, metadata: { ...metadata, annotations: { [instanceAnnotation]: suffix } } } };
 }
 
 /**

@@ -3,14 +3,14 @@ import { getApiPath } from '../../../src/adapters/kubernetes/api-paths.ts';
 import type { Kind, KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import { requestOrThrow } from '../../k8s/api.ts';
 import type { KubeClient } from '../../k8s/kube.ts';
-import { SIMULATED_ANNOTATION } from '../kubelet/simulate.ts';
+import { simulatedAnnotation } from '../kubelet/simulate.ts';
 import { createObject } from './changes.ts';
 import type { RecordingEnvironment } from './environment.ts';
 import type { AppInstance } from './instance.ts';
 
 const workloadKinds: readonly Kind[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'];
-const QUIET_PERIOD_MS = 1200;
-const TIMEOUT_MS = 240_000;
+const quietPeriodMs = 1200;
+const timeoutMs = 240_000;
 
 /**
  * Waits until an instance's objects stop changing. Meanwhile, provisions volumes and calls `onPod` for each pod that
@@ -29,7 +29,7 @@ export async function waitUntilSettled(
     (await Promise.all(workloadKinds.map((kind) => listObjects(admin, kind, namespaces))))
       .flat()
       .every(isWorkloadReady);
-  for (let lastHandled = -1; performance.now() < startedAt + TIMEOUT_MS; ) {
+  for (let lastHandled = -1; performance.now() < startedAt + timeoutMs; ) {
     const last = Math.max(startedAt, activity.lastChangeAt(suffix));
     if (last !== lastHandled) {
       lastHandled = last;
@@ -37,11 +37,11 @@ export async function waitUntilSettled(
         await provisionVolume(admin, pvc as unknown as V1PersistentVolumeClaim);
       for (const pod of (await listObjects(admin, 'Pod', namespaces)) as unknown as V1Pod[])
         if (isAwaitingSimulation(pod)) await onPod(pod);
-    } else if (performance.now() - last > QUIET_PERIOD_MS && (!options.requireReady || (await areWorkloadsReady())))
+    } else if (performance.now() - last > quietPeriodMs && (!options.requireReady || (await areWorkloadsReady())))
       return;
     await new Promise((resolve) => setTimeout(resolve, 250));
   }
-  throw new Error(`Instance ${suffix} did not settle within ${TIMEOUT_MS / 1000} s`);
+  throw new Error(`Instance ${suffix} did not settle within ${timeoutMs / 1000} s`);
 }
 
 /** Lists objects in the given namespaces. An undefined entry means all namespaces. */
@@ -65,7 +65,7 @@ function isWorkloadReady(object: KubeObject): boolean {
 }
 
 const isAwaitingSimulation = (pod: V1Pod): boolean =>
-  pod.metadata?.annotations?.[SIMULATED_ANNOTATION] !== undefined &&
+  pod.metadata?.annotations?.[simulatedAnnotation] !== undefined &&
   pod.metadata.deletionTimestamp === undefined &&
   pod.spec?.nodeName !== undefined &&
   pod.status?.containerStatuses === undefined;
@@ -80,7 +80,7 @@ async function provisionVolume(admin: KubeClient, { metadata, spec, status }: V1
     status?.phase !== 'Pending' ||
     !provisioner ||
     !node ||
-    annotations[SIMULATED_ANNOTATION] ||
+    annotations[simulatedAnnotation] ||
     provisionedUids.has(uid)
   )
     return;

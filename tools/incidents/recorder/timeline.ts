@@ -49,9 +49,9 @@ export interface Timeline {
   minutes: number;
 }
 
-const DAY_MS = 86_400_000;
+const dayMs = 86_400_000;
 /** Subtracted from timestamps that a scenario writes, to distinguish them from those the control plane writes. */
-export const BACKDATE_OFFSET_MS = 3650 * DAY_MS;
+export const backdateOffsetMs = 3650 * dayMs;
 
 /**
  * Returns a function that maps real time to simulated time. Installation moves to nine days before the observation and
@@ -60,9 +60,9 @@ export const BACKDATE_OFFSET_MS = 3650 * DAY_MS;
 export const createTimeMapper =
   ({ installedAt, injectedAt, observedAt, at, minutes }: Timeline) =>
   (real: number): number => {
-    if (real < installedAt - BACKDATE_OFFSET_MS / 2) return at - (observedAt - BACKDATE_OFFSET_MS - real);
-    if (real < installedAt) return at - 9 * DAY_MS;
-    if (real < injectedAt) return at - 9 * DAY_MS + (real - installedAt);
+    if (real < installedAt - backdateOffsetMs / 2) return at - (observedAt - backdateOffsetMs - real);
+    if (real < installedAt) return at - 9 * dayMs;
+    if (real < injectedAt) return at - 9 * dayMs + (real - installedAt);
     return Math.min(at, at - minutes * 60_000 + (real - injectedAt));
   };
 

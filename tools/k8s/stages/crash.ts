@@ -2,17 +2,17 @@ import { event, fromSpec, fromStatus, serveLog, startedEvent } from './pod-event
 import {
   containerId,
   hasWaitingReason,
-  IMAGE_ID,
+  imageId,
   initialStatus,
   selectFaultyContainers,
-  TEMPLATE_PRELUDE,
+  templatePrelude,
   updateContainerStatuses,
 } from './pod-status.ts';
 import {
   active,
   after,
   allReady,
-  JQ_PRELUDE,
+  jqPrelude,
   type Match,
   matchesJq,
   newlyScheduled,
@@ -26,13 +26,13 @@ import {
 } from './stage.ts';
 
 /** containerd dates a container that never started to 1970. */
-const START_ERROR = `reason: StartError, exitCode: 128, startedAt: "1970-01-01T00:00:00Z", message: {{ printf "failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: %q: stat %s: no such file or directory: unknown" (first .command) (first .command) | Quote }}`;
+const startError = `reason: StartError, exitCode: 128, startedAt: "1970-01-01T00:00:00Z", message: {{ printf "failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: %q: stat %s: no such file or directory: unknown" (first .command) (first .command) | Quote }}`;
 const exited = (reason: string, exitCode: number): string =>
   `reason: ${reason}, exitCode: ${exitCode}, startedAt: {{ $now | Quote }}`;
 
 /** Returns a jq condition: the program at `path` in a target container is not in fault.sim/programs. */
 const lacksProgram = (path: string): string =>
-  `${JQ_PRELUDE}$a["fault.sim/programs"] as $k | $k != null and ([$cs[]${path}[0] // empty] - ($k | split(",")) | length > 0)`;
+  `${jqPrelude}$a["fault.sim/programs"] as $k | $k != null and ([$cs[]${path}[0] // empty] - ($k | split(",")) | length > 0)`;
 
 const crashStage = (name: string, termination: string, when: string, ...steps: Step[]): Stage =>
   stage(
@@ -41,11 +41,11 @@ const crashStage = (name: string, termination: string, when: string, ...steps: S
     [active, newlyScheduled, matchesJq(when)],
     [
       status(
-        TEMPLATE_PRELUDE +
+        templatePrelude +
           selectFaultyContainers('true') +
           initialStatus(
             'Running',
-            `imageID: ${IMAGE_ID}\ncontainerID: ${containerId(0)}\nstarted: false\nstate: {terminated: {${termination}, containerID: "${containerId(0)}", finishedAt: {{ $now | Quote }}}}`,
+            `imageID: ${imageId}\ncontainerID: ${containerId(0)}\nstarted: false\nstate: {terminated: {${termination}, containerID: "${containerId(0)}", finishedAt: {{ $now | Quote }}}}`,
           ),
       ),
       ...steps,
@@ -103,7 +103,7 @@ state: {running: {startedAt: {{ $now | Quote }}}}
 
 /** Simulates containers that keep failing: see the annotations in ../README.md. */
 export const crashStages: readonly Stage[] = [
-  crashStage('pod-start-error', START_ERROR, lacksProgram('.command')),
+  crashStage('pod-start-error', startError, lacksProgram('.command')),
   crashStage(
     'pod-post-start-error',
     exited('Error', 137),
@@ -115,13 +115,13 @@ export const crashStages: readonly Stage[] = [
     'pod-oom-killed',
     exited('OOMKilled', 137),
     `def bytes: capture("^(?<n>[0-9.]+)(?<u>[A-Za-z]*)$") | (.n | tonumber) * {"":1,"k":1e3,"M":1e6,"G":1e9,"T":1e12,"Ki":1024,"Mi":1048576,"Gi":1073741824,"Ti":1099511627776}[.u];
-    ${JQ_PRELUDE}($a["fault.sim/needs-memory"] | bytes) as $need | [$cs[].resources.limits.memory // empty | bytes < $need] | any`,
+    ${jqPrelude}($a["fault.sim/needs-memory"] | bytes) as $need | [$cs[].resources.limits.memory // empty | bytes < $need] | any`,
     startedEvent(),
   ),
   crashStage(
     'pod-exit-1',
     exited('Error', 1),
-    `${JQ_PRELUDE}$a["fault.sim/needs-env"] as $e | $e != null and ([$cs[] | [(.env // [])[] | select(.name == $e and ((.value // "") != "" or .valueFrom != null))] | length == 0] | any)`,
+    `${jqPrelude}$a["fault.sim/needs-env"] as $e | $e != null and ([$cs[] | [(.env // [])[] | select(.name == $e and ((.value // "") != "" or .valueFrom != null))] | length == 0] | any)`,
     startedEvent(),
   ),
   stage(
@@ -155,11 +155,11 @@ state: {waiting: {reason: CrashLoopBackOff, message: {{ printf "back-off %s rest
       running,
       allReady,
       matchesJq(
-        `${JQ_PRELUDE}$a["fault.sim/fills-disk"] != null and ([$cs[].resources.limits["ephemeral-storage"] // empty] | length > 0)`,
+        `${jqPrelude}$a["fault.sim/fills-disk"] != null and ([$cs[].resources.limits["ephemeral-storage"] // empty] | length > 0)`,
       ),
     ],
     [
-      status(`${TEMPLATE_PRELUDE}phase: Failed
+      status(`${templatePrelude}phase: Failed
 reason: Evicted
 {{ $limit := "" }}{{ range .spec.containers }}{{ $limit = dig "resources" "limits" "ephemeral-storage" $limit . }}{{ end }}
 message: "Pod ephemeral local storage usage exceeds the total limit of containers {{ $limit }}. "

@@ -1,6 +1,6 @@
 import { event, startedEvent, timesSinceStart } from './pod-events.ts';
-import { containerId, IMAGE_ID, initialStatus, selectFaultyContainers, TEMPLATE_PRELUDE } from './pod-status.ts';
-import { active, every, JQ_PRELUDE, matchesJq, newlyScheduled, type Stage, stage, status } from './stage.ts';
+import { containerId, imageId, initialStatus, selectFaultyContainers, templatePrelude } from './pod-status.ts';
+import { active, every, jqPrelude, matchesJq, newlyScheduled, type Stage, stage, status } from './stage.ts';
 
 /** Keeps a pod unready while its readiness probe port differs from fault.sim/listens-on. */
 export const failingProbe: readonly Stage[] = [
@@ -10,16 +10,16 @@ export const failingProbe: readonly Stage[] = [
     [
       active,
       newlyScheduled,
-      matchesJq(`${JQ_PRELUDE}$a["fault.sim/listens-on"] as $l | $l != null and ([$cs[] | .ports as $ports | (.readinessProbe.httpGet // .readinessProbe.tcpSocket // empty) | .port
+      matchesJq(`${jqPrelude}$a["fault.sim/listens-on"] as $l | $l != null and ([$cs[] | .ports as $ports | (.readinessProbe.httpGet // .readinessProbe.tcpSocket // empty) | .port
     | if type == "string" then . as $n | ([($ports // [])[] | select(.name == $n) | .containerPort][0] // $n) else . end | tostring != $l] | any)`),
     ],
     [
       status(
-        TEMPLATE_PRELUDE +
+        templatePrelude +
           selectFaultyContainers('.readinessProbe') +
           initialStatus(
             'Running',
-            `imageID: ${IMAGE_ID}\ncontainerID: ${containerId(0)}\nstarted: true\nstate: {running: {startedAt: {{ $now | Quote }}}}`,
+            `imageID: ${imageId}\ncontainerID: ${containerId(0)}\nstarted: true\nstate: {running: {startedAt: {{ $now | Quote }}}}`,
           ),
       ),
       startedEvent(),

@@ -3,31 +3,31 @@ import {
   hasWaitingReason,
   initialStatus,
   selectFaultyContainers,
-  TEMPLATE_PRELUDE,
+  templatePrelude,
   updateContainerStatuses,
 } from './pod-status.ts';
-import { active, after, JQ_PRELUDE, matchesJq, newlyScheduled, type Stage, stage, status, waiting } from './stage.ts';
+import { active, after, jqPrelude, matchesJq, newlyScheduled, type Stage, stage, status, waiting } from './stage.ts';
 
-const NOT_FOUND =
+const notFound =
   'rpc error: code = NotFound desc = failed to pull and unpack image \\"%s\\": failed to resolve image: %s: not found';
-const SETUP =
+const setup =
   '{{ $strict := ne (get $a "fault.sim/good-images" | default "") "" }}{{ $ok := splitList "," (get $a "fault.sim/good-images" | default "") }}\n';
-const BAD_IMAGE = '(or (regexMatch ":bad[^/]*$" .image) (and $strict (not (has .image $ok))))';
-const ERR_PULL = `state: {waiting: {reason: ErrImagePull, message: {{ printf "${NOT_FOUND}" .image .image | Quote }}}}`;
-const BACK_OFF = `state: {waiting: {reason: ImagePullBackOff, message: {{ printf "Back-off pulling image \\"%s\\": ErrImagePull: ${NOT_FOUND}" .image .image .image | Quote }}}}`;
+const badImage = '(or (regexMatch ":bad[^/]*$" .image) (and $strict (not (has .image $ok))))';
+const errPull = `state: {waiting: {reason: ErrImagePull, message: {{ printf "${notFound}" .image .image | Quote }}}}`;
+const backOff = `state: {waiting: {reason: ImagePullBackOff, message: {{ printf "Back-off pulling image \\"%s\\": ErrImagePull: ${notFound}" .image .image .image | Quote }}}}`;
 const notStartedStatus = (state: string): string =>
   `imageID: ""\nready: false\nstarted: false\nrestartCount: 0\n${state}`;
 
-const bad = `and (or (not $c) (eq .name $c)) ${BAD_IMAGE}`;
+const bad = `and (or (not $c) (eq .name $c)) ${badImage}`;
 const failureEvents = [
   event(
     'Warning',
     'Failed',
     'pull',
-    SETUP + fromSpec(bad, `printf "Failed to pull image \\"%s\\": ${NOT_FOUND}" .image .image .image`),
+    setup + fromSpec(bad, `printf "Failed to pull image \\"%s\\": ${notFound}" .image .image .image`),
     timesSinceStart(13),
   ),
-  event('Warning', 'Failed', 'errpull', SETUP + fromSpec(bad, '"Error: ErrImagePull"'), timesSinceStart(13)),
+  event('Warning', 'Failed', 'errpull', setup + fromSpec(bad, '"Error: ErrImagePull"'), timesSinceStart(13)),
 ];
 
 /** ErrImagePull <-> ImagePullBackOff for an image that is not in fault.sim/good-images, or whose tag starts with "bad". */
@@ -39,15 +39,15 @@ export const imagePull: readonly Stage[] = [
       active,
       newlyScheduled,
       matchesJq(
-        `${JQ_PRELUDE}($a["fault.sim/good-images"] // "" | split(",") | map(select(. != ""))) as $ok | [$cs[].image | test(":bad[^/]*$") or (($ok | length) > 0 and (. as $i | $ok | index($i) == null))] | any`,
+        `${jqPrelude}($a["fault.sim/good-images"] // "" | split(",") | map(select(. != ""))) as $ok | [$cs[].image | test(":bad[^/]*$") or (($ok | length) > 0 and (. as $i | $ok | index($i) == null))] | any`,
       ),
     ],
     [
       status(
-        TEMPLATE_PRELUDE +
-          SETUP +
-          selectFaultyContainers(BAD_IMAGE) +
-          initialStatus('Pending', `imageID: ""\nstarted: false\n${ERR_PULL}`),
+        templatePrelude +
+          setup +
+          selectFaultyContainers(badImage) +
+          initialStatus('Pending', `imageID: ""\nstarted: false\n${errPull}`),
       ),
       ...failureEvents,
     ],
@@ -58,7 +58,7 @@ export const imagePull: readonly Stage[] = [
     'pod-pull-backoff',
     [active, waiting('ErrImagePull')],
     [
-      updateContainerStatuses(hasWaitingReason('ErrImagePull'), notStartedStatus(BACK_OFF)),
+      updateContainerStatuses(hasWaitingReason('ErrImagePull'), notStartedStatus(backOff)),
       event(
         'Normal',
         'BackOff',
@@ -80,7 +80,7 @@ export const imagePull: readonly Stage[] = [
     'Pod',
     'pod-pull-retry',
     [active, waiting('ImagePullBackOff')],
-    [updateContainerStatuses(hasWaitingReason('ImagePullBackOff'), notStartedStatus(ERR_PULL)), ...failureEvents],
+    [updateContainerStatuses(hasWaitingReason('ImagePullBackOff'), notStartedStatus(errPull)), ...failureEvents],
     after(12000),
   ),
 ];

@@ -1,6 +1,6 @@
-import { KUBERNETES_VERSION } from '../install.ts';
+import { kubernetesVersion } from '../install.ts';
 import { startedEvent } from './pod-events.ts';
-import { initialStatus, TEMPLATE_PRELUDE } from './pod-status.ts';
+import { initialStatus, templatePrelude } from './pod-status.ts';
 import {
   absent,
   active,
@@ -17,14 +17,14 @@ import {
   status,
 } from './stage.ts';
 
-const READY = '.status.conditions[] | select(.type == "Ready") | .status';
+const ready = '.status.conditions[] | select(.type == "Ready") | .status';
 
 /** Marks nodes as ready, with capacity for 250 pods, and sends heartbeats. */
 export const nodeLifecycle: readonly Stage[] = [
   stage(
     'Node',
     'node-initialize',
-    [managedByKwok, noneOf(READY, 'True')],
+    [managedByKwok, noneOf(ready, 'True')],
     [
       status(`{{ $now := Now }}
 conditions:
@@ -35,13 +35,13 @@ addresses: [{type: InternalIP, address: {{ NodeIP | Quote }}}, {type: Hostname, 
 daemonEndpoints: {kubeletEndpoint: {Port: {{ NodePort }}}}
 capacity: {cpu: "32", memory: 128Gi, pods: "250", ephemeral-storage: 200Gi}
 allocatable: {cpu: "32", memory: 128Gi, pods: "250", ephemeral-storage: 200Gi}
-nodeInfo: {architecture: amd64, bootID: "", containerRuntimeVersion: "kwok://{{ Version }}", kernelVersion: "", kubeProxyVersion: "", kubeletVersion: v${KUBERNETES_VERSION}, machineID: "", operatingSystem: linux, osImage: "", systemUUID: ""}`),
+nodeInfo: {architecture: amd64, bootID: "", containerRuntimeVersion: "kwok://{{ Version }}", kernelVersion: "", kubeProxyVersion: "", kubeletVersion: v${kubernetesVersion}, machineID: "", operatingSystem: linux, osImage: "", systemUUID: ""}`),
     ],
   ),
   stage(
     'Node',
     'node-heartbeat',
-    [oneOf(READY, 'True')],
+    [oneOf(ready, 'True')],
     [
       status(
         '{{ $now := Now }}\nconditions:\n{{ range NodeConditions }}\n- {type: {{ .type }}, lastHeartbeatTime: {{ $now | Quote }}}\n{{ end }}',
@@ -65,7 +65,7 @@ export const podLifecycle: readonly Stage[] = [
     'Pod',
     'pod-run',
     [active, newlyScheduled],
-    [status(TEMPLATE_PRELUDE + initialStatus('Running', 'state: {}')), startedEvent()],
+    [status(templatePrelude + initialStatus('Running', 'state: {}')), startedEvent()],
     {
       weight: 0,
     },
@@ -88,7 +88,7 @@ export const podLifecycle: readonly Stage[] = [
     'pod-complete',
     [active, running, oneOf('.metadata.ownerReferences[].kind', 'Job'), allReady],
     [
-      status(`${TEMPLATE_PRELUDE}phase: Succeeded
+      status(`${templatePrelude}phase: Succeeded
 conditions:
 - {type: Ready, status: "False", reason: PodCompleted, lastTransitionTime: {{ $now | Quote }}}
 - {type: ContainersReady, status: "False", reason: PodCompleted, lastTransitionTime: {{ $now | Quote }}}

@@ -1,10 +1,10 @@
 import { event, fromStatus, timesSinceStart } from './pod-events.ts';
-import { hasWaitingReason, initialStatus, TEMPLATE_PRELUDE } from './pod-status.ts';
+import { hasWaitingReason, initialStatus, templatePrelude } from './pod-status.ts';
 import {
   active,
   after,
   every,
-  JQ_PRELUDE,
+  jqPrelude,
   matchesJq,
   newlyScheduled,
   type Stage,
@@ -13,7 +13,7 @@ import {
   waiting,
 } from './stage.ts';
 
-const REASON = 'CreateContainerConfigError';
+const reason = 'CreateContainerConfigError';
 const requireReference = (key: string, kind: string): string =>
   `{{ with .${key} }}{{ if and (not .optional) (not (has (printf "${kind}/%s" .name) $known)) }}{{ $_ := set $miss $n (printf "${kind} \\"%s\\" not found" .name) }}{{ end }}{{ end }}`;
 
@@ -25,17 +25,17 @@ export const missingReference: readonly Stage[] = [
     [
       active,
       newlyScheduled,
-      matchesJq(`${JQ_PRELUDE}$a["fault.sim/known-refs"] as $k | $k != null and (($k | split(",")) as $known
+      matchesJq(`${jqPrelude}$a["fault.sim/known-refs"] as $k | $k != null and (($k | split(",")) as $known
     | def need(k; t): k // empty | select(.optional != true) | t + .name;
       [$cs[] | ((.envFrom // [])[] | need(.configMapRef; "configmap/"), need(.secretRef; "secret/")), ((.env // [])[].valueFrom // empty | need(.configMapKeyRef; "configmap/"), need(.secretKeyRef; "secret/"))]
     | any(. as $r | $known | index($r) == null))`),
     ],
     [
-      status(`${TEMPLATE_PRELUDE}{{ $known := splitList "," (get $a "fault.sim/known-refs" | default "") }}{{ $miss := dict }}
+      status(`${templatePrelude}{{ $known := splitList "," (get $a "fault.sim/known-refs" | default "") }}{{ $miss := dict }}
 {{ range .spec.containers }}{{ $n := .name }}{{ if or (not $c) (eq $n $c) }}{{ range .envFrom }}${requireReference('configMapRef', 'configmap')}${requireReference('secretRef', 'secret')}{{ end }}
 {{ range .env }}{{ with .valueFrom }}${requireReference('configMapKeyRef', 'configmap')}${requireReference('secretKeyRef', 'secret')}{{ end }}{{ end }}{{ end }}{{ end }}
 {{ $bad = keys $miss | sortAlpha }}
-${initialStatus('Pending', `imageID: ""\nstarted: false\nstate: {waiting: {reason: ${REASON}, message: {{ get $miss .name | Quote }}}}`)}`),
+${initialStatus('Pending', `imageID: ""\nstarted: false\nstate: {waiting: {reason: ${reason}, message: {{ get $miss .name | Quote }}}}`)}`),
     ],
     { weight: 1e12, ...after(300) },
   ),
@@ -43,14 +43,14 @@ ${initialStatus('Pending', `imageID: ""\nstarted: false\nstate: {waiting: {reaso
   stage(
     'Pod',
     'pod-config-error-event',
-    [active, waiting(REASON)],
+    [active, waiting(reason)],
     [
       status(`conditions: [{type: Ready, lastProbeTime: {{ Now | Quote }}}]`),
       event(
         'Warning',
         'Failed',
         'config',
-        fromStatus(hasWaitingReason(REASON), 'printf "Error: %s" .state.waiting.message'),
+        fromStatus(hasWaitingReason(reason), 'printf "Error: %s" .state.waiting.message'),
         timesSinceStart(12),
       ),
     ],

@@ -1,4 +1,4 @@
-import { TEMPLATE_PRELUDE } from './pod-status.ts';
+import { templatePrelude } from './pod-status.ts';
 import type { Step } from './stage.ts';
 
 /** Returns a template that counts the intervals of `seconds` since the pod started. */
@@ -22,7 +22,7 @@ export const fromStatus = (condition: string, message: string): string =>
  */
 export const event = (type: 'Normal' | 'Warning', reason: string, id: string, set: string, count = '1'): Step => ({
   apply: {
-    template: `${TEMPLATE_PRELUDE}{{ $n := "" }}{{ $m := "" }}{{ $r := 0 }}
+    template: `${templatePrelude}{{ $n := "" }}{{ $m := "" }}{{ $r := 0 }}
 ${set}
 apiVersion: v1
 kind: Event
@@ -54,7 +54,7 @@ export const startedEvent = (count = '1'): Step =>
 /** Builds a step that serves logs/<file>.log as the faulty container's current and previous log. */
 export const serveLog = (file: string): Step => ({
   apply: {
-    template: `${TEMPLATE_PRELUDE}apiVersion: kwok.x-k8s.io/v1alpha1
+    template: `${templatePrelude}apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Logs
 metadata: {name: {{ .metadata.name }}, namespace: {{ .metadata.namespace }}, ownerReferences: [{apiVersion: v1, kind: Pod, name: {{ .metadata.name }}, uid: {{ .metadata.uid }}}]}
 {{ $f := get $a "fault.sim/log" | default "${file}" }}

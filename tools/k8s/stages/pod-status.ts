@@ -2,7 +2,7 @@ import { type Step, status } from './stage.ts';
 
 // Go template variables: $p is the pod, $a its annotations, $c the target container and $bad the names of the faulty
 // containers.
-export const TEMPLATE_PRELUDE = `{{ $p := . }}{{ $now := now | date "2006-01-02T15:04:05.999999999Z07:00" }}{{ $a := .metadata.annotations | default dict }}{{ $c := get $a "fault.sim/container" }}{{ $bad := list }}\n`;
+export const templatePrelude = `{{ $p := . }}{{ $now := now | date "2006-01-02T15:04:05.999999999Z07:00" }}{{ $a := .metadata.annotations | default dict }}{{ $c := get $a "fault.sim/container" }}{{ $bad := list }}\n`;
 
 /** Returns a template that adds the containers matching `condition` to $bad. */
 export const selectFaultyContainers = (condition: string): string =>
@@ -12,7 +12,7 @@ export const selectFaultyContainers = (condition: string): string =>
 export const containerId = (restarts: number | string): string =>
   `containerd://{{ printf "%s%s%d" $p.metadata.uid .name (int ${restarts}) | sha256sum }}`;
 
-export const IMAGE_ID = '{{ printf "%s@sha256:%s" .image (.image | sha256sum) | Quote }}';
+export const imageId = '{{ printf "%s@sha256:%s" .image (.image | sha256sum) | Quote }}';
 
 /** Returns a template condition that matches a container's waiting reason. */
 export const hasWaitingReason = (reason: string): string => `eq (dig "state" "waiting" "reason" "" .) "${reason}"`;
@@ -41,7 +41,7 @@ initContainerStatuses:
 {{ range .spec.initContainers }}
 - name: {{ .name | Quote }}
   image: {{ .image | Quote }}
-  imageID: ${IMAGE_ID}
+  imageID: ${imageId}
   containerID: ${containerId(0)}
   ready: true
   restartCount: 0
@@ -62,7 +62,7 @@ containerStatuses:
   ready: false
 ${indent(faulty)}
   {{ else }}
-  imageID: ${IMAGE_ID}
+  imageID: ${imageId}
   containerID: ${containerId(0)}
   ready: true
   started: true
@@ -77,7 +77,7 @@ podIP: {{ $ip | Quote }}
 
 /** Builds a step that replaces the container statuses matching `condition`. */
 export const updateContainerStatuses = (condition: string, lines: string): Step =>
-  status(`${TEMPLATE_PRELUDE}containerStatuses:
+  status(`${templatePrelude}containerStatuses:
 {{ range .status.containerStatuses }}
 {{ if ${condition} }}
 - name: {{ .name | Quote }}

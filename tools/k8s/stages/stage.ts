@@ -38,7 +38,7 @@ export const allReady = matchesJq('[.status.containerStatuses[].ready] | all');
 export const waiting = (reason: string): Match => oneOf('.status.containerStatuses[].state.waiting.reason', reason);
 
 /** Defines the jq variables $a (annotations), $c (target container name or "") and $cs (target containers). */
-export const JQ_PRELUDE = `(.metadata.annotations // {}) as $a | ($a["fault.sim/container"] // "") as $c | [.spec.containers[] | select($c == "" or .name == $c)] as $cs | `;
+export const jqPrelude = `(.metadata.annotations // {}) as $a | ($a["fault.sim/container"] // "") as $c | [.spec.containers[] | select($c == "" or .name == $c)] as $cs | `;
 
 /** Delays a stage by a fixed time. */
 export const after = (milliseconds: number): Timing => ({ delay: { durationMilliseconds: milliseconds } });

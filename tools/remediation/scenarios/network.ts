@@ -1,4 +1,4 @@
-import { INGRESS_CLASS } from '../health.ts';
+import { ingressClass } from '../health.ts';
 import { create, deploy, patchSpec, type Scenario, type Step, type Workload } from '../scenario.ts';
 
 const probe = (httpGet: object = {}, timing: object = {}) => ({
@@ -26,7 +26,7 @@ const allowEgress = (...ports: number[]) => ({
 });
 
 type Route = { name?: string; number?: number; ingressClassName?: string };
-function buildIngressSpec({ name = 'api', number = 8080, ingressClassName = INGRESS_CLASS }: Route): object {
+function buildIngressSpec({ name = 'api', number = 8080, ingressClassName = ingressClass }: Route): object {
   const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number } } } }];
   return { ingressClassName, rules: [{ host: '$ns.example.com', http: { paths } }] };
 }

@@ -11,7 +11,7 @@ import {
   volumeFailure,
 } from '../../incidents/kubelet/behaviors.ts';
 import type { NamespaceView } from './cluster-cache.ts';
-import { APP_PORT, findConnectionError } from './network.ts';
+import { appPort, findConnectionError } from './network.ts';
 
 /** A container and its surroundings. */
 export interface ContainerContext {
@@ -37,9 +37,9 @@ export interface Application {
 }
 
 /** The memory that an application uses unless its scenario says otherwise. */
-export const DEFAULT_MEMORY = '90Mi';
+export const defaultMemory = '90Mi';
 /** The log of a healthy container. */
-export const startupLog = ['level=info msg="starting"', `level=info msg="listening on :${APP_PORT}"`];
+export const startupLog = ['level=info msg="starting"', `level=info msg="listening on :${appPort}"`];
 /** Returns an image name. The registry has the tags 2.4.1 and 2.5.0. */
 export const imageOf = (name: string, tag = '2.4.1'): string => `registry.example.com/shop/${name}:${tag}`;
 
@@ -90,7 +90,7 @@ function checkReferences({ pod, container, env, view }: ContainerContext): PodBe
 export const isBelow = (quantity: string | undefined, needed: string): boolean =>
   (parseQuantity(quantity) ?? Number.POSITIVE_INFINITY) < (parseQuantity(needed) ?? 0);
 
-function checkMemory(container: V1Container, { memory = DEFAULT_MEMORY }: Application): PodBehavior | undefined {
+function checkMemory(container: V1Container, { memory = defaultMemory }: Application): PodBehavior | undefined {
   return isBelow(container.resources?.limits?.memory, memory) ? oomKilled({ log: startupLog.slice(0, 1) }) : undefined;
 }
 
@@ -100,7 +100,7 @@ function checkProbes(container: V1Container, { startupSeconds = 0 }: Application
   const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = first ?? {};
   if (first && initialDelaySeconds + periodSeconds * failureThreshold < startupSeconds) {
     const log = ['level=info msg="starting"', 'level=info msg="loading the search index"'];
-    return restartedByProbe(startupProbe ? 'Startup' : 'Liveness', describeRefusal(APP_PORT, '/healthz'), { log });
+    return restartedByProbe(startupProbe ? 'Startup' : 'Liveness', describeRefusal(appPort, '/healthz'), { log });
   }
   for (const [name, probe] of [
     ['Startup', startupProbe],
@@ -122,7 +122,7 @@ function findProbeError(container: V1Container, probe: V1Probe | undefined): str
   if (handler === undefined) return undefined;
   const { path = '/healthz' } = probe?.httpGet ?? {};
   const port = container.ports?.find(({ name }) => name === handler.port)?.containerPort ?? handler.port;
-  if (port !== APP_PORT) return describeRefusal(port, path);
+  if (port !== appPort) return describeRefusal(port, path);
   return path === '/healthz' ? undefined : 'HTTP probe failed with statuscode: 404';
 }
 

@@ -2,7 +2,7 @@ import type { V1Pod } from '@kubernetes/client-node';
 import { type PodBehavior, runningPod } from '../../incidents/kubelet/behaviors.ts';
 import { backdatedTimestamp, expandPlaceholders, getTargetContainer } from '../../incidents/kubelet/pod-status.ts';
 import { reportPod } from '../../incidents/kubelet/simulate.ts';
-import { type KubeClient, PATCH_TYPES, requestOrThrow } from '../../k8s/api.ts';
+import { type KubeClient, patchTypes, requestOrThrow } from '../../k8s/api.ts';
 import { type Application, type ContainerContext, findFault, resolveEnv, startupLog } from './application.ts';
 import type { NamespaceView } from './cluster-cache.ts';
 
@@ -13,7 +13,7 @@ const completed: PodBehavior = {
   state: { exitCode: 0, reason: 'Completed', minutesAgo: 0 },
 };
 /** Faults are reported again at this interval, so that their events stay recent. */
-const REPORT_INTERVAL_MS = 240_000;
+const reportIntervalMs = 240_000;
 
 const now = (): string => `${new Date().toISOString().slice(0, 19)}Z`;
 
@@ -81,7 +81,7 @@ export class Kubelet {
     const behavior = isFailing ? fault : healthy;
     const state = JSON.stringify(behavior);
     const last = this.#reports.get(pod.metadata?.uid);
-    if (last?.state === state && !(isFailing && Date.now() - last.at > REPORT_INTERVAL_MS)) return;
+    if (last?.state === state && !(isFailing && Date.now() - last.at > reportIntervalMs)) return;
     await reportPod(this.#admin, pod, behavior, isFailing && this.#isOriginal(pod) ? backdatedTimestamp : now);
     this.#reports.set(pod.metadata?.uid, { state, at: Date.now() });
   }
@@ -92,7 +92,7 @@ export class Kubelet {
       const capacity = spec?.resources?.requests;
       if (status?.phase !== 'Bound' || status.capacity?.storage === capacity?.storage) continue;
       const path = `/api/v1/namespaces/${metadata?.namespace}/persistentvolumeclaims/${metadata?.name}/status`;
-      await requestOrThrow(this.#admin, 'PATCH', path, { status: { capacity } }, { type: PATCH_TYPES.merge });
+      await requestOrThrow(this.#admin, 'PATCH', path, { status: { capacity } }, { type: patchTypes.merge });
     }
   }
 }

@@ -4,7 +4,7 @@ import { createObject } from '../../incidents/recorder/changes.ts';
 import { createKubeClient } from '../../k8s/api.ts';
 import type { ControlPlane } from '../../k8s/control-plane.ts';
 import { isReady } from '../../k8s/workloads.ts';
-import { type Application, DEFAULT_MEMORY } from './application.ts';
+import { type Application, defaultMemory } from './application.ts';
 import type { NamespaceView } from './cluster-cache.ts';
 import { type LocalServer, serve } from './proxy.ts';
 
@@ -20,7 +20,7 @@ const discovery = {
 type Source = { namespace: string; view: NamespaceView; kubelet: { application: Application } };
 
 function listPodMetrics({ namespace, view, kubelet }: Source): object[] {
-  const { millicores = 20, memory = DEFAULT_MEMORY } = kubelet.application;
+  const { millicores = 20, memory = defaultMemory } = kubelet.application;
   const pods = view.list('Pod').filter((pod: V1Pod) => isReady(pod) && pod.metadata?.labels?.app === 'api');
   return pods.map(({ metadata }) => ({
     metadata: { name: metadata?.name, namespace, labels: metadata?.labels },

@@ -3,7 +3,7 @@ import type { V1LabelSelector, V1NetworkPolicyPeer, V1NetworkPolicyPort, V1Pod }
 import type { NamespaceView } from './cluster-cache.ts';
 
 /** The port on which every simulated application listens. */
-export const APP_PORT = 8080;
+export const appPort = 8080;
 
 const dnsPod: V1Pod = { metadata: { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } };
 
@@ -27,7 +27,7 @@ export function findConnectionError(view: NamespaceView, client: V1Pod, url: str
   );
   const isForeign = (pod: V1Pod) => pod.spec?.containers[0]?.name !== service.metadata?.name;
   if (backends.length === 0 || backends.some(isForeign)) return `${dial}: connect: connection refused`;
-  const target = { port: APP_PORT, protocol: 'TCP' };
+  const target = { port: appPort, protocol: 'TCP' };
   const isReachable = (pod: V1Pod) =>
     isAllowed(view, 'Egress', client, pod, target) && isAllowed(view, 'Ingress', pod, client, target);
   return backends.every(isReachable) ? undefined : `${dial}: i/o timeout`;
@@ -38,7 +38,7 @@ function listBackends(view: NamespaceView, service: string | undefined): V1Pod[]
   return view
     .list('EndpointSlice')
     .filter((slice) => slice.metadata?.labels?.['kubernetes.io/service-name'] === service)
-    .filter((slice) => slice.ports?.some(({ port }) => port === APP_PORT))
+    .filter((slice) => slice.ports?.some(({ port }) => port === appPort))
     .flatMap((slice) => slice.endpoints ?? [])
     .filter((endpoint) => endpoint.conditions?.ready)
     .flatMap((endpoint) => view.get('Pod', endpoint.targetRef?.name) ?? []);
@@ -64,7 +64,7 @@ function isAllowed(
     return ipBlock === undefined && isInNamespace && isSelected(podSelector, labels);
   };
   const isPort = ({ port = target.port, protocol }: V1NetworkPolicyPort) =>
-    (port === 'http' ? APP_PORT : port) === target.port && protocol === target.protocol;
+    (port === 'http' ? appPort : port) === target.port && protocol === target.protocol;
   const rules = policies.flatMap(({ spec }): Rule[] => (direction === 'Ingress' ? spec?.ingress : spec?.egress) ?? []);
   const isMatch = ({ from, to, ports }: Rule) => ((from ?? to)?.some(isPeer) ?? true) && (ports?.some(isPort) ?? true);
   return policies.length === 0 || rules.some(isMatch);

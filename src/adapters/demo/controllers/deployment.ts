@@ -6,7 +6,7 @@ import {
   isPodReady,
 } from '../pods/timeline.ts';
 import { type DeploymentRecord, getRecordKey, type Progress } from '../state.ts';
-import { EVENT_TTL_MS } from '../timings.ts';
+import { eventTtlMs } from '../timings.ts';
 import { type ControllerContext, pruneReplicaSets, syncReplicaSet } from './replica-sets.ts';
 import { getDesiredReplicas, getReplicaCounts, getRolloutLimits, stepRollout } from './scaling.ts';
 
@@ -48,15 +48,15 @@ export function getAvailableCondition(
   }
 }
 
-const NEVER = Number.POSITIVE_INFINITY;
+const never = Number.POSITIVE_INFINITY;
 
 /** Returns the next time that a Deployment needs reconciling, or infinity if no rollout is in progress. */
 function getNextReconcileTime({ clusterState, timings }: ControllerContext, deployment: DeploymentRecord): number {
   if (deployment.syncAt !== undefined) return deployment.syncAt;
   const { progress, reconciledAt, actedAt, object } = deployment;
-  if (progress.reason === 'NewReplicaSetAvailable') return NEVER;
+  if (progress.reason === 'NewReplicaSetAvailable') return never;
   const deadline =
-    progress.ok && getProgressDeadline(deployment) > reconciledAt ? getProgressDeadline(deployment) : NEVER;
+    progress.ok && getProgressDeadline(deployment) > reconciledAt ? getProgressDeadline(deployment) : never;
   const terminationTimes = [...clusterState.pods.values()]
     .filter((pod) => pod.namespace === object.metadata.namespace && pod.deployment === object.metadata.name)
     .flatMap((pod) => (pod.deletedAt === undefined ? [] : [pod.deletedAt + timings.podStop]))
@@ -129,7 +129,7 @@ export function advanceSimulation(controller: ControllerContext, until: number):
   }
   // Remove deleted pods once their events have expired.
   for (const pod of [...clusterState.pods.values()])
-    if (pod.deletedAt !== undefined && pod.deletedAt + timings.podStop + EVENT_TTL_MS < until) clusterState.remove(pod);
+    if (pod.deletedAt !== undefined && pod.deletedAt + timings.podStop + eventTtlMs < until) clusterState.remove(pod);
 }
 
 const findNextDue = (

@@ -1,10 +1,10 @@
 import type { KubeEvent } from '../../../contracts/kubernetes/core.ts';
 import { formatResourceVersion, formatTimestamp, generatePodIp, generateUid, hashParts } from '../identifiers.ts';
 import type { PodRecord } from '../state.ts';
-import { EVENT_TTL_MS, type Timings } from '../timings.ts';
+import { eventTtlMs, type Timings } from '../timings.ts';
 import type { FailingProbe } from './behavior.ts';
 import { type Attempt, findAttemptAt, getAttempt } from './restart-schedule.ts';
-import { formatPullError, formatStartError, NODE_NAME } from './status.ts';
+import { formatPullError, formatStartError, nodeName } from './status.ts';
 import { type ContainerTimeline, getFailingProbes, getPodTimeline, secondsToMillis } from './timeline.ts';
 
 interface EventSeries {
@@ -22,7 +22,7 @@ export function listPodEvents(pod: PodRecord, at: number, timings: Timings): Kub
   const until = Math.min(at, pod.deletedAt ?? at);
   const { containers } = getPodTimeline(pod, timings);
   const series: EventSeries[] = [
-    createSingleEvent('Scheduled', `Successfully assigned ${pod.namespace}/${pod.name} to ${NODE_NAME}`, pod.createdAt),
+    createSingleEvent('Scheduled', `Successfully assigned ${pod.namespace}/${pod.name} to ${nodeName}`, pod.createdAt),
   ];
   for (const timeline of containers) series.push(...listContainerEvents(pod, timeline, until, timings));
   if (pod.deletedAt !== undefined && pod.deletedAt <= at)
@@ -31,9 +31,7 @@ export function listPodEvents(pod: PodRecord, at: number, timings: Timings): Kub
         const message = `Stopping container ${container.name}`;
         series.push({ ...createSingleEvent('Killing', message, pod.deletedAt), container: container.name });
       }
-  return series
-    .filter(({ count, last }) => count > 0 && last > at - EVENT_TTL_MS)
-    .map((item) => renderEvent(pod, item));
+  return series.filter(({ count, last }) => count > 0 && last > at - eventTtlMs).map((item) => renderEvent(pod, item));
 }
 
 const createSingleEvent = (reason: string, message: string, at: number): EventSeries => ({
@@ -189,7 +187,7 @@ function formatProbeFailure(
 function renderEvent(pod: PodRecord, series: EventSeries): KubeEvent {
   const name = `${pod.name}.${hashParts('event', pod.uid, series.container ?? '', series.reason, series.message).slice(0, 16)}`;
   const component = series.reason === 'Scheduled' ? 'default-scheduler' : 'kubelet';
-  const host = component === 'kubelet' ? NODE_NAME : '';
+  const host = component === 'kubelet' ? nodeName : '';
   return {
     apiVersion: 'v1',
     kind: 'Event',

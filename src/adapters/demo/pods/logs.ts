@@ -11,8 +11,8 @@ interface LogRequest {
 }
 
 /** Simulates log rotation. */
-const MAX_TRAFFIC_LINES = 200;
-const LOG_INTERVAL_MS = 15_000;
+const maxTrafficLines = 200;
+const logIntervalMs = 15_000;
 
 /**
  * Generates a container log.
@@ -75,13 +75,13 @@ function buildTrafficLines(timeline: ContainerTimeline, run: Attempt, until: num
   if (!receivesTraffic && timeline.failure?.is !== 'probes') return [];
   const from = run.from + 200;
   // A container that never became ready receives no requests.
-  const ticks = receivesTraffic ? Math.floor((until - from) / LOG_INTERVAL_MS) : 0;
-  const first = Math.max(1, ticks - MAX_TRAFFIC_LINES);
+  const ticks = receivesTraffic ? Math.floor((until - from) / logIntervalMs) : 0;
+  const first = Math.max(1, ticks - maxTrafficLines);
   const lines = until < from ? [] : [`${toIsoTime(from)} INFO accepting requests`];
   for (let tick = first; tick <= ticks; tick += 1) {
     // Varied but deterministic.
     const requests = 20 + ((run.index * 7 + tick * 37) % 60);
-    lines.push(`${toIsoTime(from + tick * LOG_INTERVAL_MS)} INFO ${requests} requests in the last 15 s`);
+    lines.push(`${toIsoTime(from + tick * logIntervalMs)} INFO ${requests} requests in the last 15 s`);
   }
   return lines;
 }

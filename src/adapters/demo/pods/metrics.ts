@@ -3,13 +3,13 @@ import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/q
 import { findAttemptAt } from './restart-schedule.ts';
 import type { ContainerTimeline, PodTimeline } from './timeline.ts';
 
-const STEP_MS = 30_000;
-const SAMPLES = 24;
-const IDLE_BYTES = 30 * 2 ** 20;
+const stepMs = 30_000;
+const samples = 24;
+const idleBytes = 30 * 2 ** 20;
 
 /** Returns the peak memory use of a pod's containers for each 30 seconds in which they ran. */
 export function renderMemorySeries({ pod, containers }: PodTimeline, now: number): MetricSeries[] {
-  const times = Array.from({ length: SAMPLES }, (_, index) => now - (SAMPLES - 1 - index) * STEP_MS);
+  const times = Array.from({ length: samples }, (_, index) => now - (samples - 1 - index) * stepMs);
   return containers.map((timeline) => ({
     name: 'memory_bytes',
     labels: { namespace: pod.namespace, pod: pod.name, container: timeline.container.name },
@@ -23,10 +23,10 @@ export function renderMemorySeries({ pod, containers }: PodTimeline, now: number
 /** A container that runs out of memory grows steadily until it reaches its limit. */
 function getPeakMemory({ container, schedule, failure, since }: ContainerTimeline, at: number): number | undefined {
   const attempt = findAttemptAt(schedule, at);
-  if (attempt === undefined || attempt.until < at - STEP_MS || failure?.is === 'image') return undefined;
+  if (attempt === undefined || attempt.until < at - stepMs || failure?.is === 'image') return undefined;
   const limit = parseQuantity(container.resources?.limits?.memory);
   const start = Math.max(attempt.from, since);
-  if (limit === undefined || at <= start || (failure?.is !== 'memory' && failure?.is !== 'leak')) return IDLE_BYTES;
+  if (limit === undefined || at <= start || (failure?.is !== 'memory' && failure?.is !== 'leak')) return idleBytes;
   const progress = Math.min(1, (at - start) / (attempt.until - start));
-  return Math.round(IDLE_BYTES + progress * (quantityToNumber(limit) - IDLE_BYTES));
+  return Math.round(idleBytes + progress * (quantityToNumber(limit) - idleBytes));
 }

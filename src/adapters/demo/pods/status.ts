@@ -91,7 +91,7 @@ function buildContainerStatus(
 }
 
 /** The only node in the demo cluster. */
-export const NODE_NAME = 'demo-node';
+export const nodeName = 'demo-node';
 
 /** Builds the Pod object at a given time. Returns undefined once the pod has terminated. */
 export function renderPod(
@@ -149,7 +149,7 @@ export function renderPod(
         },
       ],
     },
-    spec: { ...structuredClone(spec), containers: spec.containers.map(withRequests), nodeName: NODE_NAME },
+    spec: { ...structuredClone(spec), containers: spec.containers.map(withRequests), nodeName: nodeName },
     status: {
       phase: isPending ? 'Pending' : 'Running',
       conditions: [

@@ -2,7 +2,7 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { ControllerContext } from '../controllers/replica-sets.ts';
 import { formatResourceVersion, formatTimestamp, generatePodIp, generateSuffix, generateUid } from '../identifiers.ts';
 import { resolvePort } from '../pods/behavior.ts';
-import { isPodRemoved, NODE_NAME } from '../pods/status.ts';
+import { isPodRemoved, nodeName } from '../pods/status.ts';
 import { getLastPodReadinessChange, getPodTimeline, isPodReady } from '../pods/timeline.ts';
 import type { PodRecord, ServiceRecord } from '../state.ts';
 
@@ -89,7 +89,7 @@ export function renderEndpointSlice(
       return {
         addresses: [generatePodIp(pod.uid)],
         conditions: { ready, serving: ready, terminating: pod.deletedAt !== undefined },
-        nodeName: NODE_NAME,
+        nodeName: nodeName,
         targetRef: { kind: 'Pod', namespace: pod.namespace, name: pod.name, uid: pod.uid },
       };
     }),

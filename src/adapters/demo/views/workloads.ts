@@ -11,7 +11,7 @@ import { formatResourceVersion, formatTimestamp } from '../identifiers.ts';
 import { getLastPodReadinessChange, getPodTimeline } from '../pods/timeline.ts';
 import type { DeploymentRecord, Progress, ReplicaSetRecord } from '../state.ts';
 
-const REVISION = 'deployment.kubernetes.io/revision';
+const revisionAnnotation = 'deployment.kubernetes.io/revision';
 const omitZeros = (counts: Record<string, number>) =>
   Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
 
@@ -35,7 +35,7 @@ export function renderDeployment(controller: ControllerContext, deployment: Depl
     metadata: {
       ...metadata,
       resourceVersion: formatResourceVersion(changedAt, deployment.writes),
-      ...(current && { annotations: { ...metadata.annotations, [REVISION]: String(current.revision) } }),
+      ...(current && { annotations: { ...metadata.annotations, [revisionAnnotation]: String(current.revision) } }),
     },
     spec,
     status: {
@@ -127,8 +127,8 @@ export function renderReplicaSet(controller: ControllerContext, set: ReplicaSetR
       annotations: {
         'deployment.kubernetes.io/desired-replicas': String(desired),
         'deployment.kubernetes.io/max-replicas': String(desired + surge),
-        [REVISION]: String(set.revision),
-        ...(set.history.length > 0 && { [`${REVISION}-history`]: set.history.join(',') }),
+        [revisionAnnotation]: String(set.revision),
+        ...(set.history.length > 0 && { [`${revisionAnnotation}-history`]: set.history.join(',') }),
       },
       ownerReferences: [
         {

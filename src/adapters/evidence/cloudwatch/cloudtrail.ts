@@ -5,12 +5,12 @@ import { tryParseJson } from '../../../contracts/common/json.ts';
 import { toInstant } from '../../../contracts/common/time.ts';
 import type { ObservedChange } from '../../../contracts/diagnosis/signals.ts';
 
-const LOOKBACK_HOURS = 24;
+const lookbackHours = 24;
 /** CloudTrail allows an account two lookups per second. */
-const LOOKUP_INTERVAL_MS = 500;
-const EVENT_SOURCE = 'eks.amazonaws.com';
+const lookupIntervalMs = 500;
+const eventSource = 'eks.amazonaws.com';
 /** The EKS calls that can disrupt running workloads, the most likely first. Each costs one lookup. */
-const WRITE_EVENTS = [
+const writeEvents = [
   'UpdateClusterVersion',
   'UpdateNodegroupVersion',
   'UpdateNodegroupConfig',
@@ -30,7 +30,7 @@ const WRITE_EVENTS = [
 
 /** The SDK returns the event record as a JSON string. */
 const EventRecord = z.object({
-  eventSource: z.literal(EVENT_SOURCE),
+  eventSource: z.literal(eventSource),
   readOnly: z.boolean().nullish(),
   errorCode: z.string().nullish(),
   requestParameters: z.object({ name: z.string().nullish(), clusterName: z.string().nullish() }).nullish(),
@@ -50,19 +50,19 @@ export async function* listCloudTrailChanges(
   lookupEvents: (input: LookupEventsRequest) => Promise<LookupEventsResponse>,
   { cluster, end, wait }: { cluster: string; end: Date; wait(milliseconds: number): Promise<void> },
 ): AsyncGenerator<ObservedChange> {
-  const range = { StartTime: new Date(end.getTime() - LOOKBACK_HOURS * 3_600_000), EndTime: end };
+  const range = { StartTime: new Date(end.getTime() - lookbackHours * 3_600_000), EndTime: end };
   const lookUp = (attribute: LookupAttribute) => lookupEvents({ LookupAttributes: [attribute], ...range });
   const { Events: latest = [], NextToken } = await lookUp({
     AttributeKey: 'EventSource',
-    AttributeValue: EVENT_SOURCE,
+    AttributeValue: eventSource,
   });
   yield* latest.flatMap((event) => toChange(event, cluster) ?? []);
   if (!NextToken) return;
 
   const seen = new Set(latest.map(({ EventId }) => EventId));
   const truncated: string[] = [];
-  for (const name of WRITE_EVENTS) {
-    await wait(LOOKUP_INTERVAL_MS);
+  for (const name of writeEvents) {
+    await wait(lookupIntervalMs);
     const page = await lookUp({ AttributeKey: 'EventName', AttributeValue: name });
     yield* (page.Events ?? []).flatMap((event) => (seen.has(event.EventId) ? [] : (toChange(event, cluster) ?? [])));
     if (page.NextToken) truncated.push(name);
@@ -83,7 +83,7 @@ function toChange(
   const record = EventRecord.safeParse(tryParseJson(CloudTrailEvent ?? '')).data;
   if (EventName === undefined || EventTime === undefined || record === undefined || record.errorCode) return undefined;
   // `readOnly` is an optional field of the record.
-  const isWrite = record.readOnly === false || WRITE_EVENTS.includes(EventName);
+  const isWrite = record.readOnly === false || writeEvents.includes(EventName);
   if (!isWrite || (record.requestParameters?.clusterName ?? record.requestParameters?.name) !== cluster)
     return undefined;
   return {

@@ -37,12 +37,12 @@ const metricSearches: readonly MetricSearch[] = [
   { name: 'memory_percent', metric: 'node_memory_utilization', ...nodes },
 ];
 /** CloudWatch limit on `SEARCH` expressions per request. */
-const MAX_SEARCHES_PER_REQUEST = 5;
+const maxSearchesPerRequest = 5;
 
 /** Separates dimension values in a label. Kubernetes names cannot contain it. */
-const LABEL_SEPARATOR = '|';
-const WINDOW_SECONDS = 7200;
-const PERIOD_SECONDS = 300;
+const labelSeparator = '|';
+const windowSeconds = 7200;
+const periodSeconds = 300;
 
 /**
  * Yields the Container Insights metrics of a cluster for the two hours before `end`.
@@ -53,11 +53,11 @@ export async function* listCloudWatchMetrics(
   getMetricData: (input: GetMetricDataInput) => Promise<GetMetricDataOutput>,
   { cluster, end }: { cluster: string; end: Date },
 ): AsyncGenerator<MetricSeries> {
-  for (let offset = 0; offset < metricSearches.length; offset += MAX_SEARCHES_PER_REQUEST) {
-    const searches = metricSearches.slice(offset, offset + MAX_SEARCHES_PER_REQUEST);
+  for (let offset = 0; offset < metricSearches.length; offset += maxSearchesPerRequest) {
+    const searches = metricSearches.slice(offset, offset + maxSearchesPerRequest);
     const input: GetMetricDataInput = {
       MetricDataQueries: searches.map((search, index) => ({ Id: `s${index}`, ...buildQuery(search, cluster) })),
-      StartTime: new Date(end.getTime() - WINDOW_SECONDS * 1000),
+      StartTime: new Date(end.getTime() - windowSeconds * 1000),
       EndTime: end,
       ScanBy: 'TimestampAscending',
     };
@@ -74,17 +74,17 @@ export async function* listCloudWatchMetrics(
 }
 
 const buildQuery = ({ schema, metric, statistic, labels }: MetricSearch, cluster: string) => ({
-  Expression: `SEARCH('{${schema}} ClusterName="${cluster}" MetricName="${metric}"', '${statistic}', ${PERIOD_SECONDS})`,
+  Expression: `SEARCH('{${schema}} ClusterName="${cluster}" MetricName="${metric}"', '${statistic}', ${periodSeconds})`,
   Label: Object.values(labels)
     .map((dimension) => `\${PROP('Dim.${dimension}')}`)
-    .join(LABEL_SEPARATOR),
+    .join(labelSeparator),
 });
 
 function toSeries(
   { name, labels, scale = 1 }: MetricSearch,
   { Label = '', Timestamps = [], Values = [] }: MetricDataResult,
 ): MetricSeries[] {
-  const dimensionValues = Label.split(LABEL_SEPARATOR);
+  const dimensionValues = Label.split(labelSeparator);
   const labelEntries = Object.keys(labels).map((label, index) => [label, dimensionValues[index] ?? ''] as const);
   if (labelEntries.some(([, value]) => value === '') || Values.length === 0) return [];
   const values = Timestamps.flatMap((at, index): [number, number][] => {

@@ -12,11 +12,11 @@ import {
 import type { SignalSource } from '../../../core/ports.ts';
 import type { Credentials } from '../../aws/assume-role.ts';
 import { mapClusterAccessError } from '../../aws/errors.ts';
-import { BEFORE_PARSING, limitResponseSize } from '../../aws/response-limit.ts';
+import { beforeParsing, limitResponseSize } from '../../aws/response-limit.ts';
 import { listCloudTrailChanges } from './cloudtrail.ts';
 import { listCloudWatchMetrics } from './metrics.ts';
 
-const BUDGET_HINT = 'Raise `signals` in the diagnosis settings.';
+const budgetHint = 'Raise `signals` in the diagnosis settings.';
 
 /**
  * Reads the signals of an EKS cluster: metrics from Container Insights and changes from CloudTrail.
@@ -43,21 +43,21 @@ export function createCloudWatchSignals(options: {
       let calls = 0;
       const reserveCall = () => {
         if (calls >= budget.calls || abortSignal.aborted)
-          throw new MendgateError('Throttled', `${subject}: request or time limit reached`, BUDGET_HINT);
+          throw new MendgateError('Throttled', `${subject}: request or time limit reached`, budgetHint);
         calls += 1;
         return { abortSignal };
       };
       const sizeLimit = limitResponseSize(
         budget.bytes,
-        () => new MendgateError('TooLarge', `${subject}: response exceeds ${budget.bytes} bytes`, BUDGET_HINT),
+        () => new MendgateError('TooLarge', `${subject}: response exceeds ${budget.bytes} bytes`, budgetHint),
       );
 
       const credentials = await options.credentials();
       const config = { region, credentials, maxAttempts: 1, ...(endpoint !== undefined && { endpoint }) };
       const cloudWatch = new CloudWatchClient(config);
       const cloudTrail = new CloudTrailClient(config);
-      cloudWatch.middlewareStack.add(sizeLimit, BEFORE_PARSING);
-      cloudTrail.middlewareStack.add(sizeLimit, BEFORE_PARSING);
+      cloudWatch.middlewareStack.add(sizeLimit, beforeParsing);
+      cloudTrail.middlewareStack.add(sizeLimit, beforeParsing);
 
       const query = { cluster, wait, end: new Date(Math.floor(toMillis(at) / 1000) * 1000) };
       const source =

@@ -9,9 +9,9 @@ export interface MetricQuery {
   labels?: Readonly<Record<string, string>>;
 }
 
-const RATE = '[5m]';
+const rate = '[5m]';
 /** Excludes the pause container and the pod-level cgroup, which cAdvisor also reports. */
-const CONTAINERS = 'container!="",container!="POD",namespace=~"$namespace"';
+const containers = 'container!="",container!="POD",namespace=~"$namespace"';
 
 /**
  * Aggregates pods by workload by removing the generated suffix (template hash and random string, or ordinal) from pod
@@ -33,7 +33,7 @@ const pvcLabels: SeriesLabels = { namespace: 'namespace', claim: 'persistentvolu
 
 const buildPacketQuery = (direction: 'receive' | 'transmit'): MetricQuery => ({
   name: 'network_packets_per_second',
-  query: byWorkload('sum', byPod(`rate(container_network_${direction}_packets_total{namespace=~"$namespace"}${RATE})`)),
+  query: byWorkload('sum', byPod(`rate(container_network_${direction}_packets_total{namespace=~"$namespace"}${rate})`)),
   owner: workloadLabels,
   labels: { direction },
 });
@@ -47,27 +47,27 @@ const networkErrorCounters = [
 const resourceQueries: readonly MetricQuery[] = [
   {
     name: 'cpu_cores',
-    query: byWorkload('max', byPod(`rate(container_cpu_usage_seconds_total{${CONTAINERS}}${RATE})`)),
+    query: byWorkload('max', byPod(`rate(container_cpu_usage_seconds_total{${containers}}${rate})`)),
     owner: workloadLabels,
   },
   {
     name: 'cpu_throttled_percent',
     query: byWorkload(
       'max',
-      `100 * ${byPod(`rate(container_cpu_cfs_throttled_periods_total{${CONTAINERS}}${RATE})`)} / ${byPod(`rate(container_cpu_cfs_periods_total{${CONTAINERS}}${RATE})`)}`,
+      `100 * ${byPod(`rate(container_cpu_cfs_throttled_periods_total{${containers}}${rate})`)} / ${byPod(`rate(container_cpu_cfs_periods_total{${containers}}${rate})`)}`,
     ),
     owner: workloadLabels,
   },
   {
     name: 'memory_bytes',
-    query: byWorkload('max', byPod(`container_memory_working_set_bytes{${CONTAINERS}}`)),
+    query: byWorkload('max', byPod(`container_memory_working_set_bytes{${containers}}`)),
     owner: workloadLabels,
   },
   {
     name: 'memory_percent',
     query: byWorkload(
       'max',
-      `100 * max by (namespace, pod, container) (container_memory_working_set_bytes{${CONTAINERS}}) / on (namespace, pod, container) max by (namespace, pod, container) (kube_pod_container_resource_limits{resource="memory",namespace=~"$namespace"})`,
+      `100 * max by (namespace, pod, container) (container_memory_working_set_bytes{${containers}}) / on (namespace, pod, container) max by (namespace, pod, container) (kube_pod_container_resource_limits{resource="memory",namespace=~"$namespace"})`,
     ),
     owner: workloadLabels,
   },
@@ -79,7 +79,7 @@ const resourceQueries: readonly MetricQuery[] = [
       'sum',
       byPod(
         networkErrorCounters
-          .map((counter) => `rate(container_network_${counter}_total{namespace=~"$namespace"}${RATE})`)
+          .map((counter) => `rate(container_network_${counter}_total{namespace=~"$namespace"}${rate})`)
           .join(' + '),
       ),
     ),
@@ -113,7 +113,7 @@ const resourceQueries: readonly MetricQuery[] = [
   },
   {
     name: 'cpu_percent',
-    query: byNode(`100 * (1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}${RATE})))`),
+    query: byNode(`100 * (1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}${rate})))`),
     owner: nodeLabels,
   },
   {
@@ -123,7 +123,7 @@ const resourceQueries: readonly MetricQuery[] = [
   },
   {
     name: 'network_retransmissions_per_second',
-    query: byNode(`rate(node_netstat_Tcp_RetransSegs${RATE})`),
+    query: byNode(`rate(node_netstat_Tcp_RetransSegs${rate})`),
     owner: nodeLabels,
   },
 ];
@@ -164,7 +164,7 @@ const requestMetrics: readonly RequestMetric[] = [
 ];
 
 /** Below this rate, a single slow or failed request distorts the result. */
-const MIN_REQUESTS_PER_SECOND = 0.05;
+const minRequestsPerSecond = 0.05;
 
 function buildRequestQueries({
   duration,
@@ -177,9 +177,9 @@ function buildRequestQueries({
   const by = perPod ? 'namespace, pod' : Object.values(owner).join(', ');
   const aggregate = (query: string, extraLabels = '') => (perPod ? byWorkload('sum', query, extraLabels) : query);
   const count = (extraSelector = '') =>
-    aggregate(`sum by (${by}) (rate(${duration}_count{${selector}${extraSelector}}${RATE}))`);
-  const buckets = aggregate(`sum by (le, ${by}) (rate(${duration}_bucket{${selector}}${RATE}))`, 'le, ');
-  const trafficFilter = `and ${count()} > ${MIN_REQUESTS_PER_SECOND}`;
+    aggregate(`sum by (${by}) (rate(${duration}_count{${selector}${extraSelector}}${rate}))`);
+  const buckets = aggregate(`sum by (le, ${by}) (rate(${duration}_bucket{${selector}}${rate}))`, 'le, ');
+  const trafficFilter = `and ${count()} > ${minRequestsPerSecond}`;
   return [
     {
       name: 'request_latency_p90_milliseconds',

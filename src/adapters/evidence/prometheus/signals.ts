@@ -16,10 +16,10 @@ export interface PrometheusEndpoint {
 }
 
 /** Long enough to include a baseline, with few enough samples for thousands of workloads. */
-const WINDOW_SECONDS = 7200;
-const STEP_SECONDS = 120;
+const windowSeconds = 7200;
+const stepSeconds = 120;
 /** Limits the extra load on a server that the incident may already be slowing down. */
-const MAX_CONCURRENCY = 4;
+const maxConcurrency = 4;
 
 /**
  * Reads metrics and service calls from a Prometheus-compatible API. The number of queries does not depend on cluster
@@ -63,7 +63,7 @@ function createQueryRunner(
     const timeRange =
       path === 'query'
         ? { time: `${end}` }
-        : { start: `${end - WINDOW_SECONDS}`, end: `${end}`, step: `${STEP_SECONDS}` };
+        : { start: `${end - windowSeconds}`, end: `${end}`, step: `${stepSeconds}` };
     const parameters = new URLSearchParams({
       query: query.replaceAll('$namespace', request.namespace ?? '.+'),
       ...timeRange,
@@ -138,7 +138,7 @@ async function runQueries<Q>(
     }
   };
   const results = await pMap(queries.slice(0, 1), tryQuery);
-  if (isReachable) results.push(...(await pMap(queries.slice(1), tryQuery, { concurrency: MAX_CONCURRENCY })));
+  if (isReachable) results.push(...(await pMap(queries.slice(1), tryQuery, { concurrency: maxConcurrency })));
   if (lastError !== undefined && results.every((series) => series === undefined)) throw lastError;
   return queries.flatMap((query, index): [Q, PrometheusSeries[]][] => [[query, results[index] ?? []]]);
 }

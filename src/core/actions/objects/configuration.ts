@@ -84,13 +84,13 @@ const restartsOnChange = ({ metadata, spec }: Deployment): boolean =>
   asRecord(spec.updateStrategy).type !== 'OnDelete' &&
   !metadata.ownerReferences?.some(({ controller }) => controller);
 
-const CHECKSUM = 'mendgate/config-checksum';
+const checksum = 'mendgate/config-checksum';
 
 /** A checksum instead of a time keeps the plan the same when it is built again. */
 const restartConsumer = (workload: Deployment, version: string): Write => ({
   ...editObject(workload, ({ spec: { template } }) => {
     const annotations = { ...template.metadata?.annotations };
-    annotations[CHECKSUM] = hash('sha256', `${annotations[CHECKSUM]}/${version}`).slice(0, 12);
+    annotations[checksum] = hash('sha256', `${annotations[checksum]}/${version}`).slice(0, 12);
     template.metadata = { ...template.metadata, annotations };
   }),
   title: `Restart ${workload.kind} ${workload.metadata.name}`,

@@ -72,7 +72,7 @@ export type EditableQuota = z.infer<typeof EditableQuota>;
 /** Converts a quantity to base units. A missing or invalid quantity is zero. */
 export const toAmount = (value: unknown): number => quantityToNumber(parseQuantity(value) ?? 0n);
 
-const RETRY_NOTE = 'Controllers retry rejected pods with a backoff of up to 17 minutes.';
+const retryNote = 'Controllers retry rejected pods with a backoff of up to 17 minutes.';
 
 const raiseQuota = defineObjectEdit({
   id: 'quota.set-limits',
@@ -95,7 +95,7 @@ const raiseQuota = defineObjectEdit({
     }
     return {
       title: `Raise ResourceQuota ${metadata.name} to ${formatPairs(hard)}`,
-      solution: `Any workload in the namespace can use the added quota. ${RETRY_NOTE}`,
+      solution: `Any workload in the namespace can use the added quota. ${retryNote}`,
     };
   },
 });
@@ -127,7 +127,7 @@ const widenLimitRange = defineObjectEdit({
     Object.assign(bounds.max ?? {}, max);
     return {
       title: `Widen LimitRange ${metadata.name} to admit ${formatPairs({ ...min, ...max })}`,
-      solution: `The new bounds apply to every container in the namespace. ${RETRY_NOTE}`,
+      solution: `The new bounds apply to every container in the namespace. ${retryNote}`,
     };
   },
 });

@@ -86,7 +86,7 @@ function replaceBackend(
   }
 }
 
-const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
+const classAnnotation = 'kubernetes.io/ingress.class';
 
 const setClass = defineObjectEdit({
   ...ingressEdit,
@@ -98,8 +98,8 @@ const setClass = defineObjectEdit({
     if (cluster.get({ kind: 'IngressClass', name: className }).is === 'absent')
       return { refused: `IngressClass ${className} does not exist` };
     const annotations = metadata.annotations ?? {};
-    if (CLASS_ANNOTATION in annotations) annotations[CLASS_ANNOTATION] = className;
-    if (spec.ingressClassName !== undefined || !(CLASS_ANNOTATION in annotations)) spec.ingressClassName = className;
+    if (classAnnotation in annotations) annotations[classAnnotation] = className;
+    if (spec.ingressClassName !== undefined || !(classAnnotation in annotations)) spec.ingressClassName = className;
     return {
       title: `Set the class of Ingress ${metadata.name} to ${className}`,
       solution:
@@ -127,7 +127,7 @@ const setPath = defineObjectEdit({
 });
 
 /** The prefix of the annotations that ingress-nginx reads. */
-export const NGINX_PREFIX = 'nginx.ingress.kubernetes.io/';
+export const nginxPrefix = 'nginx.ingress.kubernetes.io/';
 
 // The annotations are fixed, because others can inject configuration or turn off authentication.
 const setProxy = defineObjectEdit({
@@ -140,8 +140,8 @@ const setProxy = defineObjectEdit({
   }),
   edit({ metadata }, { protocol, bufferKiB }) {
     const annotations = {
-      ...(protocol && { [`${NGINX_PREFIX}backend-protocol`]: protocol }),
-      ...(bufferKiB && { [`${NGINX_PREFIX}proxy-buffer-size`]: `${bufferKiB}k` }),
+      ...(protocol && { [`${nginxPrefix}backend-protocol`]: protocol }),
+      ...(bufferKiB && { [`${nginxPrefix}proxy-buffer-size`]: `${bufferKiB}k` }),
     };
     metadata.annotations = { ...metadata.annotations, ...annotations };
     return {

@@ -71,7 +71,7 @@ function findMissingReference(cluster: ClusterState, { object }: Workload, templ
 }
 
 /** What each tool logs when it changes a schema. */
-const APPLIED_MIGRATION = [
+const appliedMigration = [
   /Running upgrade \S{0,80} ?-> /, // Alembic
   /Applying \w{1,80}\.\w{1,200}\.\.\. OK/, // Django
   /\bapplied [1-9]\d{0,4} migrations?\b/i, // Flyway, sql-migrate
@@ -91,7 +91,7 @@ export function describeAppliedMigration(cluster: ClusterState, { object }: Work
     for (const { name } of listAllContainers(pod)) {
       const line = readLog(cluster, pod, name)
         .split('\n')
-        .find((text) => APPLIED_MIGRATION.some((pattern) => pattern.test(text)));
+        .find((text) => appliedMigration.some((pattern) => pattern.test(text)));
       if (line !== undefined)
         return `${name} has migrated the database ("${line.trim().slice(0, 200)}"), and a rollback does not undo that`;
     }

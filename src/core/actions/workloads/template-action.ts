@@ -111,7 +111,7 @@ function buildTemplateDraft(
 }
 
 /** Fields that can hold literal credentials, and the lists that contain them. */
-const SENSITIVE_FIELD = /["/](?:env|args|command|httpHeaders|annotations|csi|flexVolume)["/]/;
+const sensitiveField = /["/](?:env|args|command|httpHeaders|annotations|csi|flexVolume)["/]/;
 
 /** Formats changes as a kubectl command. Live values are not redacted, so those that may be secret are left to the diff. */
 export function formatPatchCommand(target: Target, changes: readonly FieldChange[]): string {
@@ -121,7 +121,7 @@ export function formatPatchCommand(target: Target, changes: readonly FieldChange
       after === undefined ? { op: 'remove', path } : { op: 'add', path, value: after },
     ),
   );
-  return SENSITIVE_FIELD.test(patch)
+  return sensitiveField.test(patch)
     ? formatKubectl(target, 'edit', ref)
     : formatKubectl(target, 'patch', ref, '--type=json', '-p', patch);
 }

@@ -2,7 +2,7 @@ import editDistance from 'damerau-levenshtein';
 import { Severity } from '../../../contracts/alerts/alert.ts';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import type { WorkflowSettings } from '../../../contracts/config/settings.ts';
-import { Fix } from '../../../contracts/probes/report.ts';
+import { ServiceFix } from '../../../contracts/probes/report.ts';
 import { Origin, Risk } from '../../../contracts/remediation/plan.ts';
 import type { Policy } from '../../../contracts/remediation/policy.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
@@ -20,7 +20,7 @@ const vocabularies: Readonly<Record<string, { values: readonly string[]; open?: 
   'plan.risk': { values: Risk.options },
   'plan.origin': { values: Origin.options },
   'plan.action': {
-    values: [...actions.map(({ id }) => id), repeatChange.id, ...Fix.shape.action.options],
+    values: [...actions.map(({ id }) => id), repeatChange.id, ...ServiceFix.shape.action.options],
     open: /^runbook\./,
   },
   'plan.cause': {

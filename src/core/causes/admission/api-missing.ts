@@ -14,10 +14,10 @@ import { forWorkload, type WorkloadView } from '../../model/workloads/workload-v
 import { defineCause } from '../cause.ts';
 
 /** Logged by Kubernetes clients when the API server does not serve a kind or API version. */
-const UNKNOWN_KIND = /no matches for kind "(?<kind>[A-Za-z]{1,63})" in (?:version|group) "(?<api>[\w./-]{1,120})"/;
+const unknownKind = /no matches for kind "(?<kind>[A-Za-z]{1,63})" in (?:version|group) "(?<api>[\w./-]{1,120})"/;
 
 /** The older form of the error, which ends in `(get ingresses.extensions)`. */
-const UNKNOWN_RESOURCE =
+const unknownResource =
   /could not find the requested resource \((?:\w{2,10}) (?<kind>[a-z]{2,63})\.(?<api>[a-z0-9.-]{1,120})\)/;
 
 /** Detects applications that use a removed API version or a CRD that is not installed. */
@@ -31,8 +31,8 @@ export const apiMissing = defineCause({
   recommendations: ['reference.create', 'workload.set-image', 'escalate'],
   detect: forWorkload((cluster, view) => {
     const match =
-      findLineInUnhealthyPods(cluster, view, 'no matches for kind', UNKNOWN_KIND) ??
-      findLineInUnhealthyPods(cluster, view, 'find the requested resource', UNKNOWN_RESOURCE) ??
+      findLineInUnhealthyPods(cluster, view, 'no matches for kind', unknownKind) ??
+      findLineInUnhealthyPods(cluster, view, 'find the requested resource', unknownResource) ??
       findInReadyPods(cluster, view);
     if (match === undefined) return { is: 'healthy' };
     const { query, from, line, groups } = match;
@@ -61,15 +61,15 @@ export const apiMissing = defineCause({
   }),
 });
 
-const MIN_OCCURRENCES = 2;
+const minOccurrences = 2;
 /** Controllers often stay ready while retrying a failed watch indefinitely. */
 function findInReadyPods(cluster: ClusterState, view: WorkloadView): MatchedLogLine | undefined {
   if (view.problems.length > 0) return undefined;
   const pods = listPodsWithLogs(cluster, view);
-  for (const when of [UNKNOWN_KIND, UNKNOWN_RESOURCE]) {
+  for (const when of [unknownKind, unknownResource]) {
     const pod = pods.find(
       (candidate) =>
-        (findRecentLogLines(cluster, candidate, ({ line }) => when.test(line))?.count ?? 0) >= MIN_OCCURRENCES,
+        (findRecentLogLines(cluster, candidate, ({ line }) => when.test(line))?.count ?? 0) >= minOccurrences,
     );
     const match = pod && findLogLine(cluster, buildLogQueries(pod, true), '', when);
     if (match !== undefined) return match;

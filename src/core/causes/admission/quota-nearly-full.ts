@@ -80,13 +80,13 @@ function findBlockedWorkload(
 
 /** Whether the strategy can remove a pod before creating its replacement. A `maxUnavailable` percentage rounds down. */
 function allowsUnavailablePod({ object }: WorkloadView): boolean {
-  const { strategy, replicas = 1 } = object.spec as { strategy?: Strategy | null; replicas?: number };
+  const { strategy, replicas = 1 } = object.spec as { strategy?: RolloutStrategy | null; replicas?: number };
   if (strategy?.type === 'Recreate') return true;
   const maxUnavailable = strategy?.rollingUpdate?.maxUnavailable ?? '25%';
   const percent = /^(\d{1,3})%$/.exec(String(maxUnavailable));
   return percent === null ? Number(maxUnavailable) >= 1 : Math.floor((replicas * Number(percent[1])) / 100) >= 1;
 }
-interface Strategy {
+interface RolloutStrategy {
   type?: string;
   rollingUpdate?: { maxUnavailable?: string | number } | null;
 }

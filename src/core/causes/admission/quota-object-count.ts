@@ -6,13 +6,13 @@ import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts
 import { type Cause, defineCause } from '../cause.ts';
 
 /** The quota resources that prevent the creation of a kind. Storage can also be limited per StorageClass. */
-const LIMITED_KINDS: readonly [RegExp, QuotaCountedKind][] = [
+const limitedKinds: readonly [RegExp, QuotaCountedKind][] = [
   [/^(?:count\/)?services$/, 'Service'],
   [/^(?:count\/)?configmaps$/, 'ConfigMap'],
   [/^(?:count\/)?secrets$/, 'Secret'],
   [/(?:^|\/)(?:persistentvolumeclaims|requests\.storage)$/, 'PersistentVolumeClaim'],
 ];
-const GIBIBYTE = 2n ** 30n * unitQuantity;
+const gibibyte = 2n ** 30n * unitQuantity;
 
 /** Detects a required object that is missing while the count quota for its kind is exhausted. */
 export const quotaObjectCount = defineRuleCause(
@@ -25,7 +25,7 @@ export const quotaObjectCount = defineRuleCause(
 export const storageQuotaExhausted = defineRuleCause(
   'quota.storage-exhausted',
   'Storage quota prevents a required PVC from being created',
-  ({ resource, remaining, hard }) => resource.endsWith('.storage') && (remaining * 20n < hard || remaining < GIBIBYTE),
+  ({ resource, remaining, hard }) => resource.endsWith('.storage') && (remaining * 20n < hard || remaining < gibibyte),
 );
 
 /** The cause is inferred, because the API server returns the rejection only to the client and records no event. */
@@ -42,7 +42,7 @@ function defineRuleCause(id: string, title: string, isExhausted: (usage: QuotaUs
     detect(cluster, candidate) {
       const { namespace = '' } = candidate.metadata;
       for (const { resource, hard, evidence } of listQuotaUsage(candidate).filter(isExhausted)) {
-        const kind = LIMITED_KINDS.find(([pattern]) => pattern.test(resource))?.[1];
+        const kind = limitedKinds.find(([pattern]) => pattern.test(resource))?.[1];
         // A limit of zero is the usual way to forbid one StorageClass.
         if (kind === undefined || (hard === 0n && resource.includes('.storageclass.'))) continue;
         const missing = listMissingObjects(cluster, kind, namespace);

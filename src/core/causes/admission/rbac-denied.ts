@@ -9,10 +9,10 @@ import { defineCause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** The API server's RBAC error. Client libraries log it verbatim. */
-const RBAC_ERROR =
+const rbacError =
   /system:serviceaccount:(?<namespace>[a-z0-9-]{1,63}):(?<account>[a-z0-9.-]{1,253})"? cannot (?<verb>[a-z*]{2,20}) (?:resource )?"?(?<resource>[\w./-]{1,100})"?(?: in API group "(?<group>[\w.-]{0,100})")?(?<where> in the namespace "(?<in>[\w-]{1,63})"| at the cluster scope)?/;
 
-const SERVICE_ACCOUNT_PREFIX = 'system:serviceaccount:';
+const serviceAccountPrefix = 'system:serviceaccount:';
 
 /** Detects RBAC errors for a ServiceAccount in a workload's logs. */
 export const rbacDenied = defineCause({
@@ -25,7 +25,7 @@ export const rbacDenied = defineCause({
   recommendations: ['role.grant'],
   detect: forWorkload((cluster, view) => {
     const match =
-      findLineInUnhealthyPods(cluster, view, SERVICE_ACCOUNT_PREFIX, RBAC_ERROR) ?? findInReadyPods(cluster, view);
+      findLineInUnhealthyPods(cluster, view, serviceAccountPrefix, rbacError) ?? findInReadyPods(cluster, view);
     if (match === undefined) return { is: 'healthy' };
     const { account, verb, resource, group } = match.groups;
     const scope = match.groups.in === undefined ? 'cluster-wide' : `in namespace ${match.groups.in}`;
@@ -53,7 +53,7 @@ function findInReadyPods(cluster: ClusterState, view: WorkloadView): MatchedLogL
   if (view.problems.length > 0) return undefined;
   const denial = getLogSignals(cluster, view, { kinds: ['access-denied'], healthy: true }).signals.find(
     (signal) =>
-      signal.user?.startsWith(SERVICE_ACCOUNT_PREFIX) &&
+      signal.user?.startsWith(serviceAccountPrefix) &&
       (signal.persistent || (signal.finalLevel === 'error' && (signal.count > 1 || signal.fromEnd === 0))) &&
       isRecentSignal(cluster, view, signal),
   );
@@ -62,7 +62,7 @@ function findInReadyPods(cluster: ClusterState, view: WorkloadView): MatchedLogL
   return findLogLine(
     cluster,
     [{ namespace: view.namespace ?? '', pod, container, previous: false }],
-    SERVICE_ACCOUNT_PREFIX,
-    RBAC_ERROR,
+    serviceAccountPrefix,
+    rbacError,
   );
 }

@@ -17,7 +17,7 @@ import { getLimitRangeBound, getPeakUsage, maxAmount, resizeContainers, sortAmou
 import { onWorkload } from '../fixes/workloads.ts';
 
 /** Matches the stable part of a violation, such as `maximum memory usage per Container is 512Mi`. */
-const LIMIT_RANGE_VIOLATION =
+const limitRangeViolation =
   /((?:minimum|maximum) \S{1,100} usage|\S{1,100} max limit to request ratio) per (Container|Pod|PersistentVolumeClaim) is ([\w.]{1,40})/gi;
 
 /** Detects pods that are rejected by the namespace's LimitRange. */
@@ -35,7 +35,7 @@ export const outsideLimitRange = defineCause({
     return isRejected ? [{ verb: 'list', kind: 'LimitRange', namespace: candidate.metadata.namespace }] : [];
   },
   detect: analyzeRejection(['out-of-range'], (_, view, rejection) => {
-    const bounds = [...rejection.error.detail.matchAll(LIMIT_RANGE_VIOLATION)].map(
+    const bounds = [...rejection.error.detail.matchAll(limitRangeViolation)].map(
       ([, constraint = '', scope = '', value = '']) => `${constraint} per ${scope} ${value.replace(/\.$/, '')}`,
     );
     return createFinding({
@@ -116,7 +116,7 @@ export const outsideLimitRange = defineCause({
   ],
 });
 
-const COMPUTE_RESOURCE = /\b(?:(?:requests|limits)\.)?(?:cpu|memory|ephemeral-storage)\b/g;
+const computeResource = /\b(?:(?:requests|limits)\.)?(?:cpu|memory|ephemeral-storage)\b/g;
 
 /** Detects pods that are rejected because they omit a request or limit that a quota tracks. */
 export const resourcesRequired = defineCause({
@@ -129,7 +129,7 @@ export const resourcesRequired = defineCause({
   recommendations: ['workload.set-resources', 'quota.set-limits'],
   detect: analyzeRejection(['resources-required'], (_, view, rejection) => {
     const { name: quota = '', detail } = rejection.error;
-    const resources = [...new Set(detail.match(COMPUTE_RESOURCE) ?? [])].sort();
+    const resources = [...new Set(detail.match(computeResource) ?? [])].sort();
     return createFinding({
       view,
       confidence: 0.95,

@@ -99,7 +99,7 @@ export const serviceAccountMissing = defineCause({
   ],
 });
 
-const TOKEN_FILE_MISSING =
+const tokenFileMissing =
   /\/var\/run\/secrets\/kubernetes\.io\/serviceaccount\/(?<file>token|ca\.crt|namespace)\b.{0,80}(?:no such file|not found|does not exist|not exist)|(?:ENOENT|no such file|not found|FileNotFound).{0,120}\/var\/run\/secrets\/kubernetes\.io\/serviceaccount\/(?:token|ca\.crt|namespace)\b/i;
 
 /** Detects applications that fail to read the ServiceAccount token or its related files. */
@@ -113,7 +113,7 @@ export const tokenNotMounted = defineCause({
   recommendations: ['workload.set-volumes', 'workload.roll-back'],
   detect: forWorkload((cluster, view) => {
     const { automountServiceAccountToken, serviceAccountName } = view.template.spec;
-    const match = findLineInUnhealthyPods(cluster, view, 'kubernetes.io/serviceaccount/', TOKEN_FILE_MISSING);
+    const match = findLineInUnhealthyPods(cluster, view, 'kubernetes.io/serviceaccount/', tokenFileMissing);
     if (match === undefined) return { is: 'healthy' };
     const isDisabled = automountServiceAccountToken === false;
     const account = typeof serviceAccountName === 'string' ? serviceAccountName : 'default';

@@ -11,10 +11,7 @@ import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { defineCause } from '../cause.ts';
 
-const CONFIGURATION_KINDS = [
-  'ValidatingWebhookConfiguration',
-  'MutatingWebhookConfiguration',
-] as const satisfies Kind[];
+const configurationKinds = ['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'] as const satisfies Kind[];
 
 /**
  * Detects pods blocked by a failed webhook call. This is the root cause only if the webhook configuration is
@@ -45,7 +42,7 @@ export const webhookCallFailed = defineCause({
 });
 
 function findWebhookConfigurations(cluster: ClusterState, webhook: string): Target[] {
-  return CONFIGURATION_KINDS.flatMap((kind) => {
+  return configurationKinds.flatMap((kind) => {
     const listed = cluster.list(kind, undefined);
     if (listed.is === 'unknown') return [];
     return listed.objects.flatMap(({ metadata, webhooks }) =>
@@ -62,7 +59,7 @@ const readConfigurations = createListParser(WebhookConfiguration);
 const isFailClosed = (webhook: AdmissionWebhook): boolean => webhook.failurePolicy !== 'Ignore';
 
 /** Can occur with healthy pods, because the serving certificate and the caBundle are renewed separately. */
-const TLS_ERROR = /x509: |\btls: /;
+const tlsError = /x509: |\btls: /;
 
 /** Finds the controllers that maintain the caBundle, based on `inject-ca-from` annotations. */
 const findCaInjectors = (cluster: ClusterState, { metadata }: KubeObject): Target[] =>
@@ -108,7 +105,7 @@ export const webhookUnreachable = defineCause({
         ],
         facts: { webhook: webhook.name },
         recommendations: [
-          ...(rejected.some(({ rejection: { error } }) => TLS_ERROR.test(error.detail))
+          ...(rejected.some(({ rejection: { error } }) => tlsError.test(error.detail))
             ? [
                 {
                   id: 'secret.rotate',

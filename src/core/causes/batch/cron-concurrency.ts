@@ -82,7 +82,7 @@ const isTypicalDuration = (runs: readonly Job[], seconds: number): boolean =>
   });
 
 /** Some overlap is normal for slow Jobs. This many concurrent runs suggests a growing backlog. */
-const MIN_CONCURRENT_RUNS = 5;
+const minConcurrentRuns = 5;
 
 /** Detects Jobs that accumulate under `concurrencyPolicy: Allow` without completing. */
 export const runsPileUp = defineCause({
@@ -99,7 +99,7 @@ export const runsPileUp = defineCause({
     const found = listJobRuns(cluster, candidate);
     if (found.is === 'unknown') return { is: 'healthy' };
     const active = found.runs.filter(({ status }) => (status?.active ?? 0) > 0);
-    if (active.length < MIN_CONCURRENT_RUNS) return { is: 'healthy' };
+    if (active.length < minConcurrentRuns) return { is: 'healthy' };
     const oldest = active.at(-1);
     const since = oldest?.status?.startTime ?? '';
     // Overlap is bounded as long as runs complete. Check the CronJob status too, since completed Jobs may be deleted.
@@ -128,7 +128,7 @@ export const runsPileUp = defineCause({
 });
 
 /** Enough consecutive replacements to rule out an occasional slow run. */
-const MIN_REPLACED_RUNS = 5;
+const minReplacedRuns = 5;
 
 /** Detects a CronJob with `concurrencyPolicy: Replace` that always has an active Job but never completes one. */
 export const runsReplaced = defineCause({
@@ -155,7 +155,7 @@ export const runsReplaced = defineCause({
         return conditionStatus === 'True' && (parseInstant(lastTransitionTime) ?? '') > since;
       }),
     );
-    if (active === undefined || hasFinishedRun || !wasDue(schedule, since, cluster.at, MIN_REPLACED_RUNS))
+    if (active === undefined || hasFinishedRun || !wasDue(schedule, since, cluster.at, minReplacedRuns))
       return { is: 'healthy' };
     return createFinding({
       view: candidate,

@@ -13,13 +13,13 @@ import { askText } from '../fix.ts';
 import { findSubject } from '../fixes/objects.ts';
 
 /** The controller syncs every ten seconds, so a shorter starting deadline is usually missed. */
-const SYNC_INTERVAL_SECONDS = 10;
-const MIN_MISSED_RUNS = 3;
-const RECENT_SECONDS = 3600;
+const syncIntervalSeconds = 10;
+const minMissedRuns = 3;
+const recentSeconds = 3600;
 
 /** Excludes `UnsupportedSchedule`: the controller warns about a time zone in the schedule but still runs it. */
-const INVALID_SCHEDULE_REASON = /^(Unpars\w{1,12}Schedule|InvalidSchedule|UnknownTimeZone)$/;
-const MISSED_RUN_REASON = /^(TooManyMissedTimes|MissSchedule|MissedSchedule|FailedNeedsStart|FailedCreate)$/;
+const invalidScheduleReason = /^(Unpars\w{1,12}Schedule|InvalidSchedule|UnknownTimeZone)$/;
+const missedRunReason = /^(TooManyMissedTimes|MissSchedule|MissedSchedule|FailedNeedsStart|FailedCreate)$/;
 
 interface MissedRunCause {
   reason: 'schedule' | 'deadline' | 'refused' | 'unknown';
@@ -47,9 +47,7 @@ export const cronMissed = defineCause({
     const events = listRecentEvents(cluster, candidate);
     const cause = explainMissedRuns(cluster, cron, events);
     if (cause === undefined) return { is: 'healthy' };
-    const event = events.findLast(
-      ({ reason }) => INVALID_SCHEDULE_REASON.test(reason) || MISSED_RUN_REASON.test(reason),
-    );
+    const event = events.findLast(({ reason }) => invalidScheduleReason.test(reason) || missedRunReason.test(reason));
     return createFinding({
       view: candidate,
       confidence: cause.reason === 'unknown' ? 0.6 : event === undefined ? 0.8 : 0.93,
@@ -70,7 +68,7 @@ export const cronMissed = defineCause({
         const { cluster, facts } = context;
         if (facts.reason === 'deadline')
           return {
-            params: { startingDeadlineSeconds: STARTING_DEADLINE_SECONDS },
+            params: { startingDeadlineSeconds: startingDeadlineSeconds },
             reason: 'The controller then has time to start each run, and ignores older missed runs.',
           };
         if (facts.reason !== 'schedule') return undefined;
@@ -94,7 +92,7 @@ function explainMissedRuns(
   const scheduleText = `"${text}"${timeZone === undefined ? '' : ` in ${timeZone}`}`;
   const schedule = parseSchedule(text);
   const since = parseInstant(cron.status?.lastScheduleTime ?? cron.metadata.creationTimestamp);
-  if (events.some(({ reason }) => INVALID_SCHEDULE_REASON.test(reason)))
+  if (events.some(({ reason }) => invalidScheduleReason.test(reason)))
     return {
       reason: 'schedule',
       message: `invalid schedule ${scheduleText}`,
@@ -104,10 +102,10 @@ function explainMissedRuns(
   // An active run may be blocking new ones, which is not a scheduling problem.
   if ((cron.status?.active ?? []).length > 0) return undefined;
   // One missed run is enough if the controller reported it.
-  const minMissed = events.some(({ reason }) => /^Miss\w{0,4}Schedule$/.test(reason)) ? 1 : MIN_MISSED_RUNS;
+  const minMissed = events.some(({ reason }) => /^Miss\w{0,4}Schedule$/.test(reason)) ? 1 : minMissedRuns;
   if (!wasDue(schedule, since, cluster.at, minMissed)) return undefined;
   const message = `schedule is ${scheduleText}, but no Job has started since ${since}`;
-  if (deadline !== undefined && deadline < SYNC_INTERVAL_SECONDS)
+  if (deadline !== undefined && deadline < syncIntervalSeconds)
     return {
       reason: 'deadline',
       message: `${message}; startingDeadlineSeconds is ${deadline}`,
@@ -135,8 +133,8 @@ function listRecentEvents(cluster: ClusterState, candidate: KubeObject): Normali
   const found = getObjectEvents(cluster, candidate);
   return found.is === 'unknown'
     ? []
-    : found.events.filter((event) => (ageSeconds(event.last, cluster.at) ?? 0) <= RECENT_SECONDS);
+    : found.events.filter((event) => (ageSeconds(event.last, cluster.at) ?? 0) <= recentSeconds);
 }
 
 /** Long enough for a slow controller, and shorter than the 100 missed starts at which it warns. */
-const STARTING_DEADLINE_SECONDS = 300;
+const startingDeadlineSeconds = 300;

@@ -9,9 +9,9 @@ import type { ClusterState } from '../../model/types.ts';
 import { isScaledDownOnSchedule } from '../../model/workloads/scaling.ts';
 import { defineCause } from '../cause.ts';
 
-const MIN_MISSED_RUNS = 3;
+const minMissedRuns = 3;
 /** A longer suspension is assumed to be intentional. */
-const RETIRED_SECONDS = 30 * 86_400;
+const retiredSeconds = 30 * 86_400;
 
 /** Detects a recently suspended CronJob. One that has never run is assumed to be a template for manual runs. */
 export const cronSuspended = defineCause({
@@ -27,8 +27,8 @@ export const cronSuspended = defineCause({
     const last = parseInstant(cron?.status?.lastScheduleTime);
     if (cron?.spec.suspend !== true || last === undefined) return { is: 'healthy' };
     const schedule = parseSchedule(cron.spec.schedule);
-    if (schedule === undefined || (ageSeconds(last, cluster.at) ?? 0) > RETIRED_SECONDS) return { is: 'healthy' };
-    if (!wasDue(schedule, last, cluster.at, MIN_MISSED_RUNS) || isHibernated(cluster, candidate))
+    if (schedule === undefined || (ageSeconds(last, cluster.at) ?? 0) > retiredSeconds) return { is: 'healthy' };
+    if (!wasDue(schedule, last, cluster.at, minMissedRuns) || isHibernated(cluster, candidate))
       return { is: 'healthy' };
     return createFinding({
       view: candidate,

@@ -6,7 +6,7 @@ import { forWorkload, type WorkloadView } from '../../model/workloads/workload-v
 import { defineCause } from '../cause.ts';
 
 /** Time allowed for a sidecar to exit after the main container completes. */
-const SHUTDOWN_GRACE_SECONDS = 600;
+const shutdownGraceSeconds = 600;
 
 /** Detects a Job whose main container has completed while a sidecar, such as a proxy, keeps the pod running. */
 export const sidecarBlocksCompletion = defineCause({
@@ -28,7 +28,7 @@ export const sidecarBlocksCompletion = defineCause({
       const completionAges = completed.map(
         ({ status }) => ageSeconds(status.state?.terminated?.finishedAt, cluster.at) ?? 0,
       );
-      if (Math.min(...completionAges) < SHUTDOWN_GRACE_SECONDS || !running.every(({ spec }) => isSidecar(view, spec)))
+      if (Math.min(...completionAges) < shutdownGraceSeconds || !running.every(({ spec }) => isSidecar(view, spec)))
         continue;
       const names = running.map(({ spec }) => spec.name).sort();
       return createFinding({

@@ -122,7 +122,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
       {
         action: 'workload.set-volumes',
         derive: onWorkload((context) => {
-          const mountPath = SCRATCH_DIRECTORY.exec(context.facts.path ?? '')?.[0];
+          const mountPath = scratchDirectory.exec(context.facts.path ?? '')?.[0];
           if (mountPath === undefined || findPathMount(context) !== undefined) return undefined;
           const volume = `scratch${mountPath.toLowerCase().replaceAll(/[^a-z0-9]/g, '-')}`.slice(0, 63);
           return {
@@ -248,14 +248,14 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
           // Errors about metaspace, threads or direct buffers are not about the heap.
           if (!/Java heap space|GC overhead limit|JavaScript heap/.test(signal?.line ?? '')) return undefined;
           const [match, other] = JSON.stringify([container.env, container.command, container.args]).matchAll(
-            HEAP_OPTION,
+            heapOption,
           );
           if (match === undefined || other !== undefined) return undefined;
           const [option, flag, size, unit = ''] = match;
           const variable = container.env?.find(({ value }) => value?.includes(option));
           const doubledMib = 2 * Number(size) * (unit.toLowerCase() === 'g' ? 1024 : 1);
           const limitMib = quantityToNumber(parseQuantity(container.resources?.limits?.memory) ?? 0n) / 2 ** 20;
-          if (variable === undefined || doubledMib > limitMib * MAX_HEAP_SHARE) return undefined;
+          if (variable === undefined || doubledMib > limitMib * maxHeapShare) return undefined;
           return {
             params: {
               container: container.name,
@@ -361,10 +361,10 @@ const findPathMount = ({ container, facts }: WorkloadContext<{ path: string | un
   );
 
 /** Directories whose contents are disposable. An emptyDir anywhere else could hide files of the image or lose data. */
-const SCRATCH_DIRECTORY = /^(?:\/tmp|\/var\/tmp|\/var\/(?:cache|log|run)\/[\w-]{1,63})(?=\/|$)/;
+const scratchDirectory = /^(?:\/tmp|\/var\/tmp|\/var\/(?:cache|log|run)\/[\w-]{1,63})(?=\/|$)/;
 
 /** The maximum heap of a JVM or of Node.js. Without a unit, Node.js uses mebibytes. */
-const HEAP_OPTION = /(-Xmx(?=\d+[mg])|--max[-_]old[-_]space[-_]size=)(\d{1,6})([mg]?)\b/gi;
+const heapOption = /(-Xmx(?=\d+[mg])|--max[-_]old[-_]space[-_]size=)(\d{1,6})([mg]?)\b/gi;
 
 /** The rest of the memory limit is left for stacks, code and buffers. */
-const MAX_HEAP_SHARE = 0.75;
+const maxHeapShare = 0.75;

@@ -11,7 +11,7 @@ import { defineCause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** Failures in which the probe reached the application and got an unhealthy response or timed out. */
-const UNHEALTHY_RESPONSE =
+const unhealthyResponse =
   /statuscode: 5\d\d\b|service unhealthy|NOT_SERVING|while awaiting headers|command .{1,300} timed out|health rpc did not complete/i;
 
 /** Whether an exec probe such as `pg_isready` ran and failed, as opposed to the runtime failing to run it. */
@@ -39,7 +39,7 @@ export const healthCheckFailing = defineCause({
       }
       const failure = failures.find(
         ({ probe, message, event }) =>
-          event.count >= 3 && (UNHEALTHY_RESPONSE.test(message) || isExecProbeResult(podContainer, probe, message)),
+          event.count >= 3 && (unhealthyResponse.test(message) || isExecProbeResult(podContainer, probe, message)),
       );
       if (failure === undefined) continue;
       const { probe, event } = failure;

@@ -181,10 +181,10 @@ function getSharedCauseKey(rule: Rule, { image, inferred }: FailedPull, view: Wo
   const registry = getRegistry(image);
   if (rule.isRegistryWide === true) return { groupKey: registry };
   const secrets = listPullSecrets(view).sort().join();
-  const isShared = rule.errorKind === 'unauthorized' && !inferred && (secrets !== '' || CLOUD_REGISTRY.test(registry));
+  const isShared = rule.errorKind === 'unauthorized' && !inferred && (secrets !== '' || cloudRegistry.test(registry));
   return isShared ? { groupKey: `${registry} ${secrets === '' ? '' : `${view.namespace ?? ''} ${secrets}`}` } : {};
 }
-const CLOUD_REGISTRY = /\.dkr\.ecr\.|\.azurecr\.|(?:^|\.)gcr\.io$|-docker\.pkg\.dev$/;
+const cloudRegistry = /\.dkr\.ecr\.|\.azurecr\.|(?:^|\.)gcr\.io$|-docker\.pkg\.dev$/;
 
 function defineRuleCause(rule: Rule): Cause {
   return defineCause({

@@ -13,7 +13,7 @@ import { inferImage, restoreImage } from '../fixes/images.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** The kernel's error for a binary of another architecture, or a script without a shebang. */
-const EXEC_FORMAT_ERROR = /exec format error/i;
+const execFormatError = /exec format error/i;
 
 /** Detects an image that cannot run on the node's CPU architecture or operating system. */
 export const imageWrongPlatform = defineCause({
@@ -65,11 +65,11 @@ function findPlatformError(
   for (const podContainer of view.problems.flatMap(({ pod }) => listContainers(pod))) {
     const startError = findStartError(cluster, podContainer);
     if (startError !== undefined && 'is' in startError) gap ??= startError;
-    else if (startError !== undefined && EXEC_FORMAT_ERROR.test(startError.text))
+    else if (startError !== undefined && execFormatError.test(startError.text))
       return { podContainer, evidence: [startError.line] };
   }
   const { failure } = findLoggedFailure(cluster, view);
-  if (failure === undefined || !EXEC_FORMAT_ERROR.test(failure.signal.line)) return gap;
+  if (failure === undefined || !execFormatError.test(failure.signal.line)) return gap;
   return {
     podContainer: failure.podContainer,
     evidence: [{ from: failure.signal.from, message: failure.signal.line }],

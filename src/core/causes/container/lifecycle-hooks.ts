@@ -10,7 +10,7 @@ import { forWorkload, isWorkloadPodName, type WorkloadView } from '../../model/w
 import { defineCause } from '../cause.ts';
 import { rollBack } from '../fixes/rollback.ts';
 
-const POST_START_MAX_AGE_SECONDS = 900;
+const postStartMaxAgeSeconds = 900;
 
 /** Detects containers that are killed because their postStart hook fails. */
 export const postStartHookFailed = defineCause({
@@ -42,7 +42,7 @@ export const postStartHookFailed = defineCause({
               (item) =>
                 item.reason === 'FailedPostStartHook' &&
                 (item.container ?? name) === name &&
-                (ageSeconds(item.last, cluster.at) ?? 0) <= POST_START_MAX_AGE_SECONDS,
+                (ageSeconds(item.last, cluster.at) ?? 0) <= postStartMaxAgeSeconds,
             );
       if (event !== undefined) evidence.push(toEventEvidence(event));
       if (evidence.length === 0) continue;
@@ -76,10 +76,10 @@ function formatPostStartHook(container: Readonly<Record<string, unknown>> | unde
 }
 
 /** A single failure may be transient. */
-const MIN_PRE_STOP_FAILURES = 2;
-const PRE_STOP_MAX_AGE_SECONDS = 3600;
-const HOOK_NOT_EXECUTABLE = /exited with (?:126|127)\b|not found|no such file|permission denied/i;
-const HOOK_KILLED = /exited with (?:137|143)\b/;
+const minPreStopFailures = 2;
+const preStopMaxAgeSeconds = 3600;
+const hookNotExecutable = /exited with (?:126|127)\b|not found|no such file|permission denied/i;
+const hookKilled = /exited with (?:137|143)\b/;
 
 /** Detects repeated preStop failures, which drop requests during rollouts. Uses events, since the pods are gone. */
 export const preStopHookFailed = defineCause({
@@ -96,9 +96,9 @@ export const preStopHookFailed = defineCause({
       (event) =>
         isWorkloadPodName(view, event.involvedObject?.name ?? '') &&
         !wasInterrupted(view, event.message ?? '') &&
-        (ageSeconds(event.lastTimestamp ?? event.eventTime, cluster.at) ?? 0) <= PRE_STOP_MAX_AGE_SECONDS,
+        (ageSeconds(event.lastTimestamp ?? event.eventTime, cluster.at) ?? 0) <= preStopMaxAgeSeconds,
     );
-    if (events.reduce((sum, { count = 1 }) => sum + count, 0) < MIN_PRE_STOP_FAILURES) return { is: 'healthy' };
+    if (events.reduce((sum, { count = 1 }) => sum + count, 0) < minPreStopFailures) return { is: 'healthy' };
     return createFinding({
       view,
       confidence: 0.72,
@@ -120,9 +120,9 @@ export const preStopHookFailed = defineCause({
 
 /** A hook that is still waiting when the main process exits is killed with it. This is harmless. */
 function wasInterrupted({ template }: WorkloadView, message: string): boolean {
-  if (HOOK_NOT_EXECUTABLE.test(message)) return false;
+  if (hookNotExecutable.test(message)) return false;
   const hooks = template.spec.containers.map(
     ({ lifecycle }) => (lifecycle as { preStop?: unknown } | undefined)?.preStop,
   );
-  return HOOK_KILLED.test(message) || /\b(?:sleep|wait|while|until)\b/.test(JSON.stringify(hooks));
+  return hookKilled.test(message) || /\b(?:sleep|wait|while|until)\b/.test(JSON.stringify(hooks));
 }

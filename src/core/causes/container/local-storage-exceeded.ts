@@ -13,17 +13,17 @@ import { maxAmount } from '../fixes/sizing.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
 /** Evicted pods are retained for days. Only recent evictions indicate an ongoing problem. */
-const MAX_AGE_SECONDS = 3600;
+const maxAgeSeconds = 3600;
 
 /** A container that used less than this did not cause the disk pressure. */
-const MIN_USAGE_BYTES = 2 ** 30;
+const minUsageBytes = 2 ** 30;
 
 /** Kubelet eviction messages for a container, pod or emptyDir storage limit. */
-const LIMIT_EXCEEDED =
+const limitExceeded =
   /Container (?<container>\S{1,253}) exceeded its local ephemeral storage limit "(?<limit>[^"]{1,40})|local storage usage exceeds the total limit of containers (?<total>\S{1,40}?)\.(?:\s|$)|EmptyDir volume "(?<volume>[^"]{1,253})" exceeds the limit "(?<size>[^"]{1,40})/i;
 
 /** The node ran low on storage and this container used more than it requested. */
-const REQUEST_EXCEEDED =
+const requestExceeded =
   /low on resource: ephemeral-storage.{0,200}?Container (?<container>\S{1,253}) was using (?<used>\w{1,20}), request is (?<request>\w{1,20})/;
 
 /** Detects pods that were evicted for their own ephemeral storage usage. */
@@ -100,9 +100,9 @@ export const localStorageExceeded = defineCause({
 });
 
 function parseEviction(message: string): Record<string, string | undefined> | undefined {
-  const groups = LIMIT_EXCEEDED.exec(message)?.groups ?? REQUEST_EXCEEDED.exec(message)?.groups;
+  const groups = limitExceeded.exec(message)?.groups ?? requestExceeded.exec(message)?.groups;
   const used = parseQuantity(groups?.used);
-  return groups?.used !== undefined && (used === undefined || quantityToNumber(used) < MIN_USAGE_BYTES)
+  return groups?.used !== undefined && (used === undefined || quantityToNumber(used) < minUsageBytes)
     ? undefined
     : groups;
 }
@@ -111,5 +111,5 @@ function isRecentEviction(pod: Pod, cluster: ClusterState): boolean {
   const evictedAt = findCondition(pod.status?.conditions, 'DisruptionTarget')?.lastTransitionTime;
   const since =
     evictedAt ?? findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? pod.status?.startTime;
-  return (ageSeconds(since ?? pod.metadata.creationTimestamp, cluster.at) ?? 0) <= MAX_AGE_SECONDS;
+  return (ageSeconds(since ?? pod.metadata.creationTimestamp, cluster.at) ?? 0) <= maxAgeSeconds;
 }

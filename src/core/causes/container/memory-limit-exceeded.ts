@@ -19,11 +19,11 @@ interface OomKill extends PodContainer {
 }
 
 /** With a limit of a few MiB, the container's init process is killed or the runtime rejects the limit. */
-const LIMIT_TOO_LOW = /oom-?killed|memory limit.{0,60}too low|minimum memory limit/i;
+const limitTooLow = /oom-?killed|memory limit.{0,60}too low|minimum memory limit/i;
 /** Exit code 137 alone is not enough, because any SIGKILL produces it. */
 const isOomKill = (termination: Termination): boolean =>
   termination.reason === 'OOMKilled' ||
-  (/^(?:StartError|ContainerCannotRun)$/.test(termination.reason) && LIMIT_TOO_LOW.test(termination.message));
+  (/^(?:StartError|ContainerCannotRun)$/.test(termination.reason) && limitTooLow.test(termination.message));
 
 /** Detects containers that are OOM-killed, or cannot start, because of their own memory limit. */
 export const memoryLimitExceeded = defineCause({
@@ -107,7 +107,7 @@ function findOomKill(podContainer: PodContainer, cluster: ClusterState): OomKill
 /** Represents a container or sandbox creation failure caused by the memory limit as a termination. */
 function findStartFailure(podContainer: PodContainer, cluster: ClusterState): Termination | undefined {
   const { reason = '', message = '' } = podContainer.status.state?.waiting ?? {};
-  const isLimitError = (text: string) => LIMIT_TOO_LOW.test(text) || hasUnusableMemoryLimit(podContainer.spec);
+  const isLimitError = (text: string) => limitTooLow.test(text) || hasUnusableMemoryLimit(podContainer.spec);
   const defaults = { exitCode: 128, startedAt: undefined, finishedAt: undefined };
   if (reason === 'CreateContainerError' || reason === 'RunContainerError')
     return isLimitError(message) ? { ...defaults, reason, message } : undefined;

@@ -9,7 +9,7 @@ import { defineCause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** Keyed by exit code, which is 128 plus the signal number. */
-const FATAL_SIGNALS: Readonly<Record<number, { name: string; message: string }>> = {
+const fatalSignals: Readonly<Record<number, { name: string; message: string }>> = {
   132: { name: 'SIGILL', message: 'illegal CPU instruction' },
   134: { name: 'SIGABRT', message: 'process aborted' },
   135: { name: 'SIGBUS', message: 'bus error' },
@@ -18,8 +18,8 @@ const FATAL_SIGNALS: Readonly<Record<number, { name: string; message: string }>>
   159: { name: 'SIGSYS', message: 'system call blocked by seccomp' },
 };
 
-const SIGABRT_EXIT_CODE = 134;
-const UNHANDLED_EXCEPTION = /\bunhandled exception\b/i;
+const sigabrtExitCode = 134;
+const unhandledException = /\bunhandled exception\b/i;
 
 /** Detects a process that is terminated by a fatal signal such as SIGSEGV or SIGILL. */
 export const nativeCrash = defineCause({
@@ -34,7 +34,7 @@ export const nativeCrash = defineCause({
     const crashes = view.problems.flatMap(({ pod }) =>
       listContainers(pod).flatMap((podContainer) => {
         const code = getRecentTermination(podContainer.status, cluster.at)?.exitCode ?? 0;
-        const signal = Object.hasOwn(FATAL_SIGNALS, code) ? FATAL_SIGNALS[code] : undefined;
+        const signal = Object.hasOwn(fatalSignals, code) ? fatalSignals[code] : undefined;
         return signal === undefined ? [] : [{ podContainer, code, signal }];
       }),
     );
@@ -45,7 +45,7 @@ export const nativeCrash = defineCause({
     // Runtimes also abort on a full heap or a missing file. The log error is then more specific than the signal.
     if (signals.some(({ kind }) => kind !== 'crashed')) return { is: 'healthy' };
     // Managed runtimes abort on any unhandled exception, which is an application error and not a native crash.
-    if (first.code === SIGABRT_EXIT_CODE && (logSignal === undefined || UNHANDLED_EXCEPTION.test(logSignal.line)))
+    if (first.code === sigabrtExitCode && (logSignal === undefined || unhandledException.test(logSignal.line)))
       return { is: 'healthy' };
     const { podContainer, code, signal } = first;
     const { name } = podContainer.spec;
@@ -53,7 +53,7 @@ export const nativeCrash = defineCause({
     return createFinding({
       view,
       container: name,
-      confidence: (code === SIGABRT_EXIT_CODE ? 0.75 : 0.86) + (lastGood === undefined ? 0 : 0.04),
+      confidence: (code === sigabrtExitCode ? 0.75 : 0.86) + (lastGood === undefined ? 0 : 0.04),
       evidence: [
         {
           from: formatPodRef(podContainer.pod),

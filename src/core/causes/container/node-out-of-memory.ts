@@ -17,7 +17,7 @@ import { restoreResources } from '../fixes/resources.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
 /** Allowed difference between the node's OOM event and the container's termination time. */
-const CLOCK_SKEW_SECONDS = 120;
+const clockSkewSeconds = 120;
 
 interface OomKill {
   podContainer: PodContainer;
@@ -97,8 +97,8 @@ function findNodeOomEvent(cluster: ClusterState, pod: Pod, { finishedAt }: Termi
   const event = found.events.find(
     ({ reason, first, last }) =>
       /^(?:SystemOOM|OOMKilling)$/.test(reason) &&
-      secondsBetween(first ?? last ?? finishedAt, finishedAt) >= -CLOCK_SKEW_SECONDS &&
-      secondsBetween(finishedAt, last ?? first ?? finishedAt) >= -CLOCK_SKEW_SECONDS,
+      secondsBetween(first ?? last ?? finishedAt, finishedAt) >= -clockSkewSeconds &&
+      secondsBetween(finishedAt, last ?? first ?? finishedAt) >= -clockSkewSeconds,
   );
   return event && { from: event.from, message: `${event.reason}: ${event.message.slice(0, 300)}` };
 }

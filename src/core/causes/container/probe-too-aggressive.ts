@@ -27,11 +27,11 @@ import { probeMismatch } from './probe-mismatch.ts';
 import { probeWrongPort } from './probe-wrong-port.ts';
 
 /** Failures that more time could resolve: a timeout, or a port that is not open yet. */
-const NOT_RESPONDING = /connection refused|timeout|timed? ?out|deadline exceeded|no route to host/i;
-const TIMED_OUT = /timeout|timed? ?out|deadline exceeded/i;
+const notResponding = /connection refused|timeout|timed? ?out|deadline exceeded|no route to host/i;
+const timedOut = /timeout|timed? ?out|deadline exceeded/i;
 
 /** Older kills are ignored. */
-const MAX_AGE_SECONDS = 900;
+const maxAgeSeconds = 900;
 
 interface ProbeKill {
   podContainer: PodContainer;
@@ -71,7 +71,7 @@ export const probeTooAggressive = defineCause({
         timing === undefined ||
         previousTiming.seconds > timing.seconds ||
         previousTiming.timeout > timing.timeout);
-    const isSlow = TIMED_OUT.test(failure.message);
+    const isSlow = timedOut.test(failure.message);
     return createFinding({
       view,
       container: podContainer.spec.name,
@@ -144,7 +144,7 @@ function findProbeKill(
   const { status, spec } = podContainer;
   const termination = status.lastState?.terminated ?? status.state?.terminated;
   if (termination === undefined || termination.reason === 'OOMKilled') return undefined;
-  if ((ageSeconds(termination.finishedAt, cluster.at) ?? 0) > MAX_AGE_SECONDS) return undefined;
+  if ((ageSeconds(termination.finishedAt, cluster.at) ?? 0) > maxAgeSeconds) return undefined;
   const found = getObjectEvents(cluster, podContainer.pod);
   if (found.is === 'unknown') return findKillByTiming(podContainer, view) ?? found;
   if (found.events.length === 0) return findKillByTiming(podContainer, view);
@@ -153,13 +153,13 @@ function findProbeKill(
       event.reason === 'Killing' &&
       /failed (?:liveness|startup) probe/.test(event.message) &&
       (event.container ?? spec.name) === spec.name &&
-      (ageSeconds(event.last, cluster.at) ?? 0) <= MAX_AGE_SECONDS,
+      (ageSeconds(event.last, cluster.at) ?? 0) <= maxAgeSeconds,
   );
   // Once the container is ready again, ignore a single restart and probe failures that did not cause one.
   if (status.ready && (!killed || status.restartCount < 2)) return undefined;
   const failures = listProbeFailures(cluster, podContainer);
   if ('is' in failures) return failures;
-  const failure = failures.find((item) => item.probe !== 'readinessProbe' && NOT_RESPONDING.test(item.message));
+  const failure = failures.find((item) => item.probe !== 'readinessProbe' && notResponding.test(item.message));
   if (failure === undefined) return undefined;
   const target = getProbeTarget(findContainer(view.template, spec.name), failure.probe);
   const port = target === undefined ? undefined : resolvePort(spec, target.port);

@@ -25,7 +25,7 @@ import { defineCause } from '../cause.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
 /** An undeclared port may still open late. Unless an earlier revision used another port, wait this long. */
-const GRACE_SECONDS = 30;
+const graceSeconds = 30;
 
 /** The port that a probe should use. */
 interface Correction {
@@ -126,7 +126,7 @@ function findMismatch(
   const event = failures.find((failure) => failure.probe === probe && isConnectFailure(failure.message, port))?.event;
   if (event === undefined) return undefined;
   const uptime = ageSeconds(status.state?.running?.startedAt ?? pod.status?.startTime, cluster.at) ?? 0;
-  if (!correction.isFromRevision && event.count < 3 && status.restartCount === 0 && uptime < GRACE_SECONDS)
+  if (!correction.isFromRevision && event.count < 3 && status.restartCount === 0 && uptime < graceSeconds)
     return undefined;
   const repeatBonus = event.count >= target.failureThreshold ? 0.06 : 0;
   return { ...mismatch, events: [toEventEvidence(event)], confidence: correction.confidence + repeatBonus };

@@ -24,13 +24,13 @@ import { rollBack } from '../fixes/rollback.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
 /** A flapping pod always has a Ready transition within this window. */
-const RECENT_TRANSITION_SECONDS = 600;
+const recentTransitionSeconds = 600;
 /** A probe that failed within this window is considered to be still failing. */
-const RECENT_FAILURE_SECONDS = 60;
+const recentFailureSeconds = 60;
 /** Required uptime before a transition, so that initial startup does not count. */
-const MIN_UPTIME_SECONDS = 300;
+const minUptimeSeconds = 300;
 /** Transitions closer together than this suggest one shared outage. */
-const MIN_SPREAD_SECONDS = 30;
+const minSpreadSeconds = 30;
 
 interface Transition {
   pod: Pod;
@@ -86,7 +86,7 @@ export const readinessFlapping = defineCause({
         toEventEvidence(failure),
         ...transitions.slice(0, 3).map(({ pod, age }) => ({
           from: formatPodRef(pod),
-          message: `${age > RECENT_TRANSITION_SECONDS ? 'is ready' : `Ready changed ${Math.round(age)} s ago, long after it started`}, and no container was restarted`,
+          message: `${age > recentTransitionSeconds ? 'is ready' : `Ready changed ${Math.round(age)} s ago, long after it started`}, and no container was restarted`,
         })),
         ...changed,
       ],
@@ -116,12 +116,12 @@ export const readinessFlapping = defineCause({
 
 /** A readiness check may include dependencies. If those are failing, the dependency analyzers are more specific. */
 function hasDependencyErrors(cluster: ClusterState, candidate: KubeObject): boolean {
-  const errors = findDependencyErrors(cluster, candidate, DEPENDENCY_ERRORS);
+  const errors = findDependencyErrors(cluster, candidate, dependencyErrors);
   return (
     errors !== undefined && !('is' in errors) && errors.errors.some(({ dependency }) => dependency.workloads.length > 0)
   );
 }
-const DEPENDENCY_ERRORS: readonly LogSignalKind[] = [
+const dependencyErrors: readonly LogSignalKind[] = [
   'connection-refused',
   'connection-lost',
   'timed-out',
@@ -137,7 +137,7 @@ function findTransition(cluster: ClusterState, pod: Pod): Transition | UnknownRe
     ({ status, spec }) =>
       spec.readinessProbe !== undefined &&
       (ageSeconds(status.state?.running?.startedAt, cluster.at) ?? 0) >
-        Math.min(age, RECENT_TRANSITION_SECONDS) + MIN_UPTIME_SECONDS,
+        Math.min(age, recentTransitionSeconds) + minUptimeSeconds,
   );
   if (longRunning.length === 0) return undefined;
   const found = getObjectEvents(cluster, pod);
@@ -150,7 +150,7 @@ function findTransition(cluster: ClusterState, pod: Pod): Transition | UnknownRe
         event.message.startsWith('Readiness') &&
         (event.container ?? spec.name) === spec.name &&
         event.count >= minFailures &&
-        (ageSeconds(event.last, cluster.at) ?? 0) <= RECENT_TRANSITION_SECONDS,
+        (ageSeconds(event.last, cluster.at) ?? 0) <= recentTransitionSeconds,
     );
     if (failure !== undefined) return { pod, container: spec.name, failure, age };
   }
@@ -159,13 +159,13 @@ function findTransition(cluster: ClusterState, pod: Pod): Transition | UnknownRe
 
 /** Distinguishes flapping from one past outage: a probe has failed since, or pods changed state at different times. */
 function isRecurring(all: readonly Transition[], cluster: ClusterState): boolean {
-  const transitions = all.filter(({ age }) => age <= RECENT_TRANSITION_SECONDS);
+  const transitions = all.filter(({ age }) => age <= recentTransitionSeconds);
   const ages = transitions.map(({ age }) => age);
   return (
-    Math.max(...ages) - Math.min(...ages) >= MIN_SPREAD_SECONDS ||
+    Math.max(...ages) - Math.min(...ages) >= minSpreadSeconds ||
     transitions.some(({ failure, age }) => (ageSeconds(failure.last, cluster.at) ?? age) < age)
   );
 }
 
 const isFailing = (transitions: readonly Transition[], cluster: ClusterState): boolean =>
-  transitions.some(({ failure }) => (ageSeconds(failure.last, cluster.at) ?? 0) <= RECENT_FAILURE_SECONDS);
+  transitions.some(({ failure }) => (ageSeconds(failure.last, cluster.at) ?? 0) <= recentFailureSeconds);

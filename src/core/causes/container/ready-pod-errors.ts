@@ -10,14 +10,14 @@ import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import { buildErrorContext } from './application-error-rules.ts';
 
 /** Reported even if no client is affected. */
-const SEVERE_ERRORS: readonly LogSignalKind[] = [
+const severeErrors: readonly LogSignalKind[] = [
   'disk-full',
   'too-many-files',
   'file-system-read-only',
   'variable-missing',
 ];
 /** Reported only if clients are affected. */
-const TOLERABLE_ERRORS: readonly LogSignalKind[] = [
+const tolerableErrors: readonly LogSignalKind[] = [
   'out-of-memory',
   'library-missing',
   'command-missing',
@@ -32,7 +32,7 @@ export function findReadyPodFailure(
   candidate: KubeObject,
   view: WorkloadView,
 ): LoggedFailureResult {
-  const signals = listOngoingSignals(cluster, view, [...SEVERE_ERRORS, ...TOLERABLE_ERRORS]);
+  const signals = listOngoingSignals(cluster, view, [...severeErrors, ...tolerableErrors]);
   if (signals.length === 0) return {};
   const failures = signals
     .sort((a, b) => getPriority(a) - getPriority(b))
@@ -43,12 +43,12 @@ export function findReadyPodFailure(
       return podContainer === undefined ? [] : [{ podContainer, signal: fact, exited: false }];
     });
   const failure =
-    failures.find((item) => SEVERE_ERRORS.includes(item.signal.kind) || isMountPermissionError(view, item)) ??
+    failures.find((item) => severeErrors.includes(item.signal.kind) || isMountPermissionError(view, item)) ??
     (hasClientImpact(cluster, candidate, view) ? failures[0] : undefined);
   return failure === undefined ? {} : { failure };
 }
 
-const getPriority = ({ kind }: PodLogSignal): number => [...SEVERE_ERRORS, ...TOLERABLE_ERRORS].indexOf(kind);
+const getPriority = ({ kind }: PodLogSignal): number => [...severeErrors, ...tolerableErrors].indexOf(kind);
 /** Whether access was denied to a path on one of the container's volumes. */
 const isMountPermissionError = (view: WorkloadView, failure: LoggedFailure): boolean =>
   failure.signal.kind === 'permission-denied' &&

@@ -25,9 +25,9 @@ import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { listReadyNeighbors, onWorkload } from '../fixes/workloads.ts';
 
 /** Objects that are installed together, as in a Helm release, can appear a few seconds apart. */
-const GRACE_SECONDS = 10;
+const graceSeconds = 10;
 /** The kubelet retries mounts every two minutes, so an older failure has been resolved. */
-const MAX_AGE_SECONDS = 600;
+const maxAgeSeconds = 600;
 
 interface MissingReference {
   kind: MissingObject['kind'];
@@ -147,9 +147,9 @@ export const referenceMissing = defineCause({
 const listStuckPods = (view: WorkloadView, cluster: ClusterState): Pod[] =>
   view.unready.filter((pod) => {
     if (pod.spec.nodeName === undefined) return false;
-    const age = ageSeconds(pod.status?.startTime ?? pod.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS;
+    const age = ageSeconds(pod.status?.startTime ?? pod.metadata.creationTimestamp, cluster.at) ?? graceSeconds;
     return (
-      (pod.status?.phase === 'Pending' && age >= GRACE_SECONDS) ||
+      (pod.status?.phase === 'Pending' && age >= graceSeconds) ||
       listContainers(pod).some(({ status }) => status.state?.waiting?.reason === 'CreateContainerConfigError')
     );
   });
@@ -172,7 +172,7 @@ function findInKubeletErrors(
   const found = getObjectEvents(cluster, pod);
   if (found.is === 'unknown') return found;
   for (const event of found.events.toReversed()) {
-    if (event.reason !== 'FailedMount' || (ageSeconds(event.last, cluster.at) ?? 0) > MAX_AGE_SECONDS) continue;
+    if (event.reason !== 'FailedMount' || (ageSeconds(event.last, cluster.at) ?? 0) > maxAgeSeconds) continue;
     const missing = parseMissingObject(event.message);
     const volume = /\bvolume "([^"]{1,253})"/.exec(event.message)?.[1];
     const name = missing?.name ?? findKeySource(view, volume, missing);

@@ -16,9 +16,9 @@ import { defineCause } from '../cause.ts';
 import { moveFailingPods } from '../fixes/nodes.ts';
 
 /** The kubelet retries every few seconds, so an older failure has been resolved. */
-const MAX_AGE_SECONDS = 300;
+const maxAgeSeconds = 300;
 /** On a new node, the first pods normally wait for the CNI plugin to start. */
-const GRACE_SECONDS = 60;
+const graceSeconds = 60;
 
 type SandboxErrorKind = 'addresses' | 'network' | 'runtime-class' | 'runtime';
 interface Rule {
@@ -82,7 +82,7 @@ export const sandboxFailed = defineCause({
       // `memoryLimitExceeded` reports limits that are too low for the sandbox.
       if (event === undefined || /oom-?killed|memory limit/i.test(event.message)) continue;
       if (pod.spec.containers.some(hasUnusableMemoryLimit)) continue;
-      if ((ageSeconds(event.last, cluster.at) ?? 0) <= MAX_AGE_SECONDS) failing.push({ pod, event });
+      if ((ageSeconds(event.last, cluster.at) ?? 0) <= maxAgeSeconds) failing.push({ pod, event });
     }
     const [first] = failing;
     const rule = findRule(first?.event.message);
@@ -171,4 +171,4 @@ const findFailingCniPlugins = (cluster: ClusterState, nodes: readonly string[]):
 const isWaiting = (pod: Pod, cluster: ClusterState): boolean =>
   pod.status?.phase === 'Pending' &&
   pod.spec.nodeName !== undefined &&
-  (ageSeconds(pod.status.startTime ?? pod.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS) >= GRACE_SECONDS;
+  (ageSeconds(pod.status.startTime ?? pod.metadata.creationTimestamp, cluster.at) ?? graceSeconds) >= graceSeconds;

@@ -27,7 +27,7 @@ import { listReadyNeighbors, onWorkload } from '../fixes/workloads.ts';
 import { findReadyPodFailure } from './ready-pod-errors.ts';
 
 /** Replicas log the same error, so reading more logs adds nothing. */
-const MAX_PODS_PER_CONTAINER = 2;
+const maxPodsPerContainer = 2;
 
 const facts = {
   lastGood: z.object({ number: z.number(), replicaSet: z.string() }).optional(),
@@ -165,7 +165,7 @@ function listCrashedContainers(view: WorkloadView, cluster: ClusterState): PodCo
     if (podContainer.status.ready && podContainer.status.restartCount < 2) continue;
     if (findApplicationExit(podContainer.pod, podContainer.spec.name, cluster) === undefined) continue;
     const sampled = perContainer.get(podContainer.spec.name) ?? [];
-    if (sampled.length < MAX_PODS_PER_CONTAINER) perContainer.set(podContainer.spec.name, [...sampled, podContainer]);
+    if (sampled.length < maxPodsPerContainer) perContainer.set(podContainer.spec.name, [...sampled, podContainer]);
   }
   return [...perContainer.values()].flat();
 }

@@ -18,8 +18,8 @@ const serverError =
 /** Client-side timeouts, which in a single client may have a local cause. Source: client-go. */
 const clientTimeout =
   /resource lock\b.{0,200}(?:deadline exceeded|timed? ?out)|failed to renew lease\b.{0,200}timed out/i;
-const MIN_OCCURRENCES = { serverError: 2, clientTimeout: 3 } as const;
-const MIN_CLIENTS = 2;
+const minOccurrences = { serverError: 2, clientTimeout: 3 } as const;
+const minClients = 2;
 
 interface AffectedClient {
   workload: KubeObject;
@@ -39,7 +39,7 @@ export const apiServerSlow = defineCause({
   recommendations: ['escalate'],
   detect(cluster, candidate) {
     const clients = representsApiServer(cluster, candidate) ? findAffectedClients(cluster) : [];
-    if (clients.length < MIN_CLIENTS && !clients.some(({ isServerError }) => isServerError)) return { is: 'healthy' };
+    if (clients.length < minClients && !clients.some(({ isServerError }) => isServerError)) return { is: 'healthy' };
     const listResult = cluster.list('Pod', 'kube-system');
     const systemPods = listResult.is === 'found' ? parsePods(listResult.objects).valid : [];
     return createFinding({
@@ -69,10 +69,10 @@ function representsApiServer(cluster: ClusterState, candidate: KubeObject): bool
   const service = cluster.get({ kind: 'Service', namespace: 'default', name: 'kubernetes' });
   const nodes = cluster.list('Node', undefined);
   if (service.is !== 'absent' || nodes.is === 'unknown') return false;
-  const [first] = nodes.objects.filter(({ metadata }) => metadata.labels?.[CONTROL_PLANE_LABEL] !== undefined);
+  const [first] = nodes.objects.filter(({ metadata }) => metadata.labels?.[controlPlaneLabel] !== undefined);
   return first?.metadata.name === name;
 }
-const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
+const controlPlaneLabel = 'node-role.kubernetes.io/control-plane';
 
 function findApiServerPod(cluster: ClusterState): KubeObject | undefined {
   const listResult = cluster.list('Pod', 'kube-system');
@@ -93,7 +93,7 @@ const findAffectedClients = (cluster: ClusterState): AffectedClient[] =>
       const occurrences = matches.reduce((sum, { count }) => sum + count, 0);
       if (
         matches[0] !== undefined &&
-        occurrences >= (pattern === serverError ? MIN_OCCURRENCES.serverError : MIN_OCCURRENCES.clientTimeout)
+        occurrences >= (pattern === serverError ? minOccurrences.serverError : minOccurrences.clientTimeout)
       )
         return [{ workload: object, line: matches[0].line, isServerError: pattern === serverError }];
     }

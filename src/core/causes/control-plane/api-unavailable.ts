@@ -14,7 +14,7 @@ import { defineCause } from '../cause.ts';
 
 const parseApiServices = createListParser(APIService);
 /** Allows for a rollout of the backend. */
-const GRACE_SECONDS = 60;
+const graceSeconds = 60;
 
 /** Detects an aggregated API whose APIService has the condition Available=False. */
 export const apiUnavailable = defineCause({
@@ -29,8 +29,7 @@ export const apiUnavailable = defineCause({
     const [api] = parseApiServices([candidate]).valid;
     const available = findCondition(api?.status?.conditions, 'Available');
     if (api === undefined || available?.status !== 'False') return { is: 'healthy' };
-    if ((ageSeconds(available.lastTransitionTime, cluster.at) ?? GRACE_SECONDS) < GRACE_SECONDS)
-      return { is: 'healthy' };
+    if ((ageSeconds(available.lastTransitionTime, cluster.at) ?? graceSeconds) < graceSeconds) return { is: 'healthy' };
     const { name } = candidate.metadata;
     const service = api.spec?.service;
     const backend = service?.name === undefined ? '' : `${service.namespace ?? ''}/${service.name}`;

@@ -107,7 +107,7 @@ export const componentErrorCauses: readonly Cause[] = rules.map((rule) => {
       certificates.add(serialNumberPattern.exec(line)?.[1]);
       return true;
     });
-    if (match === undefined || match.count < (rule.minOccurrences ?? MIN_OCCURRENCES)) return { is: 'healthy' };
+    if (match === undefined || match.count < (rule.minOccurrences ?? minOccurrences)) return { is: 'healthy' };
     // A single rejected certificate belongs to one client, such as an old kubeconfig. Cluster certificates expire
     // together.
     if (certificates.size === 1 && !certificates.has(undefined)) return { is: 'healthy' };
@@ -127,7 +127,7 @@ export const componentErrorCauses: readonly Cause[] = rules.map((rule) => {
   }
 });
 
-const MIN_OCCURRENCES = 5;
+const minOccurrences = 5;
 /** The API server logs the serial number of each certificate that it rejects. */
 const serialNumberPattern = /\bcertificate SN=(\d{1,60})/;
 

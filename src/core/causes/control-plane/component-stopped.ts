@@ -13,11 +13,11 @@ import { type Cause, defineCause } from '../cause.ts';
 import { type ControlPlaneComponent, controlPlaneComponents } from './components.ts';
 
 /** Leaders renew their lease every 2 seconds, and failover takes at most 15 seconds. */
-const STALE_SECONDS = 120;
+const staleSeconds = 120;
 /** A lease this old with no waiting pods means that leader election was disabled. */
-const ABANDONED_SECONDS = 86_400;
-const GRACE_SECONDS = 60;
-const SYSTEM_NAMESPACE = 'kube-system';
+const abandonedSeconds = 86_400;
+const graceSeconds = 60;
+const systemNamespace = 'kube-system';
 
 interface Outage {
   confidence: number;
@@ -77,13 +77,13 @@ type OutageDetector = (
 
 const detectFromLease: OutageDetector = (cluster, candidate, component, pods) => {
   const { name, namespace } = candidate.metadata;
-  if (name !== component.name || namespace !== SYSTEM_NAMESPACE) return undefined;
+  if (name !== component.name || namespace !== systemNamespace) return undefined;
   const renewal = getLeaseRenewal(cluster, candidate);
-  if (renewal === undefined || renewal.lagSeconds < STALE_SECONDS) return undefined;
-  const cutoff = addSeconds(renewal.at, STALE_SECONDS / 2);
+  if (renewal === undefined || renewal.lagSeconds < staleSeconds) return undefined;
+  const cutoff = addSeconds(renewal.at, staleSeconds / 2);
   if (pods.some((pod) => (parseInstant(component.getActivityTime(pod)) ?? '') > cutoff)) return undefined;
   const hasWaitingPods = listWaitingPods(cluster, component, pods).length > 0;
-  if (!hasWaitingPods && renewal.lagSeconds > ABANDONED_SECONDS) return undefined;
+  if (!hasWaitingPods && renewal.lagSeconds > abandonedSeconds) return undefined;
   return {
     confidence: hasWaitingPods ? 0.95 : 0.85,
     evidence: [{ from: formatObjectRef(candidate), message: `last renewed by ${renewal.holder} at ${renewal.at}` }],
@@ -105,7 +105,7 @@ const detectFromNode: OutageDetector = (cluster, candidate, component, pods) => 
   // Prefer the Lease if it is available.
   if (
     listWaitingPods(cluster, component, pods).length === 0 ||
-    cluster.get({ kind: 'Lease', namespace: SYSTEM_NAMESPACE, name: component.name }).is === 'found'
+    cluster.get({ kind: 'Lease', namespace: systemNamespace, name: component.name }).is === 'found'
   )
     return undefined;
   return {
@@ -120,8 +120,8 @@ const listWaitingPods = (cluster: ClusterState, component: ControlPlaneComponent
     (pod) =>
       component.isWaiting(pod) &&
       isActivePod(pod) &&
-      (ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS) >= GRACE_SECONDS,
+      (ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? graceSeconds) >= graceSeconds,
   );
 
 const isComponentPod = ({ metadata }: Pod, name: string): boolean =>
-  metadata.namespace === SYSTEM_NAMESPACE && metadata.name.startsWith(`${name}-`);
+  metadata.namespace === systemNamespace && metadata.name.startsWith(`${name}-`);

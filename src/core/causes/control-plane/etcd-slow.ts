@@ -10,14 +10,14 @@ import { isControlPlanePod } from './components.ts';
 import { findLeaseLoss } from './lease-lost.ts';
 
 /** Requests this slow cause client timeouts. The patterns below are from etcd 3.4 to 3.6. */
-const SLOW_SECONDS = 1;
+const slowSeconds = 1;
 const slowRequestPattern =
   /took too long|slow fdatasync|waiting for ReadIndex response|overloaded likely from slow disk/;
 const durationPattern = /"took":"((?:\d+m)?[\d.]+)(m?s)"|took too long \(([\d.]+)(m?s)\)/;
 /** etcd errors as logged by the API server. */
 const etcdClientError = /etcdserver: (?:request timed out|too many requests|leader changed)/;
 /** Occasional slow disk writes are normal. */
-const MIN_OCCURRENCES = 5;
+const minOccurrences = 5;
 
 /** Detects an etcd member that is ready but slow, from its own logs and those of its clients. */
 export const etcdSlow = defineCause({
@@ -38,15 +38,15 @@ export const etcdSlow = defineCause({
     const slow = findRecentLogLines(
       cluster,
       pod,
-      ({ line }) => slowRequestPattern.test(line) && parseDurationSeconds(line) >= SLOW_SECONDS,
+      ({ line }) => slowRequestPattern.test(line) && parseDurationSeconds(line) >= slowSeconds,
     );
     const clientPods = listColocatedComponents(cluster, pod);
     const clientErrors = clientPods.flatMap(
       (client) => findRecentLogLines(cluster, client, ({ line }) => etcdClientError.test(line)) ?? [],
     );
     const leaseLosses = clientPods.flatMap((client) => findLeaseLoss(cluster, client) ?? []);
-    const isSlow = (slow?.count ?? 0) >= MIN_OCCURRENCES || (slow !== undefined && leaseLosses.length > 0);
-    if (!isSlow && clientErrors.every(({ count }) => count < MIN_OCCURRENCES)) return { is: 'healthy' };
+    const isSlow = (slow?.count ?? 0) >= minOccurrences || (slow !== undefined && leaseLosses.length > 0);
+    if (!isSlow && clientErrors.every(({ count }) => count < minOccurrences)) return { is: 'healthy' };
     return createFinding({
       view: candidate,
       confidence: isSlow ? (clientErrors.length + leaseLosses.length > 0 ? 0.92 : 0.82) : 0.76,
@@ -75,7 +75,7 @@ export const etcdSlow = defineCause({
 function parseDurationSeconds(line: string): number {
   const [, json, jsonUnit, plain, plainUnit] = durationPattern.exec(line) ?? [];
   const [text, unit] = [json ?? plain, jsonUnit ?? plainUnit];
-  if (text === undefined) return SLOW_SECONDS;
+  if (text === undefined) return slowSeconds;
   if (text.includes('m')) return 60;
   return Number(text) / (unit === 'ms' ? 1000 : 1);
 }

@@ -10,17 +10,15 @@ import { defineCause } from '../cause.ts';
 import { controlPlaneComponents, isControlPlanePod } from './components.ts';
 
 /** An occasional leader change is normal, for example during a node upgrade. */
-const MIN_OCCURRENCES = 3;
-const RECENT_SECONDS = 3600;
+const minOccurrences = 3;
+const recentSeconds = 3600;
 const leaseLostPattern = /leader ?election lost|failed to renew lease|leaderelection lost/i;
 
 /** Returns evidence that a pod restarts repeatedly because it cannot renew its leader lease. */
 export function findLeaseLoss(cluster: ClusterState, pod: Pod): Evidence | undefined {
   const restarts = Math.max(0, ...(pod.status?.containerStatuses ?? []).map((container) => container.restartCount));
   const match =
-    restarts < MIN_OCCURRENCES
-      ? undefined
-      : findRecentLogLines(cluster, pod, ({ line }) => leaseLostPattern.test(line));
+    restarts < minOccurrences ? undefined : findRecentLogLines(cluster, pod, ({ line }) => leaseLostPattern.test(line));
   return match === undefined
     ? undefined
     : { from: match.line.from, message: `${match.line.message} (${restarts} restarts of ${pod.metadata.name})` };
@@ -71,13 +69,13 @@ function detectFromLease(cluster: ClusterState, candidate: KubeObject): Evidence
   if (namespace !== 'kube-system' || !controlPlaneComponents.some((component) => component.name === name)) return [];
   const result = getObjectEvents(cluster, candidate);
   const changes = (result.is === 'found' ? result.events : []).filter(
-    ({ reason, last }) => reason === 'LeaderElection' && (ageSeconds(last, cluster.at) ?? 0) < RECENT_SECONDS,
+    ({ reason, last }) => reason === 'LeaderElection' && (ageSeconds(last, cluster.at) ?? 0) < recentSeconds,
   );
   const electionCount = changes.reduce((sum, { count }) => sum + count, 0);
   const last = changes.at(-1);
   // During a control plane upgrade, each node may become the leader once.
   const leaders = new Set(changes.map(({ message }) => message.replace(/_[^_]{0,100}$/, '')));
-  return electionCount < MIN_OCCURRENCES || electionCount <= leaders.size || last === undefined
+  return electionCount < minOccurrences || electionCount <= leaders.size || last === undefined
     ? []
     : [{ from: last.from, message: `${electionCount} leader elections in the past hour; ${last.message}` }];
 }

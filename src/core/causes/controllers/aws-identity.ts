@@ -8,20 +8,20 @@ import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/wor
 import { defineCause } from '../cause.ts';
 
 /** A session that is named after an EC2 instance uses the role of the node. */
-const NODE_ROLE = /assumed-role\/\S{1,100}\/i-[0-9a-f]{8,17}\S{0,2} is not authorized/;
-const NO_CREDENTIALS =
+const nodeRole = /assumed-role\/\S{1,100}\/i-[0-9a-f]{8,17}\S{0,2} is not authorized/;
+const noCredentials =
   /Unable to locate credentials|NoCredentialProviders|no EC2 IMDS role found|load (?:AWS )?credentials from any/;
-const ROLE_REFUSED =
+const roleRefused =
   /perform:? sts:AssumeRoleWithWebIdentity|No OpenIDConnect provider|Incorrect token audience|InvalidIdentityToken/;
-const TOKEN_UNUSABLE =
+const tokenUnusable =
   /not a valid container metadata service|only loopback hosts are allowed|container metadata.{0,100}ExpiredToken|denied.{0,40}eks\.amazonaws\.com\/serviceaccount|eks\.amazonaws\.com\/serviceaccount\S{1,40} \(?[Pp]ermission denied/;
-const AGENT_FAILED =
+const agentFailed =
   /169\.254\.170\.23.{0,200}(?:refused|time|deadline|unreachable)|(?:[Tt]imeout|ECONNREFUSED|not connect).{0,100}169\.254\.170\.23|retrieving credentials from container-role/;
-const ANY_ERROR = new RegExp(
-  [NODE_ROLE, NO_CREDENTIALS, ROLE_REFUSED, TOKEN_UNUSABLE, AGENT_FAILED].map(({ source }) => source).join('|'),
+const anyError = new RegExp(
+  [nodeRole, noCredentials, roleRefused, tokenUnusable, agentFailed].map(({ source }) => source).join('|'),
 );
 /** A ready pod may have recovered from a single error. */
-const MIN_ERRORS_IF_READY = 3;
+const minErrorsIfReady = 3;
 
 /** Detects pods that do not obtain their IAM role through IRSA or EKS Pod Identity. */
 export const awsIdentityUnavailable = defineCause({
@@ -64,7 +64,7 @@ export const awsIdentityUnavailable = defineCause({
     const evidence = [line];
     if (role) evidence.push({ from: `serviceaccount/${ref.namespace}/${ref.name}`, message: `names the role ${role}` });
     if (!hasIdentity(pod))
-      evidence.push({ from: formatPodRef(pod), message: `has neither ${INJECTED_VARIABLES.join(' nor ')}` });
+      evidence.push({ from: formatPodRef(pod), message: `has neither ${injectedVariables.join(' nor ')}` });
     return createFinding({
       view,
       confidence: problem === 'no-role' ? 0.78 : 0.88,
@@ -87,20 +87,20 @@ const toAccountRef = ({ metadata, spec }: Pod) =>
     name: String(spec.serviceAccountName ?? 'default'),
   }) as const;
 
-const INJECTED_VARIABLES = ['AWS_ROLE_ARN', 'AWS_CONTAINER_CREDENTIALS_FULL_URI'];
+const injectedVariables = ['AWS_ROLE_ARN', 'AWS_CONTAINER_CREDENTIALS_FULL_URI'];
 const hasIdentity = ({ spec }: Pod): boolean =>
-  spec.containers.some(({ env }) => env?.some(({ name }) => INJECTED_VARIABLES.includes(name)));
+  spec.containers.some(({ env }) => env?.some(({ name }) => injectedVariables.includes(name)));
 
 function findIdentityError(cluster: ClusterState, view: WorkloadView) {
   const isUnhealthy = view.problems.length > 0;
   for (const pod of isUnhealthy ? view.problems.map((problem) => problem.pod) : view.pods) {
     let text = '';
     const found = findRecentLogLines(cluster, pod, (entry) => {
-      const match = [entry.line, ...entry.texts].find((candidate) => ANY_ERROR.test(candidate));
+      const match = [entry.line, ...entry.texts].find((candidate) => anyError.test(candidate));
       text = match ?? text;
       return match !== undefined;
     });
-    if (found && (isUnhealthy || found.count >= MIN_ERRORS_IF_READY)) return { pod, line: found.line, text };
+    if (found && (isUnhealthy || found.count >= minErrorsIfReady)) return { pod, line: found.line, text };
   }
   return undefined;
 }
@@ -108,13 +108,13 @@ function findIdentityError(cluster: ClusterState, view: WorkloadView) {
 type Problem = 'role-refused' | 'agent-failed' | 'ignored-by-sdk' | 'not-injected' | 'no-role';
 
 function classify(text: string, isInjected: boolean, hasRole: boolean): Problem | undefined {
-  if (ROLE_REFUSED.test(text)) return 'role-refused';
-  if (TOKEN_UNUSABLE.test(text)) return 'ignored-by-sdk';
-  if (AGENT_FAILED.test(text)) return 'agent-failed';
+  if (roleRefused.test(text)) return 'role-refused';
+  if (tokenUnusable.test(text)) return 'ignored-by-sdk';
+  if (agentFailed.test(text)) return 'agent-failed';
   if (isInjected) return 'ignored-by-sdk';
   if (hasRole) return 'not-injected';
   // Without any sign of EKS, the workload may be meant to use access keys.
-  return NODE_ROLE.test(text) ? 'no-role' : undefined;
+  return nodeRole.test(text) ? 'no-role' : undefined;
 }
 
 function recommend(problem: Problem, account: string, role: string): Recommendation[] {

@@ -19,7 +19,7 @@ import type { ClusterState } from '../../model/types.ts';
 import { type Cause, defineCause } from '../cause.ts';
 
 /** Scheduling failures that a new node can resolve. */
-const NEEDS_NODE = [
+const needsNode = [
   'pod.insufficient-resources',
   'pod.requests-exceed-nodes',
   'pod.node-pod-limit-reached',
@@ -40,7 +40,7 @@ const reconcileFailed = defineCause({
   requiredKinds: ['Event'],
   facts: { reason: z.string() },
   recommendations: ['escalate'],
-  explains: ['pod.reference-missing', ...NEEDS_NODE],
+  explains: ['pod.reference-missing', ...needsNode],
   detect(cluster, resource) {
     const { kind, metadata, spec } = resource;
     if (metadata.deletionTimestamp || asRecord(spec).suspend || asRecord(spec).paused) return { is: 'healthy' };
@@ -108,7 +108,7 @@ const nodePoolAtLimit = defineCause({
   requiredKinds: ['Event', 'Pod'],
   facts: { constraint: z.string() },
   recommendations: ['escalate'],
-  explains: NEEDS_NODE,
+  explains: needsNode,
   detect(cluster, resource) {
     if (resource.kind !== 'NodePool') return { is: 'healthy' };
     const { name } = resource.metadata;

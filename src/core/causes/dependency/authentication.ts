@@ -14,7 +14,7 @@ import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { defineClientCause, defineServerCause } from './define.ts';
 
 /** A revision with wrong credentials would fail sooner than this. */
-const MIN_AVAILABLE_SECONDS = 900;
+const minAvailableSeconds = 900;
 
 /**
  * Whether authentication failures point to a change in the dependency. True if it rejects several clients and they
@@ -61,7 +61,7 @@ function wasPreviouslyAvailable(cluster: ClusterState, { object, current }: Work
     available?.status === 'False' &&
     unavailableSeconds !== undefined &&
     revisionAge !== undefined &&
-    revisionAge - unavailableSeconds > MIN_AVAILABLE_SECONDS
+    revisionAge - unavailableSeconds > minAvailableSeconds
   );
 }
 

@@ -18,23 +18,23 @@ import { findWorkloadsMatching } from '../../model/workloads/operators.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 
-const NEXT_STEPS: Partial<Record<LogSignalKind, string>> = {
+const nextSteps: Partial<Record<LogSignalKind, string>> = {
   'name-not-found': 'Check that the name is right and that its Service or DNS record exists',
   'lookup-failed': 'Check the name, the cluster DNS and the network path to it',
   'connection-refused': 'Check the address, and that the server is running',
   'timed-out': 'Check the address, the server, and the security groups and routes in between',
 };
-const KINDS = Object.keys(NEXT_STEPS) as LogSignalKind[];
+const kinds = Object.keys(nextSteps) as LogSignalKind[];
 
 /** Cluster names, private domains and cloud APIs. Other public hosts are often optional, such as update checks. */
-const REQUIRED_HOST =
+const requiredHost =
   /^(?!localhost$)[a-z][\w-]*$|\.svc(?:\.|$)|^[\w-]+\.(?!example$|invalid$)[\w-]{6,}$|\.(?:internal|amazonaws\.com)$/;
-const PRIVATE_IP = /^(?:10|172\.(?:1[6-9]|2\d|3[01])|192\.168)\.\d/;
-const KUBERNETES_API_CALL = /:6?443\/(?:apis?|version)\b/;
-const OPTIONAL_CALL =
+const privateIp = /^(?:10|172\.(?:1[6-9]|2\d|3[01])|192\.168)\.\d/;
+const kubernetesApiCall = /:6?443\/(?:apis?|version)\b/;
+const optionalCall =
   /telemetry|ot(?:el|lp)|jaeger|zipkin|statsd|datadog|\btrac(?:es|ing)|\bspans?\b|metrics|scrap|probe|metadata\.google|:431[78]\b/i;
 /** An error on an established connection, which may be that of a client. */
-const ESTABLISHED = /\b(?:read|write) tcp\b|\bclient\b.{0,20}timed out/;
+const established = /\b(?:read|write) tcp\b|\bclient\b.{0,20}timed out/;
 
 /** Fallback for a workload that keeps failing to reach a dependency which could not be inspected. */
 export const callsFailing = defineCause({
@@ -49,8 +49,8 @@ export const callsFailing = defineCause({
   detect: forWorkload((cluster, view) => {
     const signals =
       view.problems.length > 0
-        ? getLogSignals(cluster, view, { kinds: KINDS }).signals
-        : listOngoingSignals(cluster, view, KINDS);
+        ? getLogSignals(cluster, view, { kinds: kinds }).signals
+        : listOngoingSignals(cluster, view, kinds);
     const signal = signals.find((item) => !isStaleSignal(cluster, item) && isRequiredCall(cluster, view, item));
     if (signal === undefined) return { is: 'healthy' };
     const { kind, host, container, from, line } = signal;
@@ -67,14 +67,14 @@ export const callsFailing = defineCause({
       facts: { error: kind, ...(host && { host }) },
       ...(host && { groupKey: host.includes('.') ? host : `${host}.${view.namespace}` }),
       causedBy: [...listEgressPolicyTargets(cluster, view), ...dnsServers.map(toTarget), ...nodes],
-      recommendations: [{ id: 'escalate', message: `Calls to ${host ?? 'its data store'} fail. ${NEXT_STEPS[kind]}` }],
+      recommendations: [{ id: 'escalate', message: `Calls to ${host ?? 'its data store'} fail. ${nextSteps[kind]}` }],
     });
   }),
 });
 
 function isRequiredCall(cluster: ClusterState, view: WorkloadView, signal: PodLogSignal): boolean {
   const { kind, host, line } = signal;
-  if (OPTIONAL_CALL.test(line) || ESTABLISHED.test(line)) return false;
+  if (optionalCall.test(line) || established.test(line)) return false;
   // Other analyzers can inspect a server that runs in the cluster.
   const { workloads, edge } = identifyDependency(cluster, view.object, signal);
   if (workloads.length > 0 && kind !== 'lookup-failed') return false;
@@ -82,7 +82,7 @@ function isRequiredCall(cluster: ClusterState, view: WorkloadView, signal: PodLo
   if (host === undefined)
     return detectErrorProducts(signal).some(({ name }) => name !== 'etcd') && !isDataStoreTemplate(view.template);
   // An IP address alone may be that of a client, a monitored target or a peer that has left.
-  if (PRIVATE_IP.test(host)) return edge !== undefined || isDataStoreCall(signal) || KUBERNETES_API_CALL.test(line);
+  if (privateIp.test(host)) return edge !== undefined || isDataStoreCall(signal) || kubernetesApiCall.test(line);
   if (kind === 'name-not-found' && edge !== undefined) return true;
-  return REQUIRED_HOST.test(host) && !isNodeName(cluster, host);
+  return requiredHost.test(host) && !isNodeName(cluster, host);
 }

@@ -12,7 +12,7 @@ import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 
-const MIN_FAILED_REQUESTS = 3;
+const minFailedRequests = 3;
 
 /**
  * Detects a Service that a proxy does not route to, although requests for the path with its name fail. Applies only to
@@ -95,7 +95,7 @@ function findFailedRequests(
       failures = isRoutingError(request.status, route) ? failures + 1 : 0;
       return failures > 0;
     });
-    return match && failures >= MIN_FAILED_REQUESTS ? [match.line] : [];
+    return match && failures >= minFailedRequests ? [match.line] : [];
   });
 }
 
@@ -103,7 +103,7 @@ function findErrorCounts(cluster: ClusterState, { metadata }: Service, route: Pr
   const metrics = cluster.signals('metrics', metadata.namespace);
   return (metrics.is === 'found' ? metrics.items : []).flatMap(({ name, labels, value, values }) => {
     const count = Number(value ?? values?.at(-1)?.[1] ?? 0);
-    if (name !== 'http_client_errors' || labels.window === 'baseline' || count < MIN_FAILED_REQUESTS) return [];
+    if (name !== 'http_client_errors' || labels.window === 'baseline' || count < minFailedRequests) return [];
     if (!isNamedAfter(labels.path ?? '', metadata.name) || (!route && !Object.values(labels).includes('404')))
       return [];
     return [{ from: `metric ${name}`, message: `${count} failed calls to ${labels.path}` }];

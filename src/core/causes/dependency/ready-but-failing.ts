@@ -16,7 +16,7 @@ import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineServerCause } from './define.ts';
 
 /** Longer than the maximum backoff of five minutes, so client errors cannot date from the server's startup. */
-const MIN_READY_SECONDS = 360;
+const minReadySeconds = 360;
 
 /** Detects a workload whose clients log failures although its pods have been ready for several minutes. */
 export const readyButFailing = defineServerCause({
@@ -116,6 +116,6 @@ export function isStablyReady(cluster: ClusterState, candidate: KubeObject): boo
   return viewResult.view.pods.every((pod) => {
     const readySeconds =
       ageSeconds(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime, cluster.at) ?? 0;
-    return isReady(pod) && readySeconds > MIN_READY_SECONDS;
+    return isReady(pod) && readySeconds > minReadySeconds;
   });
 }

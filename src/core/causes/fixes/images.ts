@@ -75,7 +75,7 @@ function findIntendedImage(context: WorkloadContext, fault: Fault, images: reado
 }
 
 /** Fewer images than this do not show that an application releases its services together. */
-const MIN_RELEASE_IMAGES = 3;
+const minReleaseImages = 3;
 
 /** If the other services all run `<prefix>/<own name>:<one tag>`, returns the image that this one would have. */
 function findReleaseImage(context: WorkloadContext): string | undefined {
@@ -88,7 +88,7 @@ function findReleaseImage(context: WorkloadContext): string | undefined {
   );
   const images = [...Map.groupBy(peers, ({ prefix }) => prefix)].flatMap(([prefix, group]) => {
     const version = findOnly(group.map((image) => image.version));
-    if (version === undefined || new Set(group.map((image) => image.name)).size < MIN_RELEASE_IMAGES) return [];
+    if (version === undefined || new Set(group.map((image) => image.name)).size < minReleaseImages) return [];
     const isSameService = wrong.name.includes(name) || findSimilarName(wrong.name, [name]) !== undefined;
     return isSameService && (prefix === wrong.prefix || version === wrong.version)
       ? [`${prefix}${name}${version}`]

@@ -29,7 +29,7 @@ export const toSibling = ({ object: { namespace } }: FixContext['analysis'], kin
   name,
 });
 
-const VOLATILE_LABEL = /-hash$|revision|pod-name$|pod-index$|controller-uid$|job-name$|chart$/;
+const volatileLabel = /-hash$|revision|pod-name$|pod-index$|controller-uid$|job-name$|chart$/;
 
 /** Returns labels that select a workload's pods in this release and later ones. */
 export function getStableLabels(workload: KubeObject): Record<string, string> {
@@ -37,7 +37,7 @@ export function getStableLabels(workload: KubeObject): Record<string, string> {
   if ('reason' in parsed) return {};
   const { selector, template } = parsed.value.spec;
   const choices = [selector.matchLabels, template.metadata?.labels].map((labels) =>
-    Object.entries(labels ?? {}).filter(([key]) => !VOLATILE_LABEL.test(key)),
+    Object.entries(labels ?? {}).filter(([key]) => !volatileLabel.test(key)),
   );
   return Object.fromEntries(choices.find((labels) => labels.length > 0) ?? []);
 }

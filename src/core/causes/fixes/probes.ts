@@ -34,9 +34,9 @@ export function followServedPort(context: WorkloadContext): FixValues | undefine
 }
 
 /** The minimum time for a start, and for one response, after a probe is relaxed. */
-const RELAXED = { startSeconds: 120, timeoutSeconds: 5 };
+const relaxed = { startSeconds: 120, timeoutSeconds: 5 };
 /** The container is killed before it shows how long it needs, so the allowance grows by a factor. */
-const RELAX_FACTOR = 3;
+const relaxFactor = 3;
 
 /**
  * Gives a probe more time.
@@ -56,7 +56,7 @@ export function relaxTiming(
   } = context.container[params.probe] ?? {};
   const isSlow = /timed? ?out|deadline exceeded/i.test(failure ?? '');
   const tolerance = {
-    ...(isSlow && { timeoutSeconds: Math.max(RELAXED.timeoutSeconds, 2 * Number(timeoutSeconds)) }),
+    ...(isSlow && { timeoutSeconds: Math.max(relaxed.timeoutSeconds, 2 * Number(timeoutSeconds)) }),
     ...(failureThreshold < 3 && { failureThreshold: 3 }),
   };
   if (params.probe === 'readinessProbe')
@@ -67,7 +67,7 @@ export function relaxTiming(
         }
       : undefined;
   const allowed = Number(initialDelaySeconds) + periodSeconds * failureThreshold;
-  const seconds = Math.max(RELAXED.startSeconds, RELAX_FACTOR * allowed);
+  const seconds = Math.max(relaxed.startSeconds, relaxFactor * allowed);
   const start =
     params.probe === 'startupProbe'
       ? { failureThreshold: Math.ceil(seconds / periodSeconds) }

@@ -53,7 +53,7 @@ export const raiseMemory: Fix<MemoryFacts> = {
 };
 
 /** Few runtimes start with less, so a multiple of such a limit says nothing about what is needed. */
-const SMALL_MEMORY_LIMIT = 64n * 2n ** 20n * unitQuantity;
+const smallMemoryLimit = 64n * 2n ** 20n * unitQuantity;
 
 function estimateMemoryLimit(
   context: WorkloadContext<MemoryFacts>,
@@ -78,13 +78,13 @@ function estimateMemoryLimit(
       'It is the maximum JVM heap plus 50%.',
     ],
   ];
-  if (limit < SMALL_MEMORY_LIMIT)
+  if (limit < smallMemoryLimit)
     needs.push([
       getTypicalAmount(context, { side: 'limits', resource: 'memory' }, 0.75) ?? 0n,
       'Three quarters of the ready pods in the namespace run within this limit.',
     ]);
   const [amount = 0n, reason = ''] = needs.sort(([a], [b]) => Number(b - a))[0] ?? [];
-  if (amount < SMALL_MEMORY_LIMIT && hasUnusableMemoryLimit({ resources: { limits: { memory: text } } }))
+  if (amount < smallMemoryLimit && hasUnusableMemoryLimit({ resources: { limits: { memory: text } } }))
     return undefined;
   return { value: formatMemoryLimit(amount, 'up'), reason };
 }

@@ -68,7 +68,7 @@ function proposeRollback<F>(
 }
 
 /** A release that completed longer ago than this is not blamed for a new failure. */
-const RECENT_RELEASE_SECONDS = 6 * 3600;
+const recentReleaseSeconds = 6 * 3600;
 
 function isLinkedToRollout({ analysis, cluster, workload }: WorkloadContext, lastGood: Revision): boolean {
   if (lastGood.availability === 'now' || workload.object.kind === 'CronJob') return true;
@@ -76,7 +76,7 @@ function isLinkedToRollout({ analysis, cluster, workload }: WorkloadContext, las
   const progress = findCondition(workload.normalized.status?.conditions, 'Progressing');
   if (progress !== undefined && progress.reason !== 'NewReplicaSetAvailable') return true;
   const age = ageSeconds(getRevisions(cluster, workload).current?.createdAt, cluster.at);
-  return age !== undefined && age <= RECENT_RELEASE_SECONDS;
+  return age !== undefined && age <= recentReleaseSeconds;
 }
 
 /** Whether the variables, command or arguments of a template contain a word. */

@@ -11,8 +11,8 @@ import type { Fix, FixValues } from '../fix.ts';
 import type { WorkloadContext } from './workloads.ts';
 import { canSchedule, onWorkload } from './workloads.ts';
 
-const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
-const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
+const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
+const preferredField = 'preferredDuringSchedulingIgnoredDuringExecution';
 
 /** Scheduling fields to set, and the reason. */
 export type Option = [fields: Record<string, unknown>, reason: string];
@@ -55,7 +55,7 @@ export function mapRequirements(
   const selector = Object.entries(constraints?.nodeSelector ?? {}).flatMap(
     ([key, value]) => map({ key, operator: 'In', values: [value] }) ?? [],
   );
-  const { [REQUIRED]: required, ...preferred } = constraints?.affinity?.nodeAffinity ?? {};
+  const { [requiredField]: required, ...preferred } = constraints?.affinity?.nodeAffinity ?? {};
   const terms = (required?.nodeSelectorTerms ?? []).flatMap((term) => {
     const lists = (['matchExpressions', 'matchFields'] as const).map(
       (field) => [field, (term[field] ?? []).flatMap((item) => map(item) ?? [])] as const,
@@ -67,7 +67,7 @@ export function mapRequirements(
     ...withAffinity(
       template,
       'nodeAffinity',
-      nullIfEmpty({ ...preferred, ...(terms.length > 0 && { [REQUIRED]: { nodeSelectorTerms: terms } }) }),
+      nullIfEmpty({ ...preferred, ...(terms.length > 0 && { [requiredField]: { nodeSelectorTerms: terms } }) }),
     ),
   };
   return Object.fromEntries(
@@ -134,11 +134,11 @@ export const matchNodes = changeScheduling((context) => {
 export const preferAffinity = (type: 'podAffinity' | 'podAntiAffinity'): Fix =>
   changeScheduling(({ template }) => {
     const rules = asRecord(asRecord(template.spec.affinity)[type]);
-    const relaxed = listItems(rules[REQUIRED]).map((podAffinityTerm) => ({ weight: 100, podAffinityTerm }));
+    const relaxed = listItems(rules[requiredField]).map((podAffinityTerm) => ({ weight: 100, podAffinityTerm }));
     if (relaxed.length === 0) return [];
     return [
       [
-        withAffinity(template, type, { [PREFERRED]: [...listItems(rules[PREFERRED]), ...relaxed] }),
+        withAffinity(template, type, { [preferredField]: [...listItems(rules[preferredField]), ...relaxed] }),
         `No node satisfies the required ${type}, so it becomes a preference.`,
       ],
     ];

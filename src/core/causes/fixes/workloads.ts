@@ -61,7 +61,7 @@ function resolveContext<F>(context: FixContext<F>): WorkloadContext<F> | undefin
 }
 
 /** A revision that stayed current for this long is assumed to have worked. */
-const SETTLED_SECONDS = 3600;
+const settledSeconds = 3600;
 
 function findLastGood(cluster: ClusterState, workload: Workload): Revision | undefined {
   const { current, earlier } = getRevisions(cluster, workload);
@@ -69,7 +69,7 @@ function findLastGood(cluster: ClusterState, workload: Workload): Revision | und
   // The Available condition keeps only its latest transition, so it loses the history once the new pods have been ready.
   const isAvailable = findCondition(workload.normalized.status?.conditions, 'Available')?.status === 'True';
   const lifetime = current?.createdAt === undefined ? 0 : (ageSeconds(earlier[0]?.createdAt, current.createdAt) ?? 0);
-  const assumed = isAvailable && lifetime >= SETTLED_SECONDS ? earlier.slice(0, 1) : [];
+  const assumed = isAvailable && lifetime >= settledSeconds ? earlier.slice(0, 1) : [];
   return [...known, ...assumed].find((revision) => findRevisionFailure(cluster, workload, revision) === undefined);
 }
 

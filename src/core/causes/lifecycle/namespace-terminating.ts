@@ -13,9 +13,9 @@ const Namespace = KubeObject.extend({
 const readNamespaces = createListParser(Namespace);
 
 /** Deleting a large namespace can take minutes. */
-const GRACE_SECONDS = 180;
+const minAgeSeconds = 180;
 /** Finalizers for cloud load balancers and databases take longer. Applies only while no failure is reported. */
-const CLEANUP_GRACE_SECONDS = 600;
+const cleanupGraceSeconds = 600;
 
 /** Detects a namespace whose deletion is blocked, usually by finalizers or an unavailable APIService. */
 export const namespaceTerminating = defineCause({
@@ -31,7 +31,7 @@ export const namespaceTerminating = defineCause({
     if (namespace?.status?.phase !== 'Terminating') return { is: 'healthy' };
     const conditions = (namespace.status.conditions ?? []).filter((condition) => condition.status === 'True');
     const hasFailure = conditions.some(({ type }) => type.endsWith('Failure'));
-    const graceSeconds = hasFailure || conditions.length === 0 ? GRACE_SECONDS : CLEANUP_GRACE_SECONDS;
+    const graceSeconds = hasFailure || conditions.length === 0 ? minAgeSeconds : cleanupGraceSeconds;
     if ((ageSeconds(namespace.metadata.deletionTimestamp, cluster.at) ?? 0) < graceSeconds) return { is: 'healthy' };
     const text = conditions.map((condition) => condition.message ?? '').join('\n');
     // `metrics.k8s.io/v1beta1: the server is currently unable …` is the APIService v1beta1.metrics.k8s.io.

@@ -10,7 +10,7 @@ import { isOwner, workloadSelectsPod } from '../../model/workloads/ownership.ts'
 import { defineCause } from '../cause.ts';
 
 /** Measured from `deletionTimestamp`, which already includes the grace period. */
-const OVERDUE_SECONDS = 120;
+const overdueSeconds = 120;
 
 const terminatingCache = new WeakMap<readonly Pod[], readonly Pod[]>();
 const listTerminatingPods = (pods: readonly Pod[]): readonly Pod[] => {
@@ -33,7 +33,7 @@ export const stuckTerminating = defineCause({
     if (listed.is === 'unknown') return { is: 'healthy' };
     const stuck = listTerminatingPods(parsePods(listed.objects).valid).filter(
       (pod) =>
-        (ageSeconds(pod.metadata.deletionTimestamp, cluster.at) ?? 0) > OVERDUE_SECONDS && belongsTo(pod, candidate),
+        (ageSeconds(pod.metadata.deletionTimestamp, cluster.at) ?? 0) > overdueSeconds && belongsTo(pod, candidate),
     );
     const [first] = stuck;
     if (first === undefined) return { is: 'healthy' };

@@ -89,7 +89,7 @@ export const cpuThrottled = defineCause({
         const field = { side: 'limits', resource: 'cpu' } as const;
         const limit = getAmount(context.container, field) ?? 0n;
         const before = getAmount(context.previous, field) ?? 0n;
-        const wanted = before > limit ? before : maxAmount(multiplyQuantity(limit, CPU_FACTOR), unitQuantity);
+        const wanted = before > limit ? before : maxAmount(multiplyQuantity(limit, cpuFactor), unitQuantity);
         const [amount = 0n] = sortAmounts([wanted, getLimitRangeBound(context, 'max', 'cpu')]);
         if (limit === 0n || amount <= limit) return undefined;
         // A missing request defaults to the limit, and the pod may then no longer fit on a node.
@@ -141,7 +141,7 @@ const analyzeThrottlingMetrics = forDegradedWorkload((cluster, degraded) => {
   });
 });
 
-const AT_LIMIT_RATIO = 0.95;
+const atLimitRatio = 0.95;
 /**
  * Falls back to metrics-server data if there are no time series. Requires all pods at their limit and affected callers.
  */
@@ -152,7 +152,7 @@ const analyzeCurrentUsage = (cluster: ClusterState, candidate: KubeObject): Dete
     for (const pod of view.pods) {
       const [atLimit] = pod.spec.containers.flatMap((container) => {
         const usage = getContainerUsage(cluster, pod, container);
-        return usage !== undefined && (usage.cpuShare ?? 0) >= AT_LIMIT_RATIO ? [{ container, usage }] : [];
+        return usage !== undefined && (usage.cpuShare ?? 0) >= atLimitRatio ? [{ container, usage }] : [];
       });
       // A pod with spare CPU can absorb the load.
       if (atLimit === undefined) return { is: 'healthy' };
@@ -192,7 +192,7 @@ const recommendScaleOut = (cluster: ClusterState, view: WorkloadView): Recommend
 const getCpuLimit = ({ resources }: Container): string | undefined =>
   resources?.limits?.cpu === undefined ? undefined : String(resources.limits.cpu);
 
-const NODE_SATURATION_PERCENT = 90;
+const nodeSaturationPercent = 90;
 
 /** Detects a node at 90% CPU or more that runs degraded workloads. */
 export const nodeCpuSaturated = defineCause({
@@ -205,7 +205,7 @@ export const nodeCpuSaturated = defineCause({
   recommendations: ['pod.evict', 'node.cordon', 'escalate'],
   detect: forNode((cluster, { candidate, name }) => {
     const degradation = findDegradedNodes(cluster).get(name);
-    const saturation = degradation?.cpu.find(({ metric }) => (metric.current ?? 0) >= NODE_SATURATION_PERCENT);
+    const saturation = degradation?.cpu.find(({ metric }) => (metric.current ?? 0) >= nodeSaturationPercent);
     if (degradation === undefined || saturation === undefined || degradation.degradedWorkloads.length === 0)
       return { is: 'healthy' };
     // A workload whose own CPU usage rose is the root cause.
@@ -236,7 +236,7 @@ export const nodeCpuSaturated = defineCause({
 });
 
 /** Throttling hides the real demand, and an unused CPU limit reserves nothing, so the step is large. */
-const CPU_FACTOR = 4;
+const cpuFactor = 4;
 
 /** If CPU usage also rose in another workload, the cause is more likely the work than one process. */
 const isSharedLoad = ({ cluster, namespace, workload }: WorkloadContext): boolean =>

@@ -17,7 +17,7 @@ import { defineCause } from '../cause.ts';
 import { raiseMemory } from '../fixes/resources.ts';
 
 /** Slower growth is not urgent. */
-const MAX_HOURS_TO_LIMIT = 24;
+const maxHoursToLimit = 24;
 
 /** Detects memory leaks from sustained growth in metrics or from OOM kills at regular intervals. */
 export const memoryLeak = defineCause({
@@ -43,7 +43,7 @@ export const memoryLeak = defineCause({
     const killed = view.pods.find((pod) =>
       listContainers(pod).some(({ status }) => status.lastState?.terminated?.reason === 'OOMKilled'),
     );
-    const isFarFromLimit = hours === undefined || hours > MAX_HOURS_TO_LIMIT;
+    const isFarFromLimit = hours === undefined || hours > maxHoursToLimit;
     if (growth.resets === 0 && killed === undefined && (isFarFromLimit || !hasWarmPod(view, cluster.at)))
       return { is: 'healthy' };
     const evidence = [
@@ -61,9 +61,9 @@ export const memoryLeak = defineCause({
 });
 
 /** Heaps and caches normally grow for a while after startup. */
-const WARMUP_SECONDS = 3600;
+const warmupSeconds = 3600;
 const hasWarmPod = ({ pods }: WorkloadView, at: Instant): boolean =>
-  pods.some((pod) => (ageSeconds(pod.status?.startTime, at) ?? WARMUP_SECONDS) >= WARMUP_SECONDS);
+  pods.some((pod) => (ageSeconds(pod.status?.startTime, at) ?? warmupSeconds) >= warmupSeconds);
 
 /** Whether a container started during the sampled period. Leaked memory is released only by a restart. */
 function hasRestartedDuring({ pods }: WorkloadView, memory: readonly Metric['samples'][]): boolean {
@@ -120,9 +120,9 @@ function formatGrowth(
 const formatHours = (hours: number): string => (hours < 2 ? `${Math.round(hours * 60)} min` : `${Math.round(hours)} h`);
 
 /** Above this fraction of the limit, one large request can cause an OOM kill. */
-const NEAR_LIMIT_RATIO = 0.85;
+const nearLimitRatio = 0.85;
 /** Excludes the normal increase after startup. */
-const MIN_UPTIME_SECONDS = 3600;
+const minUptimeSeconds = 3600;
 
 /** Detects memory usage that rose close to the limit without an increase in traffic. */
 export const memoryNearLimit = defineCause({
@@ -136,8 +136,8 @@ export const memoryNearLimit = defineCause({
   recommendations: ['workload.set-resources', 'workload.restart'],
   detect: forDegradedWorkload((cluster, { view, degradation, symptoms }) => {
     const limit = getPodMemoryLimit(view);
-    const nearLimit = degradation.memory.filter((change) => getLimitRatio(change, limit) >= NEAR_LIMIT_RATIO);
-    const isWarm = view.pods.every((pod) => (ageSeconds(pod.status?.startTime, cluster.at) ?? 0) > MIN_UPTIME_SECONDS);
+    const nearLimit = degradation.memory.filter((change) => getLimitRatio(change, limit) >= nearLimitRatio);
+    const isWarm = view.pods.every((pod) => (ageSeconds(pod.status?.startTime, cluster.at) ?? 0) > minUptimeSeconds);
     if (nearLimit.length === 0 || !isWarm || degradation.load?.direction === 'up') return { is: 'healthy' };
     return createFinding({
       view,

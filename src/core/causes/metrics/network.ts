@@ -69,7 +69,7 @@ function getNetworkConfidence({ degradation, degradedCalls }: DegradedWorkload):
 }
 
 /** Fewer degraded workloads on one node may be a coincidence. */
-const MIN_COLOCATED_WORKLOADS = 3;
+const minColocatedWorkloads = 3;
 
 /** Detects network problems that are specific to one node. */
 export const nodeNetworkDegraded = defineCause({
@@ -91,7 +91,7 @@ export const nodeNetworkDegraded = defineCause({
     const localized = findLocalizedPacketLoss(cluster, name, degradation);
     if (
       isClusterWide(cluster, degradation) ||
-      (degradation.network.length === 0 && localized.length < MIN_COLOCATED_WORKLOADS)
+      (degradation.network.length === 0 && localized.length < minColocatedWorkloads)
     )
       return { is: 'healthy' };
     const from = formatObjectRef(candidate);

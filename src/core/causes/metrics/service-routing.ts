@@ -18,16 +18,16 @@ import { defineCause } from '../cause.ts';
 import { vacateNode } from '../fixes/nodes.ts';
 import { nodeDaemonStopped } from './node-daemons.ts';
 
-const MAX_COMPARED_PODS = 3;
+const maxComparedPods = 3;
 /** Occasional rule sync errors are normal. */
-const MIN_PROXY_ERRORS = 5;
+const minProxyErrors = 5;
 
 /** Requests the logs of the node's proxy and of replicas on other nodes, to distinguish node from workload problems. */
 function getComparisonLogQueries(cluster: ClusterState, node: string): EvidenceQuery[] {
   const errors = groupConnectionErrorsByNode(cluster).get(node) ?? [];
   if (errors.length === 0) return [];
   const pods = [
-    ...errors.flatMap(({ podsOnOtherNodes }) => podsOnOtherNodes.slice(0, 1)).slice(0, MAX_COMPARED_PODS),
+    ...errors.flatMap(({ podsOnOtherNodes }) => podsOnOtherNodes.slice(0, 1)).slice(0, maxComparedPods),
     ...listProxyPods(cluster, node),
   ];
   return pods.flatMap((pod) =>
@@ -64,7 +64,7 @@ function findProxyErrors(cluster: ClusterState, pod: Pod): Evidence[] {
     const log = cluster.hasLogQuery(pod.metadata) ? cluster.logs(query) : undefined;
     const [mostFrequent] = log?.is === 'found' ? listFrequentErrors(log.text, cluster.at) : [];
     const from = `logs of pod/${query.namespace}/${query.pod} ${query.container}`;
-    return mostFrequent === undefined || mostFrequent.count < MIN_PROXY_ERRORS
+    return mostFrequent === undefined || mostFrequent.count < minProxyErrors
       ? []
       : [{ from, message: mostFrequent.line }];
   });

@@ -5,7 +5,7 @@ import {
   getDependencyEdges,
   listConfigMapCallers,
 } from '../../model/dependencies/edges.ts';
-import { getLoggedEdges, LOG_LOCATION } from '../../model/dependencies/inferred-edges.ts';
+import { getLoggedEdges, logLocation } from '../../model/dependencies/inferred-edges.ts';
 import { findSettingAddresses } from '../../model/dependencies/setting-addresses.ts';
 import type { Recommendation } from '../../model/finding.ts';
 import { resolveAddress } from '../../model/network/resolve.ts';
@@ -69,7 +69,7 @@ export function recommendAddressChange(
   const setting =
     location === 'args'
       ? `the arguments of ${definedIn.metadata.name}`
-      : location === LOG_LOCATION
+      : location === logLocation
         ? `the address that ${definedIn.metadata.name} reads from a Secret or its image`
         : `${name || location} in ${definedIn.metadata.name}`;
   const id = !isWorkloadKind(definedIn.kind)

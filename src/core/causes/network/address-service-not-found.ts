@@ -11,12 +11,12 @@ import {
 import {
   type Caller,
   type DependencyEdge,
-  GOVERNING_SERVICE_LOCATION,
   getDependencyEdges,
+  governingServiceLocation,
   listCallersOfMissingService,
   toCallerTargets,
 } from '../../model/dependencies/edges.ts';
-import { LOG_LOCATION } from '../../model/dependencies/inferred-edges.ts';
+import { logLocation } from '../../model/dependencies/inferred-edges.ts';
 import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { type Destination, getServicesByName } from '../../model/network/resolve.ts';
 import type { ClusterState } from '../../model/types.ts';
@@ -115,7 +115,7 @@ export const addressServiceNotFound = defineCause({
 
 /** Ingress controllers call addresses from annotations, such as an external authentication URL. */
 function findReferencingIngresses(cluster: ClusterState, { address, location }: DependencyEdge): Target[] {
-  const listResult = location === LOG_LOCATION ? cluster.list('Ingress', undefined) : undefined;
+  const listResult = location === logLocation ? cluster.list('Ingress', undefined) : undefined;
   return (listResult?.is === 'found' ? listResult.objects : [])
     .filter(({ metadata }) => Object.values(metadata.annotations ?? {}).some((item) => item.includes(address.host)))
     .map(toTarget);
@@ -149,7 +149,7 @@ function assessAddress(cluster: ClusterState, suspect: SuspectAddress): Assessme
   if (lookups.length > 0) return { ...withConfidence(similar === undefined ? 0.7 : 0.85), message: lookups };
   const isUnaffected = (caller: Caller): boolean =>
     caller.edge.definedIn !== edge.definedIn &&
-    caller.edge.location !== GOVERNING_SERVICE_LOCATION &&
+    caller.edge.location !== governingServiceLocation &&
     !calls.includes(caller) &&
     !isCallerUnhealthy(cluster, caller);
   // Other workloads are healthy with the same address, so the dependency is optional.

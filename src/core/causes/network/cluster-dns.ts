@@ -19,7 +19,7 @@ import { defineCause } from '../cause.ts';
 import { scaleUp } from '../fixes/rollouts.ts';
 
 /** Lookup failures in a single workload are more likely a problem with that workload. */
-const MIN_FAILING_WORKLOADS = 2;
+const minFailingWorkloads = 2;
 
 /** Detects a cluster DNS Deployment with zero replicas. */
 export const dnsScaledToZero = defineCause({
@@ -79,7 +79,7 @@ export const dnsLookupsFailing = defineCause({
     const checks = listFailedDnsChecks(cluster);
     const isDown = view.pods.length > 0 && !view.pods.some(isReady);
     // If no DNS pod is ready, one failing client is enough.
-    const threshold = isDown ? 1 : MIN_FAILING_WORKLOADS;
+    const threshold = isDown ? 1 : minFailingWorkloads;
     if (loop === undefined && failures.length < threshold && checks.length < threshold) return { is: 'healthy' };
     return createFinding({
       view,

@@ -17,7 +17,7 @@ import { deriveService, listServicesOf } from '../fixes/services.ts';
 import { auxiliaryPortPattern } from './service-helpers.ts';
 
 /** A route is often applied just before its Service. */
-const GRACE_SECONDS = 60;
+const graceSeconds = 60;
 
 interface InvalidBackend extends RouteBackend {
   resolved: Service | undefined;
@@ -31,7 +31,7 @@ function findInvalidBackend(
   missing: 'service' | 'port',
 ): InvalidBackend | undefined {
   const age = ageSeconds(route.metadata.creationTimestamp, cluster.at);
-  if (route.metadata.deletionTimestamp || (age !== undefined && age < GRACE_SECONDS)) return undefined;
+  if (route.metadata.deletionTimestamp || (age !== undefined && age < graceSeconds)) return undefined;
   for (const backend of getRouteBackends(route)) {
     const services = getServicesByName(cluster, backend.namespace);
     // The AWS Load Balancer Controller treats this backend as an action defined in an annotation.

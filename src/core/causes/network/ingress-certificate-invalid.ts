@@ -96,9 +96,9 @@ function findFailedTlsCheck(cluster: ClusterState, ingress: KubeObject): Evidenc
   return failed && toCheckEvidence(failed);
 }
 
-const RECENT_SECONDS = 3600;
+const recentSeconds = 3600;
 /** Controllers log certificate errors only on a change, which may have been hours ago. */
-const MAX_LOG_AGE_SECONDS = 86_400;
+const maxLogAgeSeconds = 86_400;
 /** Finds a recent cert-manager warning event. The Certificate has the same name as its Secret. */
 function findIssuerWarning(cluster: ClusterState, { spec, metadata: { namespace } }: KubeObject): Evidence | undefined {
   const secrets = filterStrings(toArray(asRecord(spec).tls).map((tlsEntry) => asRecord(tlsEntry).secretName));
@@ -108,7 +108,7 @@ function findIssuerWarning(cluster: ClusterState, { spec, metadata: { namespace 
       metadata: { name, ...(namespace && { namespace }) },
     });
     const latest = result.is === 'found' ? result.events.at(-1) : undefined;
-    if (latest?.type === 'Warning' && (ageSeconds(latest.last, cluster.at) ?? 0) < RECENT_SECONDS)
+    if (latest?.type === 'Warning' && (ageSeconds(latest.last, cluster.at) ?? 0) < recentSeconds)
       return toEventEvidence(latest);
   }
   return undefined;
@@ -137,7 +137,7 @@ function findControllerError(
       if (
         line !== undefined &&
         failureKeywords.test(line) &&
-        (ageSeconds(loggedAt, cluster.at) ?? 0) < MAX_LOG_AGE_SECONDS
+        (ageSeconds(loggedAt, cluster.at) ?? 0) < maxLogAgeSeconds
       )
         return { from: formatPodRef(pod), message: line.trim().slice(0, 300) };
     }

@@ -7,7 +7,7 @@ import { ageSeconds } from '../../model/pods/pod-state.ts';
 import { defineCause } from '../cause.ts';
 import { askText } from '../fix.ts';
 
-const GRACE_SECONDS = 300;
+const graceSeconds = 300;
 
 const getIngressClass = ({ spec, metadata }: KubeObject): string | undefined => {
   const name = (spec as { ingressClassName?: unknown } | undefined)?.ingressClassName;
@@ -35,8 +35,8 @@ export const ingressClassMissing = defineCause({
     getIngressClass(candidate) === undefined || hasAddress(candidate) ? [] : [{ verb: 'list', kind: 'IngressClass' }],
   detect(cluster, candidate) {
     const requested = getIngressClass(candidate);
-    const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS;
-    if (requested === undefined || hasAddress(candidate) || age < GRACE_SECONDS) return { is: 'healthy' };
+    const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at) ?? graceSeconds;
+    if (requested === undefined || hasAddress(candidate) || age < graceSeconds) return { is: 'healthy' };
     const listResult = cluster.list('IngressClass', undefined);
     if (listResult.is === 'unknown') return listResult;
     const names = listResult.objects.map((object) => object.metadata.name);

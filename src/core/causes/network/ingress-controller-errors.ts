@@ -1,5 +1,5 @@
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
-import { NGINX_PREFIX } from '../../actions/objects/routes.ts';
+import { nginxPrefix } from '../../actions/objects/routes.ts';
 import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
 import { parseLogEntries } from '../../model/logs/entries.ts';
@@ -148,7 +148,7 @@ function findControllerErrors(
     : { count: matches.length, line: { ...line, message: line.message.slice(0, 300) } };
 }
 
-const RECENT_SECONDS = 1800;
+const recentSeconds = 1800;
 const anyRulePattern = new RegExp(rules.map(({ pattern }) => pattern.source).join('|'), 'i');
 /** Cached per pod, because one controller can serve hundreds of Ingresses. */
 const getErrorLines = memoizeByState((cluster, pod: Pod) =>
@@ -160,7 +160,7 @@ const readErrorLines = (cluster: ClusterState, pod: Pod): Evidence[] =>
     const log = cluster.logs(query);
     const lines = log.is === 'found' ? log.text.split('\n').filter((line) => anyRulePattern.test(line)) : [];
     return parseLogEntries(lines.join('\n'), cluster.at)
-      .filter(({ at }) => (ageSeconds(at, cluster.at) ?? 0) <= RECENT_SECONDS)
+      .filter(({ at }) => (ageSeconds(at, cluster.at) ?? 0) <= recentSeconds)
       .map(({ line }) => ({ from: formatPodRef(pod), message: line }));
   });
 
@@ -172,4 +172,4 @@ const mentionsIngress = (line: string, ingress: KubeObject): boolean =>
   });
 
 const readNginxSetting = (context: FixContext, name: string): string | undefined =>
-  findSubject(context)?.metadata.annotations?.[`${NGINX_PREFIX}${name}`];
+  findSubject(context)?.metadata.annotations?.[`${nginxPrefix}${name}`];

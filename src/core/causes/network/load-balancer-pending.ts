@@ -9,7 +9,7 @@ import { defineCause } from '../cause.ts';
 import { forService } from './service-helpers.ts';
 
 /** Cloud providers take a few minutes to provision a load balancer. */
-const GRACE_SECONDS = 600;
+const graceSeconds = 600;
 
 const countAddresses = (status: unknown): number => {
   const ingress = (status as { loadBalancer?: { ingress?: unknown } } | null | undefined)?.loadBalancer?.ingress;
@@ -37,7 +37,7 @@ export const loadBalancerPending = defineCause({
     if (hasAddress && warning === undefined) return { is: 'healthy' };
     const events = getObjectEvents(cluster, service);
     const age = ageSeconds(service.metadata.creationTimestamp, cluster.at) ?? 0;
-    if (warning === undefined && (age < GRACE_SECONDS || !hasProvisionedLoadBalancer(cluster)))
+    if (warning === undefined && (age < graceSeconds || !hasProvisionedLoadBalancer(cluster)))
       return events.is === 'unknown' ? events : { is: 'healthy' };
     const { name } = service.metadata;
     return createFinding({

@@ -5,7 +5,7 @@ import { defineCause } from '../cause.ts';
 import { forService } from './service-helpers.ts';
 
 /** A few errors are normal while a new Service propagates to the sidecars. */
-const MIN_OCCURRENCES = 3;
+const minOccurrences = 3;
 
 /** Detects a Service that sidecar proxies repeatedly fail to route to. */
 export const meshRouteInvalid = defineCause({
@@ -18,7 +18,7 @@ export const meshRouteInvalid = defineCause({
   recommendations: ['configuration.set-value'],
   detect: forService((cluster, service) => {
     const errors = listMeshRoutingErrors(cluster).filter(
-      (error) => error.count >= MIN_OCCURRENCES && formatObjectRef(error.service) === formatObjectRef(service),
+      (error) => error.count >= minOccurrences && formatObjectRef(error.service) === formatObjectRef(service),
     );
     const [first] = errors;
     if (first === undefined) return { is: 'healthy' };

@@ -11,7 +11,7 @@ import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 import { forService, parseService } from './service-helpers.ts';
 
-const MAX_QUERIED_PODS = 3;
+const maxQueriedPods = 3;
 
 /** Detects traffic that is dropped because `internalTrafficPolicy` is Local and the caller's node has no endpoint. */
 export const noLocalEndpoints = defineCause({
@@ -26,7 +26,7 @@ export const noLocalEndpoints = defineCause({
     const service = parseService(candidate);
     const remoteCallers = service === undefined ? [] : findRemoteCallers(cluster, service);
     return remoteCallers
-      .slice(0, MAX_QUERIED_PODS)
+      .slice(0, maxQueriedPods)
       .flatMap(({ pod }) =>
         buildLogQueries(pod, true).flatMap((query) => (query.previous ? [] : [{ verb: 'logs', ...query }])),
       );

@@ -33,7 +33,7 @@ import { allowBlockedTraffic } from '../fixes/network-policies.ts';
 import { isCallerUnhealthy } from './address-helpers.ts';
 
 /** A policy newer than this counts as a recent change. An older one may block traffic on purpose. */
-const NEW_POLICY_SECONDS = 24 * 3600;
+const newPolicySeconds = 24 * 3600;
 
 /** Picks the blocking policy that comes closest to allowing the traffic, and then the newest. */
 function selectPolicyToChange(
@@ -121,7 +121,7 @@ export const policyBlocksClient = defineCause({
     const blocked = [...configured, ...observed];
     if (blocked.length === 0) return { is: 'healthy' };
     const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at);
-    const isNew = age !== undefined && age < NEW_POLICY_SECONDS;
+    const isNew = age !== undefined && age < newPolicySeconds;
     const assessed = blocked.map((connection) => ({
       ...connection,
       errors: findCallerErrors(cluster, [connection.caller], unreachableKinds),

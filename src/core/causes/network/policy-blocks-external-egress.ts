@@ -87,7 +87,7 @@ export const policyBlocksExternalEgress = defineCause({
 });
 
 /** A policy newer than this counts as a recent change. */
-const NEW_POLICY_SECONDS = 24 * 3600;
+const newPolicySeconds = 24 * 3600;
 /** If several policies restrict a pod, only the newest is reported. */
 function findBlockedEgress(cluster: ClusterState, { metadata }: KubeObject): BlockedEgress[] {
   return listWorkloadSummaries(cluster, metadata.namespace).flatMap(({ object, hasReplicas }): BlockedEgress[] => {
@@ -99,10 +99,10 @@ function findBlockedEgress(cluster: ClusterState, { metadata }: KubeObject): Blo
       compareStrings(b.metadata.creationTimestamp ?? '', a.metadata.creationTimestamp ?? ''),
     )[0];
     if (newest?.metadata.name !== metadata.name) return [];
-    const age = ageSeconds(metadata.creationTimestamp, cluster.at) ?? NEW_POLICY_SECONDS;
+    const age = ageSeconds(metadata.creationTimestamp, cluster.at) ?? newPolicySeconds;
     const isAffected = viewResult.view.problems.length > 0 || hasClientImpact(cluster, object, viewResult.view);
     // Blocking nonessential traffic, such as vendor telemetry, is often intentional.
-    if (!isAffected && age >= NEW_POLICY_SECONDS) return [];
+    if (!isAffected && age >= newPolicySeconds) return [];
     const blocked = getRecentLogSignals(cluster, viewResult.view, ['timed-out'])
       .map((signal) => ({ workload: object, signal, dependency: identifyDependency(cluster, object, signal) }))
       .find(

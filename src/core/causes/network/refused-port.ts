@@ -24,7 +24,7 @@ export interface RefusedPort {
 }
 
 /** With newer pods, the errors may date from their startup. */
-const MIN_READY_SECONDS = 360;
+const minReadySeconds = 360;
 
 /**
  * Finds a wrong `targetPort` for pods that declare no application port. The evidence is that clients get "connection
@@ -84,4 +84,4 @@ const findRefusedConnections = (
 
 const isStablyReady = (cluster: ClusterState, pod: Pod): boolean =>
   isReady(pod) &&
-  (ageSeconds(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime, cluster.at) ?? 0) > MIN_READY_SECONDS;
+  (ageSeconds(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime, cluster.at) ?? 0) > minReadySeconds;

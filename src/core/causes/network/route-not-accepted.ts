@@ -11,7 +11,7 @@ import { findWorkloadsMatching, isWorkloadDown } from '../../model/workloads/ope
 import { defineCause } from '../cause.ts';
 
 /** Allows time for the controller to reconcile and for referenced objects to be created. */
-const GRACE_SECONDS = 60;
+const graceSeconds = 60;
 
 interface Rejection {
   type: string;
@@ -26,7 +26,7 @@ const toObjects = (value: unknown): UnknownRecord[] => (Array.isArray(value) ? v
 const requiredConditions = new Set(['Accepted', 'ResolvedRefs', 'Programmed']);
 
 function listRejections({ kind, metadata, status }: KubeObject, now: Instant): Rejection[] {
-  const isNew = (ageSeconds(metadata.creationTimestamp, now) ?? GRACE_SECONDS) < GRACE_SECONDS;
+  const isNew = (ageSeconds(metadata.creationTimestamp, now) ?? graceSeconds) < graceSeconds;
   const statuses =
     kind === 'HTTPRoute'
       ? toObjects(asRecord(status).parents).map((entry) => ({
@@ -44,7 +44,7 @@ function listRejections({ kind, metadata, status }: KubeObject, now: Instant): R
     toObjects(entry.conditions).flatMap((condition) => {
       const { type, status: conditionStatus, reason, message, observedGeneration, lastTransitionTime } = condition;
       const isOutdated = typeof observedGeneration === 'number' && observedGeneration < (metadata.generation ?? 0);
-      const hasJustChanged = (ageSeconds(lastTransitionTime, now) ?? GRACE_SECONDS) < GRACE_SECONDS;
+      const hasJustChanged = (ageSeconds(lastTransitionTime, now) ?? graceSeconds) < graceSeconds;
       // This is the default status of a new Gateway, which its controller replaces immediately.
       const hasNoController = conditionStatus === 'Unknown' && reason === 'Pending' && kind === 'Gateway' && !isNew;
       if (
@@ -73,12 +73,11 @@ const listUnavailableControllers = (cluster: ClusterState): Target[] =>
 
 /** A route whose Gateway does not exist has no status, so check `parentRefs` directly. */
 function listMissingParents(cluster: ClusterState, { kind, metadata, spec }: KubeObject): Rejection[] {
-  const isNew = (ageSeconds(metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS) < GRACE_SECONDS;
+  const isNew = (ageSeconds(metadata.creationTimestamp, cluster.at) ?? graceSeconds) < graceSeconds;
   if (kind !== 'HTTPRoute' || isNew) return [];
   return toObjects(asRecord(spec).parentRefs).flatMap((parent) => {
     const { name, namespace = metadata.namespace } = parent;
-    const isGateway =
-      (parent.kind ?? 'Gateway') === 'Gateway' && (parent.group ?? GATEWAY_API_GROUP) === GATEWAY_API_GROUP;
+    const isGateway = (parent.kind ?? 'Gateway') === 'Gateway' && (parent.group ?? gatewayApiGroup) === gatewayApiGroup;
     if (!isGateway || typeof name !== 'string' || typeof namespace !== 'string') return [];
     const listResult = cluster.list('Gateway', namespace);
     if (listResult.is === 'unknown' || listResult.objects.some((entry) => entry.metadata.name === name)) return [];
@@ -90,7 +89,7 @@ function listMissingParents(cluster: ClusterState, { kind, metadata, spec }: Kub
     return [{ type: 'Accepted', reason: 'NoSuchGateway', message, source: `gateway ${name}` }];
   });
 }
-const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
+const gatewayApiGroup = 'gateway.networking.k8s.io';
 
 /** Detects a Gateway or HTTPRoute that is rejected because of its parent, backend, certificate or class. */
 export const routeNotAccepted = defineCause({

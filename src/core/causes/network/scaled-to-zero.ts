@@ -8,7 +8,7 @@ import {
   findCallerErrors,
 } from '../../model/dependencies/caller-errors.ts';
 import { type Caller, toCallerTargets } from '../../model/dependencies/edges.ts';
-import { describeCallers, findServiceCallers, LOG_LOCATION } from '../../model/dependencies/inferred-edges.ts';
+import { describeCallers, findServiceCallers, logLocation } from '../../model/dependencies/inferred-edges.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
 import { listRoutesToService } from '../../model/network/routes.ts';
@@ -59,7 +59,7 @@ export const scaledToZero = defineCause({
     // Without an address in the log, the errors may be about another server of the same kind.
     const isInferred =
       callers.length > 0 &&
-      callers.every(({ edge }) => edge.location === LOG_LOCATION && edge.address.port === undefined);
+      callers.every(({ edge }) => edge.location === logLocation && edge.address.port === undefined);
     return createFinding({
       view: candidate,
       confidence:
@@ -111,7 +111,7 @@ function findServiceInUse(
   return undefined;
 }
 
-const BULK_SCALE_WINDOW_SECONDS = 300;
+const bulkScaleWindowSeconds = 300;
 /** Several workloads scaled down together indicate an intentional shutdown, such as a nightly schedule. */
 function isBulkScaleDown(cluster: ClusterState, candidate: KubeObject, scaledAt: Instant | undefined): boolean {
   const listResult = cluster.list('Deployment', candidate.metadata.namespace);
@@ -119,7 +119,7 @@ function isBulkScaleDown(cluster: ClusterState, candidate: KubeObject, scaledAt:
   return listResult.objects.some((other) => {
     if (other === candidate || (other.spec as { replicas?: unknown } | undefined)?.replicas !== 0) return false;
     const offsetSeconds = ageSeconds(findScaleToZeroEvent(cluster, other)?.last, scaledAt);
-    return offsetSeconds !== undefined && Math.abs(offsetSeconds) <= BULK_SCALE_WINDOW_SECONDS;
+    return offsetSeconds !== undefined && Math.abs(offsetSeconds) <= bulkScaleWindowSeconds;
   });
 }
 

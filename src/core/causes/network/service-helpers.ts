@@ -5,7 +5,7 @@ import { ageSeconds } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 
 /** The pods of a new Service may not have been created yet. */
-const GRACE_SECONDS = 60;
+const graceSeconds = 60;
 
 /** Adapts a Service check to an analyzer function. New, terminating and malformed Services are skipped. */
 export const forService =
@@ -14,7 +14,7 @@ export const forService =
     const service = parseService(candidate);
     if (service === undefined || candidate.metadata.deletionTimestamp) return { is: 'healthy' };
     const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at);
-    return age !== undefined && age < GRACE_SECONDS ? { is: 'healthy' } : analyze(cluster, service);
+    return age !== undefined && age < graceSeconds ? { is: 'healthy' } : analyze(cluster, service);
   };
 
 /** Parses an object as a Service. Returns undefined if it is malformed. */

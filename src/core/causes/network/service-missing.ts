@@ -7,7 +7,7 @@ import {
 } from '../../model/dependencies/caller-errors.ts';
 import {
   type Caller,
-  GOVERNING_SERVICE_LOCATION,
+  governingServiceLocation,
   listCallersOfMissingService,
   toCallerTargets,
 } from '../../model/dependencies/edges.ts';
@@ -15,7 +15,7 @@ import {
   describeCallers,
   findTracedCallers,
   listLoggedCallersOfMissingServices,
-  TRACE_LOCATION,
+  traceLocation,
 } from '../../model/dependencies/inferred-edges.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
@@ -78,7 +78,7 @@ export const serviceMissing = defineCause({
     const orphan = findOrphanedWorkload(cluster, candidate);
     // A workload's reference to its own name does not show that the Service is used.
     const others = callers.filter(
-      ({ workload, edge }) => workload !== orphan?.object && edge.location !== GOVERNING_SERVICE_LOCATION,
+      ({ workload, edge }) => workload !== orphan?.object && edge.location !== governingServiceLocation,
     );
     if (errors.length === 0 && (others.length === 0 || areCallersUnaffected(cluster, others))) return { is: 'healthy' };
     const viewResult = orphan === undefined ? undefined : getWorkloadView(cluster, orphan.object);
@@ -87,7 +87,7 @@ export const serviceMissing = defineCause({
     const sources = new Set(callers.map((caller) => caller.edge.definedIn));
     // A name from traces worked in the past, so it is not a configuration typo.
     const isNameConfirmed =
-      orphan !== undefined || sources.size > 1 || callers.every(({ edge }) => edge.location === TRACE_LOCATION);
+      orphan !== undefined || sources.size > 1 || callers.every(({ edge }) => edge.location === traceLocation);
     if (errors.length === 0 ? !isHealthy : !isNameConfirmed) return { is: 'healthy' };
     const { name, namespace = '' } = candidate.metadata;
     const calledPorts = [...new Set(callers.flatMap(({ edge }) => edge.address.port ?? []))].sort((a, b) => a - b);

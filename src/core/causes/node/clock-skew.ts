@@ -4,14 +4,14 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { memoizeByLists } from '../../model/cluster-state/list-cache.ts';
 import { parseLeases } from '../../model/cluster-state/parse.ts';
 import { createFinding, type Evidence, formatObjectRef } from '../../model/finding.ts';
-import { getClockOffsets, getNodeHeartbeatTime, median, NODE_LEASE_NAMESPACE } from '../../model/nodes/clocks.ts';
+import { getClockOffsets, getNodeHeartbeatTime, median, nodeLeaseNamespace } from '../../model/nodes/clocks.ts';
 import { forNode, getNodeCondition } from '../../model/nodes/node-view.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { defineCause } from '../cause.ts';
 import { vacateNode } from '../fixes/nodes.ts';
 
 /** More than tokens and databases usually tolerate, and more than a slow API server delays events. */
-const SKEW_SECONDS = 120;
+const skewSeconds = 120;
 
 interface Skew {
   offsetSeconds: number;
@@ -60,10 +60,10 @@ const formatOffset = (offsetSeconds: number): string =>
 function findLeaseSkew(cluster: ClusterState, name: string): Skew | undefined {
   const heartbeat = getNodeHeartbeatTime(cluster);
   const result =
-    heartbeat === undefined ? undefined : cluster.get({ kind: 'Lease', namespace: NODE_LEASE_NAMESPACE, name });
+    heartbeat === undefined ? undefined : cluster.get({ kind: 'Lease', namespace: nodeLeaseNamespace, name });
   if (heartbeat === undefined || result?.is !== 'found') return undefined;
   const offsetSeconds = getLeaseOffset(result.object, heartbeat);
-  if (Math.abs(offsetSeconds) < SKEW_SECONDS || !isStillRenewed(cluster, result.object, heartbeat)) return undefined;
+  if (Math.abs(offsetSeconds) < skewSeconds || !isStillRenewed(cluster, result.object, heartbeat)) return undefined;
   return {
     offsetSeconds,
     evidence: {
@@ -83,10 +83,10 @@ const getLeaseOffset = (lease: KubeObject, heartbeat: Instant): number => {
  * with a lower version than all current ones is no longer being renewed.
  */
 function isStillRenewed(cluster: ClusterState, lease: KubeObject, heartbeat: Instant): boolean {
-  const listed = cluster.list('Lease', NODE_LEASE_NAMESPACE);
+  const listed = cluster.list('Lease', nodeLeaseNamespace);
   if (listed.is === 'unknown') return true;
   const versions = listed.objects
-    .filter((other) => Math.abs(getLeaseOffset(other, heartbeat)) < SKEW_SECONDS)
+    .filter((other) => Math.abs(getLeaseOffset(other, heartbeat)) < skewSeconds)
     .map(({ metadata }) => Number(metadata.resourceVersion));
   return !(Number(lease.metadata.resourceVersion) < Math.min(...versions));
 }
@@ -98,13 +98,13 @@ const getOffsetRange = memoizeByLists((cluster, _: undefined) => {
 });
 
 function findEventSkew(cluster: ClusterState, name: string): Skew | undefined {
-  if (!(getOffsetRange(cluster, undefined) >= SKEW_SECONDS)) return undefined;
+  if (!(getOffsetRange(cluster, undefined) >= skewSeconds)) return undefined;
   const offsets = getClockOffsets(cluster);
   const ownOffset = offsets.get(name);
   const others = [...offsets].filter(([host]) => host !== name).map(([, offsetSeconds]) => offsetSeconds);
   if (ownOffset === undefined || others.length === 0) return undefined;
   const offsetSeconds = ownOffset - median(others);
-  if (Math.abs(offsetSeconds) < SKEW_SECONDS) return undefined;
+  if (Math.abs(offsetSeconds) < skewSeconds) return undefined;
   return {
     offsetSeconds,
     evidence: { from: `node/${name}`, message: `the time in its events is ${formatOffset(offsetSeconds)}` },

@@ -12,7 +12,7 @@ const certificateError =
   /x509: |tls: (?:failed to verify|internal error)|certificate (?:has expired|signed by unknown)/i;
 
 /** A new node's certificate signing request may still be waiting for approval. */
-const JOINING_SECONDS = 300;
+const joiningSeconds = 300;
 
 /**
  * Detects a kubelet serving certificate that the API server rejects. Pods keep running, but logs, exec, port-forward
@@ -27,7 +27,7 @@ export const kubeletCertificateInvalid = defineCause({
   facts: {},
   recommendations: ['secret.rotate', 'escalate'],
   detect: forNode((cluster, view) => {
-    if ((view.age ?? JOINING_SECONDS) < JOINING_SECONDS) return { is: 'healthy' };
+    if ((view.age ?? joiningSeconds) < joiningSeconds) return { is: 'healthy' };
     const nodePods = listPodsOnNode(cluster, view.name);
     if (nodePods.is === 'unknown') return { is: 'healthy' };
     const [error] = nodePods.pods

@@ -23,7 +23,7 @@ interface FailureIndex {
 }
 
 /** With at least this many failing workloads, a smaller share of the node's workloads is sufficient. */
-const MANY_WORKLOADS = 3;
+const manyWorkloads = 3;
 
 /** Detects a Ready node on which several workloads fail while their replicas on other nodes are healthy. */
 export const localizedPodFailures = defineCause({
@@ -39,7 +39,7 @@ export const localizedPodFailures = defineCause({
     const nodeGroups = getFailureIndex(cluster)?.groups.get(view.name);
     if (nodeGroups === undefined || nodeGroups.localized.length < 2) return { is: 'healthy' };
     const { total, localized } = nodeGroups;
-    if (localized.length / total < (localized.length >= MANY_WORKLOADS ? 0.3 : 0.5)) return { is: 'healthy' };
+    if (localized.length / total < (localized.length >= manyWorkloads ? 0.3 : 0.5)) return { is: 'healthy' };
     // NotReady nodes are covered by more specific analyzers.
     if (getNotReadyReason(view.node, cluster.at) !== undefined) return { is: 'healthy' };
     const problems = localized.flatMap((group) => group.unhealthy.get(view.name) ?? []);

@@ -135,8 +135,8 @@ export const nodeNotReady = defineCause({
   fixes: vacateNode,
 });
 
-const MIN_FLAPS = 3;
-const RECENT_SECONDS = 900;
+const minFlaps = 3;
+const recentSeconds = 900;
 /** Uses events, because the current Ready condition does not show earlier transitions. */
 function detectFlapping(cluster: ClusterState, { candidate }: NodeView): NotReadyReason | undefined {
   const found = getObjectEvents(cluster, candidate);
@@ -144,7 +144,7 @@ function detectFlapping(cluster: ClusterState, { candidate }: NodeView): NotRead
   const notReadyEvents = found.events.filter(({ reason }) => reason === 'NodeNotReady');
   const flaps = notReadyEvents.reduce((sum, { count }) => sum + count, 0);
   const last = ageSeconds(notReadyEvents.at(-1)?.last, cluster.at);
-  if (flaps < MIN_FLAPS || last === undefined || last > RECENT_SECONDS) return undefined;
+  if (flaps < minFlaps || last === undefined || last > recentSeconds) return undefined;
   return { cause: 'other', message: 'is currently Ready but has repeatedly become NotReady' };
 }
 

@@ -77,10 +77,10 @@ const rules: readonly PressureRule[] = [
 ];
 
 /** Recent events count too, because the condition can alternate between True and False as pods are evicted. */
-const RECENT_SECONDS = 900;
+const recentSeconds = 900;
 
 /** A single eviction is not enough evidence. */
-const MIN_EVICTIONS = 2;
+const minEvictions = 2;
 
 /** Detects node-pressure conditions, with one analyzer each for memory, disk and process IDs. */
 export const pressureCauses: readonly Cause[] = rules.map((pressure) => {
@@ -102,10 +102,8 @@ export const pressureCauses: readonly Cause[] = rules.map((pressure) => {
       ];
       const isActive = condition?.status === 'True';
       const evicted = listEvictedPods(cluster, view, pressure);
-      const recentlyEvicted = evicted.filter(
-        (pod) => (getEvictionAge(pod, cluster) ?? RECENT_SECONDS) < RECENT_SECONDS,
-      );
-      if (!isActive && warnings.length === 0 && recentlyEvicted.length < MIN_EVICTIONS) return { is: 'healthy' };
+      const recentlyEvicted = evicted.filter((pod) => (getEvictionAge(pod, cluster) ?? recentSeconds) < recentSeconds);
+      if (!isActive && warnings.length === 0 && recentlyEvicted.length < minEvictions) return { is: 'healthy' };
       const conditionEvidence: Evidence[] = isActive
         ? [{ from: formatObjectRef(view.candidate), message: formatCondition(condition) }]
         : [];
@@ -132,7 +130,7 @@ function findPressureEvents(cluster: ClusterState, view: NodeView, { events }: P
   return listKnownEvents(cluster, view.candidate)
     .filter(
       ({ reason, message, last }) =>
-        events.test(`${reason}: ${message}`) && (ageSeconds(last, cluster.at) ?? RECENT_SECONDS) < RECENT_SECONDS,
+        events.test(`${reason}: ${message}`) && (ageSeconds(last, cluster.at) ?? recentSeconds) < recentSeconds,
     )
     .slice(-2)
     .map(({ from, reason, message }) => ({ from, message: `${reason}: ${message.slice(0, 300)}` }));

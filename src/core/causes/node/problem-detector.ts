@@ -68,26 +68,26 @@ export const nodeProblemReported = defineCause({
 const severeReason = /Hung|Oops|Deadlock|Read-?only|Error$|Corrupt|Hardware|Frequent\w{0,20}Restart|Xid|MachineCheck/i;
 /** A kubelet or host restart. A single restart is normal during an upgrade. */
 const restartEvent = /^(?:Rebooted|Starting): .{0,200}(?:rebooted|kubelet)/i;
-const MIN_PROBLEM_EVENTS = 5;
-const MIN_RESTART_EVENTS = 3;
-const RECENT_SECONDS = 1800;
+const minProblemEvents = 5;
+const minRestartEvents = 3;
+const recentSeconds = 1800;
 
 /** Transient problems are reported only as events, and are a finding if they recur. */
 function analyzeEvents(cluster: ClusterState, view: NodeView): Detected<typeof facts> {
   const found = getObjectEvents(cluster, view.candidate);
   // The kubelet may restart several times while a new node is bootstrapped.
-  const isNew = (view.age ?? RECENT_SECONDS) < RECENT_SECONDS;
+  const isNew = (view.age ?? recentSeconds) < recentSeconds;
   const recent = (found.is === 'found' ? found.events : []).filter(
     ({ type, reason, message, last }) =>
       ((type === 'Warning' && severeReason.test(reason)) || (restartEvent.test(`${reason}: ${message}`) && !isNew)) &&
-      (ageSeconds(last, cluster.at) ?? 0) < RECENT_SECONDS,
+      (ageSeconds(last, cluster.at) ?? 0) < recentSeconds,
   );
   // Each distinct message creates a separate event, so sum the counts by reason.
   const countEvents = (reason: string) =>
     recent.reduce((sum, event) => (event.reason === reason ? sum + event.count : sum), 0);
   const recurring = recent.filter(
     ({ reason }) =>
-      countEvents(reason) >= (/^(?:Rebooted|Starting)$/.test(reason) ? MIN_RESTART_EVENTS : MIN_PROBLEM_EVENTS),
+      countEvents(reason) >= (/^(?:Rebooted|Starting)$/.test(reason) ? minRestartEvents : minProblemEvents),
   );
   if (recurring.length === 0) return { is: 'healthy' };
   const reasons = [...new Set(recurring.map(({ reason }) => reason))].sort();

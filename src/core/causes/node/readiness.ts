@@ -13,9 +13,9 @@ export interface NotReadyReason {
 }
 
 /** Long enough for a kubelet to restart and report again. */
-const GRACE_SECONDS = 60;
+const graceSeconds = 60;
 /** A new node is NotReady until the network plugin has been pulled and started. */
-const JOINING_SECONDS = 300;
+const joiningSeconds = 300;
 
 const runtimeError = /container runtime (?:is down|status check)|\bPLEG is not healthy|runtime service|rpc error/i;
 const networkError = /network ?(?:plugin )?(?:is )?not ?ready|\bcni\b|NetworkReady=false/i;
@@ -24,7 +24,7 @@ const networkError = /network ?(?:plugin )?(?:is )?not ?ready|\bcni\b|NetworkRea
 export function getNotReadyReason({ metadata, status }: Node, at: Instant): NotReadyReason | undefined {
   const ready = findCondition(status?.conditions, 'Ready');
   const age = ageSeconds(metadata.creationTimestamp, at);
-  const isNew = age !== undefined && age < JOINING_SECONDS;
+  const isNew = age !== undefined && age < joiningSeconds;
   if (ready === undefined || ready.status === 'True') {
     const unavailable = findCondition(status?.conditions, 'NetworkUnavailable');
     if (unavailable?.status !== 'True' || isNew || isInGracePeriod(unavailable, at)) return undefined;
@@ -41,4 +41,4 @@ export function getNotReadyReason({ metadata, status }: Node, at: Instant): NotR
 }
 
 const isInGracePeriod = (condition: Condition, at: Instant): boolean =>
-  (ageSeconds(condition.lastTransitionTime, at) ?? Number.POSITIVE_INFINITY) < GRACE_SECONDS;
+  (ageSeconds(condition.lastTransitionTime, at) ?? Number.POSITIVE_INFINITY) < graceSeconds;

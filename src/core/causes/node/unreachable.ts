@@ -18,7 +18,7 @@ export interface HostStatus {
 /** Set by the cloud controller manager or by an administrator. */
 const shutdownTaints = new Set(['node.cloudprovider.kubernetes.io/shutdown', 'node.kubernetes.io/out-of-service']);
 /** Leases are renewed every few seconds, so a renewal this recent shows that the holder is running. */
-const RENEWED_SECONDS = 60;
+const renewedSeconds = 60;
 
 /** Determines whether a node's host is up from its taints, service checks and Leases. */
 function getHostStatus(cluster: ClusterState, node: Node): HostStatus {
@@ -54,7 +54,7 @@ function getStatusFromLeases(cluster: ClusterState, node: string): HostStatus | 
     const holder = spec?.holderIdentity ?? '';
     const pod = holder.split('_')[0] ?? '';
     const age = ageSeconds(spec?.renewTime, cluster.at);
-    if (metadata.namespace === 'kube-node-lease' || !pods.has(pod) || age === undefined || age > RENEWED_SECONDS)
+    if (metadata.namespace === 'kube-node-lease' || !pods.has(pod) || age === undefined || age > renewedSeconds)
       continue;
     const message = `renewed by pod ${pod} on this node, so the host is up`;
     return { host: 'up', evidence: [{ from: `lease/${metadata.namespace ?? ''}/${metadata.name}`, message }] };

@@ -5,7 +5,7 @@ import { forWorkload, type WorkloadView } from '../../model/workloads/workload-v
 import { defineCause } from '../cause.ts';
 import { rollBack } from '../fixes/rollback.ts';
 
-const GRACE_SECONDS = 120;
+const graceSeconds = 120;
 
 /** Detects an outage in which `maxUnavailable` allowed every old pod to be removed and no new pod is ready. */
 export const rolloutAllUnavailable = defineCause({
@@ -21,7 +21,7 @@ export const rolloutAllUnavailable = defineCause({
     if (rule === undefined || view.earlier.length === 0 || view.pods.length === 0) return { is: 'healthy' };
     if ([...view.pods, ...view.olderPods].some(isReady)) return { is: 'healthy' };
     const available = findCondition(view.object.status?.conditions, 'Available');
-    if (available?.status !== 'False' || (ageSeconds(available.lastTransitionTime, cluster.at) ?? 0) < GRACE_SECONDS)
+    if (available?.status !== 'False' || (ageSeconds(available.lastTransitionTime, cluster.at) ?? 0) < graceSeconds)
       return { is: 'healthy' };
     const from = formatObjectRef({ ...view.object, kind: view.kind });
     return createFinding({

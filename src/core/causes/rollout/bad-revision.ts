@@ -12,10 +12,10 @@ import { defineCause } from '../cause.ts';
 import { rollBack } from '../fixes/rollback.ts';
 
 /** A failure that begins later than this is not attributed to the rollout. */
-const EARLY_FAILURE_SECONDS = 600;
+const earlyFailureSeconds = 600;
 
 /** Excludes pending pods, which are as often caused by the cluster as by the template. */
-const SYMPTOM_PRIORITY: readonly Symptom[] = ['image', 'config', 'crash', 'not-ready'];
+const symptomPriority: readonly Symptom[] = ['image', 'config', 'crash', 'not-ready'];
 
 /** The facts of `badRevision`. Ranking copies `lastGood` to the specific causes of the same workload. */
 export const badRevisionFacts = {
@@ -49,7 +49,7 @@ export const badRevision = defineCause({
     if (lookup.is === 'idle') return { is: 'healthy' };
     const { view } = lookup;
     const { current } = view;
-    const problems = view.problems.filter((item) => SYMPTOM_PRIORITY.includes(item.symptom));
+    const problems = view.problems.filter((item) => symptomPriority.includes(item.symptom));
     if (view.unknownRevisions !== undefined && problems.length > 0) return view.unknownRevisions;
     const lastGood = findLastGoodRevision(view.earlier);
     const worst = findWorstProblem(problems);
@@ -79,7 +79,7 @@ export const badRevision = defineCause({
 });
 
 const findWorstProblem = (problems: readonly PodProblem[]): PodProblem | undefined =>
-  [...problems].sort((a, b) => SYMPTOM_PRIORITY.indexOf(a.symptom) - SYMPTOM_PRIORITY.indexOf(b.symptom))[0];
+  [...problems].sort((a, b) => symptomPriority.indexOf(a.symptom) - symptomPriority.indexOf(b.symptom))[0];
 
 const getProgressCondition = (view: WorkloadView) => findCondition(view.object.status?.conditions, 'Progressing');
 /** Whether all pods of this revision were once available. A crash loop without a readiness probe also qualifies. */
@@ -90,7 +90,7 @@ const isComplete = (view: WorkloadView): boolean =>
 function failedSoonAfterRollout(view: WorkloadView, current: Revision): boolean {
   const first = view.problems.flatMap(({ pod }) => getFirstFailureTime(pod) ?? []).sort()[0];
   if (first === undefined || current.createdAt === undefined) return false;
-  return secondsBetween(current.createdAt, first) <= EARLY_FAILURE_SECONDS;
+  return secondsBetween(current.createdAt, first) <= earlyFailureSeconds;
 }
 
 function getFirstFailureTime(pod: Pod): Instant | undefined {

@@ -37,7 +37,7 @@ export const matchesNoNode = defineCause({
     const previous = view.earlier[0];
     if (!hasNoNode(view.object.status) || previous === undefined || currentSelector.length === 0)
       return { is: 'healthy' };
-    if (currentSelector.some((pair) => DISABLING_SELECTOR.test(pair.join('=')))) return { is: 'healthy' };
+    if (currentSelector.some((pair) => disablingSelector.test(pair.join('=')))) return { is: 'healthy' };
     const listed = cluster.list('Node', undefined);
     const nodes = listed.is === 'found' ? readNodes(listed.objects).valid : [];
     const countMatchingNodes = (selector: readonly [string, unknown][]) =>
@@ -76,7 +76,7 @@ export const matchesNoNode = defineCause({
 });
 
 /** A DaemonSet cannot be scaled to zero, so operators disable it with a selector that intentionally matches nothing. */
-const DISABLING_SELECTOR =
+const disablingSelector =
   /non-?exist|no-?such|does-?not|disabled?\b|=(?:none|nowhere|never|off)$|^(?:none|nowhere|never|off)=|scale.{0,12}zero|paused/i;
 const hasNoNode = (status: unknown): boolean =>
   (status as { desiredNumberScheduled?: unknown } | null | undefined)?.desiredNumberScheduled === 0;

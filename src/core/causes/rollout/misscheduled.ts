@@ -8,7 +8,7 @@ import { defineCause } from '../cause.ts';
 
 const readNodes = createListParser(Node);
 /** Taints that the cluster sets for drains, scale-downs, node startup and control plane nodes. */
-const SYSTEM_TAINT =
+const systemTaint =
   /^(?:node(?:-role)?\.kubernetes\.io|node\.cloudprovider\.kubernetes\.io)\/|AutoscalerTaint|ClusterAutoscaler|karpenter/i;
 
 /** Detects DaemonSet pods on nodes where they would not be recreated. */
@@ -60,7 +60,7 @@ export const misscheduled = defineCause({
     const keys = nodes
       .filter((node) => hosts.has(node.metadata.name))
       .flatMap((node) => node.spec?.taints ?? [])
-      .filter(({ key, effect }) => effect === 'NoSchedule' && !tolerated.has(key) && !SYSTEM_TAINT.test(key))
+      .filter(({ key, effect }) => effect === 'NoSchedule' && !tolerated.has(key) && !systemTaint.test(key))
       .map(({ key }) => key);
     const taints = [...new Set(keys)].sort();
     // A cordoned or tainted node explains the count without any problem in the DaemonSet.

@@ -9,7 +9,7 @@ import { forWorkload, type WorkloadView } from '../../model/workloads/workload-v
 import { defineCause } from '../cause.ts';
 
 /** Controllers normally reconcile within seconds. */
-const RECONCILE_GRACE_SECONDS = 120;
+const reconcileGraceSeconds = 120;
 
 /** Detects a new or changed workload that has not been reconciled. The cause is usually kube-controller-manager. */
 export const notReconciled = defineCause({
@@ -24,7 +24,7 @@ export const notReconciled = defineCause({
   followUpQueries: (_, { kind, metadata, status }) =>
     isServingKind(kind) && isLagging({ metadata, status })
       ? [
-          { verb: 'get', ...CONTROLLER_MANAGER_LEASE },
+          { verb: 'get', ...controllerManagerLease },
           // Fetch the object again: a very recent change will have been reconciled by then.
           { verb: 'get', kind, name: metadata.name, ...(metadata.namespace && { namespace: metadata.namespace }) },
           {
@@ -55,7 +55,7 @@ function describeReconcileLag(cluster: ClusterState, view: WorkloadView): string
   const { metadata, status, spec } = view.object;
   const observed = status?.observedGeneration;
   const age = ageSeconds(metadata.creationTimestamp, cluster.at) ?? 0;
-  if (age < RECONCILE_GRACE_SECONDS || metadata.deletionTimestamp) return undefined;
+  if (age < reconcileGraceSeconds || metadata.deletionTimestamp) return undefined;
   if (
     isLagging(view.object) &&
     (areOthersLagging(cluster, view) ||
@@ -100,12 +100,12 @@ const areOthersLagging = (cluster: ClusterState, view: WorkloadView): boolean =>
     );
   });
 
-const CONTROLLER_MANAGER_LEASE = { kind: 'Lease', namespace: 'kube-system', name: 'kube-controller-manager' } as const;
+const controllerManagerLease = { kind: 'Lease', namespace: 'kube-system', name: 'kube-controller-manager' } as const;
 /** kube-controller-manager renews its Lease every two seconds. */
 function isLeaseStale(cluster: ClusterState): boolean {
-  const result = cluster.get(CONTROLLER_MANAGER_LEASE);
+  const result = cluster.get(controllerManagerLease);
   const { renewTime } = ((result.is === 'found' ? result.object.spec : undefined) ?? {}) as { renewTime?: unknown };
-  return (ageSeconds(renewTime, cluster.at) ?? 0) >= RECONCILE_GRACE_SECONDS;
+  return (ageSeconds(renewTime, cluster.at) ?? 0) >= reconcileGraceSeconds;
 }
 
 function isChangeOverdue(cluster: ClusterState, view: WorkloadView): boolean {
@@ -115,7 +115,7 @@ function isChangeOverdue(cluster: ClusterState, view: WorkloadView): boolean {
       ? changes.items.filter(({ object }) => object.kind === view.kind && object.name === view.name).map(({ at }) => at)
       : [];
   const last = changeTimes.sort().at(-1);
-  return (ageSeconds(last, cluster.at) ?? 0) >= RECONCILE_GRACE_SECONDS;
+  return (ageSeconds(last, cluster.at) ?? 0) >= reconcileGraceSeconds;
 }
 
 /** Lists the Lease and pods of kube-controller-manager as possible root causes. */
@@ -124,9 +124,9 @@ function listControllerManagerTargets(cluster: ClusterState): Target[] {
   const pods = listed.is === 'unknown' ? [] : listed.objects;
   return [
     {
-      kind: CONTROLLER_MANAGER_LEASE.kind,
-      namespace: CONTROLLER_MANAGER_LEASE.namespace,
-      name: CONTROLLER_MANAGER_LEASE.name,
+      kind: controllerManagerLease.kind,
+      namespace: controllerManagerLease.namespace,
+      name: controllerManagerLease.name,
     },
     ...pods
       .filter((item) => item.metadata.labels?.component === 'kube-controller-manager')

@@ -12,7 +12,7 @@ const isManagedByRolloutController = ({ metadata }: KubeObject): boolean =>
   Object.keys(metadata.annotations ?? {}).some((key) => /^(?:.{0,100}\.)?rollouts?\./.test(key));
 
 /** A short pause to inspect the first new pods is normal. */
-const PAUSE_GRACE_SECONDS = 300;
+const pauseGraceSeconds = 300;
 
 /** Detects a Deployment that was left paused before all pods were updated. */
 export const rolloutPaused = defineCause({
@@ -32,7 +32,7 @@ export const rolloutPaused = defineCause({
     if (updated >= desired) return { is: 'healthy' };
     const progress = findCondition(status?.conditions, 'Progressing');
     const age = ageSeconds(progress?.lastUpdateTime ?? progress?.lastTransitionTime, cluster.at);
-    if (age !== undefined && age < PAUSE_GRACE_SECONDS) return { is: 'healthy' };
+    if (age !== undefined && age < pauseGraceSeconds) return { is: 'healthy' };
     const isDegraded = view.problems.length > 0 || view.shortfall !== undefined;
     return createFinding({
       view,

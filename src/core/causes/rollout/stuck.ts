@@ -12,7 +12,7 @@ import { rollBack } from '../fixes/rollback.ts';
 import { badRevision } from './bad-revision.ts';
 
 /** The controller normally proceeds within seconds of a pod becoming available. */
-const IDLE_SECONDS = 900;
+const idleSeconds = 900;
 
 const facts = { revision: z.number().optional() };
 
@@ -101,7 +101,7 @@ function isStalledMidway(cluster: ClusterState, { object, current, olderPods, pr
     problems.length === 0 &&
     olderPods.some((pod) => isReady(pod) && !pod.metadata.deletionTimestamp) &&
     (object.status?.updatedReplicas ?? 0) < (object.spec.replicas ?? 1) &&
-    times.every((time) => (ageSeconds(time, cluster.at) ?? 0) > IDLE_SECONDS)
+    times.every((time) => (ageSeconds(time, cluster.at) ?? 0) > idleSeconds)
   );
 }
 const describeStall = (view: WorkloadView, minReadySeconds: unknown): Evidence => ({

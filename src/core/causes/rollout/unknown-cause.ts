@@ -20,7 +20,7 @@ import type { Detected, ReportedFacts } from '../cause.ts';
 import { defineCause } from '../cause.ts';
 
 /** A workload without ready pods is assumed to be starting for this long. */
-const STARTUP_SECONDS = 300;
+const startupSeconds = 300;
 
 const facts = { container: z.string().optional(), symptom: z.string().optional(), probe: z.string().optional() };
 
@@ -56,7 +56,7 @@ function lacksNextPod(cluster: ClusterState, { kind, object }: WorkloadView, pod
   if (kind !== 'StatefulSet' || status?.replicas === undefined || status.observedGeneration !== metadata.generation)
     return false;
   const isSettled = (time: unknown) =>
-    (ageSeconds(time, cluster.at) ?? 0) >= STARTUP_SECONDS + Number(spec.minReadySeconds ?? 0);
+    (ageSeconds(time, cluster.at) ?? 0) >= startupSeconds + Number(spec.minReadySeconds ?? 0);
   return (
     Math.max(status.replicas, pods.length) < (spec.replicas ?? 1) &&
     isSettled(metadata.creationTimestamp) &&
@@ -111,7 +111,7 @@ function analyzeStatus(cluster: ClusterState, workload: KubeObject): Detected<ty
   const isUnavailable =
     available === undefined ? isDaemonSet || isIdleJob || (status.replicas ?? 0) > 0 : available.status === 'False';
   const hasFailed = findCondition(status.conditions, 'Failed')?.status === 'True';
-  if (!hasFailed && !(isUnavailable && ready < desired && age >= STARTUP_SECONDS)) return undefined;
+  if (!hasFailed && !(isUnavailable && ready < desired && age >= startupSeconds)) return undefined;
   const state = hasFailed ? 'Failed' : `${ready} of ${desired} ready`;
   return createFinding({
     view: workload,

@@ -13,7 +13,7 @@ import { addMissingResources } from '../fixes/resources.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
 /** New pods have no metrics for a minute or two. */
-const METRICS_GRACE_SECONDS = 180;
+const metricsGraceSeconds = 180;
 
 /** Detects a HorizontalPodAutoscaler that is inactive because it cannot get metrics. */
 export const autoscalerNoMetrics = defineCause({
@@ -30,7 +30,7 @@ export const autoscalerNoMetrics = defineCause({
     // ScalingDisabled means that the target was deliberately scaled to zero.
     if (autoscaler === undefined || active?.status !== 'False' || active.reason === 'ScalingDisabled')
       return { is: 'healthy' };
-    if ((ageSeconds(active.lastTransitionTime, cluster.at) ?? METRICS_GRACE_SECONDS) < METRICS_GRACE_SECONDS)
+    if ((ageSeconds(active.lastTransitionTime, cluster.at) ?? metricsGraceSeconds) < metricsGraceSeconds)
       return { is: 'healthy' };
     const message = active.message ?? '';
     const errorType = classifyMetricError(message);

@@ -13,7 +13,7 @@ import { defineCause } from '../cause.ts';
 import { askInteger, askText, pickOnly } from '../fix.ts';
 
 /** Reaching the maximum during a shorter peak is normal. */
-const PEAK_SECONDS = 600;
+const peakSeconds = 600;
 
 /** Detects a HorizontalPodAutoscaler that has been limited by `maxReplicas` for ten minutes or more. */
 export const autoscalerAtMaximum = defineCause({
@@ -30,7 +30,7 @@ export const autoscalerAtMaximum = defineCause({
     const maxReplicas = autoscaler?.spec.maxReplicas;
     if (autoscaler === undefined || limited?.status !== 'True' || limited.reason !== 'TooManyReplicas')
       return { is: 'healthy' };
-    if ((ageSeconds(limited.lastTransitionTime, cluster.at) ?? 0) < PEAK_SECONDS) return { is: 'healthy' };
+    if ((ageSeconds(limited.lastTransitionTime, cluster.at) ?? 0) < peakSeconds) return { is: 'healthy' };
     if (maxReplicas === undefined || (autoscaler.status?.currentReplicas ?? 0) < maxReplicas) return { is: 'healthy' };
     // Equal bounds are a common way to pin the replica count.
     if (autoscaler.spec.minReplicas === maxReplicas) return { is: 'healthy' };
@@ -80,7 +80,7 @@ export const autoscalerAtMaximum = defineCause({
 
 /** The built-in kinds that can be looked up. Other targets are treated as custom resources. */
 const scalableKinds: readonly Kind[] = ['Deployment', 'StatefulSet', 'ReplicaSet'];
-const TARGET_GRACE_SECONDS = 120;
+const targetGraceSeconds = 120;
 
 /** Detects a `scaleTargetRef` that names a missing workload or an API version that is not served. */
 export const autoscalerTargetMissing = defineCause({
@@ -95,7 +95,7 @@ export const autoscalerTargetMissing = defineCause({
     const autoscaler = readAutoscaler(candidate);
     if (
       autoscaler === undefined ||
-      (ageSeconds(candidate.metadata.creationTimestamp, cluster.at) ?? TARGET_GRACE_SECONDS) < TARGET_GRACE_SECONDS
+      (ageSeconds(candidate.metadata.creationTimestamp, cluster.at) ?? targetGraceSeconds) < targetGraceSeconds
     )
       return { is: 'healthy' };
     const { kind, name } = autoscaler.spec.scaleTargetRef;

@@ -101,7 +101,7 @@ export const pdbBlocksDrain = defineCause({
 const isScalable = ({ metadata, spec }: Pod): boolean =>
   isHorizontallyScalable((metadata.ownerReferences ?? [])[0]?.kind ?? 'Pod', spec);
 
-const RECENT_SECONDS = 3600;
+const recentSeconds = 3600;
 /** Autoscalers and upgrade controllers record blocked evictions as node events. */
 function findEvictionFailure(cluster: ClusterState, { metadata, spec }: Pod): Evidence | undefined {
   if (spec.nodeName === undefined) return undefined;
@@ -109,7 +109,7 @@ function findEvictionFailure(cluster: ClusterState, { metadata, spec }: Pod): Ev
     ({ message, last }) =>
       /\bPDB\b|disruption ?budget/i.test(message) &&
       message.includes(metadata.name) &&
-      (ageSeconds(last, cluster.at) ?? 0) < RECENT_SECONDS,
+      (ageSeconds(last, cluster.at) ?? 0) < recentSeconds,
   );
   return event && toEventEvidence(event);
 }
@@ -119,8 +119,8 @@ const toBlockedPodEvidence = (pod: Pod): Evidence => ({
   message: `is still waiting to be evicted from cordoned node ${pod.spec.nodeName}`,
 });
 
-const DAY_SECONDS = 86_400;
-const MIN_AGE_DIFFERENCE_SECONDS = 600;
+const daySeconds = 86_400;
+const minAgeDifferenceSeconds = 600;
 /**
  * A budget added to running pods within the past day is likely to block the next drain unintentionally. One that was
  * deployed with its pods, or covers a single pod, is assumed to be deliberate.
@@ -131,9 +131,9 @@ function findNewPdbEvidence(
   covered: readonly Pod[],
 ): Evidence | undefined {
   const age = ageSeconds(pdb.metadata.creationTimestamp, cluster.at);
-  if (age === undefined || age > DAY_SECONDS || covered.length < 2) return undefined;
+  if (age === undefined || age > daySeconds || covered.length < 2) return undefined;
   const ages = covered.map((pod) => ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? 0);
-  if (Math.min(...ages) < age + MIN_AGE_DIFFERENCE_SECONDS) return undefined;
+  if (Math.min(...ages) < age + minAgeDifferenceSeconds) return undefined;
   return {
     from: formatObjectRef(pdb),
     message: `was created at ${pdb.metadata.creationTimestamp}, after the pods that it covers`,

@@ -39,7 +39,7 @@ interface SchedulingRule<K extends Blocker['is'], S extends FactSchemas>
   ): BlockerExplanation<ReportedFacts<NoInfer<S>>> | undefined;
 }
 
-const CONFIDENCE = { both: 0.94, objects: 0.84, message: 0.8 } as const;
+const confidence = { both: 0.94, objects: 0.84, message: 0.8 } as const;
 
 /** Defines the cause for one scheduling blocker. */
 export function defineSchedulingCause<K extends Blocker['is'], S extends FactSchemas>({
@@ -68,7 +68,7 @@ export function defineSchedulingCause<K extends Blocker['is'], S extends FactSch
         view,
         ...rest,
         recommendations: filterApplicable(view, recommendations),
-        confidence: CONFIDENCE[basis],
+        confidence: confidence[basis],
         evidence: [...lines, schedulerEvidence],
         pods: [pod],
       });

@@ -58,8 +58,8 @@ export const nodeNameUnknown = defineCause({
 });
 
 /** A single rejection can be caused by a brief resource shortage. */
-const MIN_REJECTIONS = 2;
-const RECENT_SECONDS = 900;
+const minRejections = 2;
+const recentSeconds = 900;
 /** Pod status reasons set by kubelet admission. */
 const rejectionReason =
   /^(?:OutOf[a-z-]{2,40}|NodeAffinity|NodePorts|UnexpectedAdmissionError|TopologyAffinityError|SMTAlignmentError|SysctlForbidden|AppArmor|PodOSSelectorNodeLabelDoesNotMatch|PodOSNotSupported)$/;
@@ -75,11 +75,11 @@ export const rejectedByKubelet = defineCause({
   recommendations: ['workload.set-scheduling', 'workload.set-resources', 'escalate'],
   detect: forWorkload((cluster, view) => {
     const rejected = view.failedPods.filter((pod) => {
-      const age = ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? RECENT_SECONDS;
-      return rejectionReason.test(pod.status?.reason ?? '') && age < RECENT_SECONDS;
+      const age = ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? recentSeconds;
+      return rejectionReason.test(pod.status?.reason ?? '') && age < recentSeconds;
     });
     const last = rejected.reduce<Pod | undefined>((newest, pod) => (isNewer(pod, newest) ? pod : newest), undefined);
-    if (last === undefined || rejected.length < MIN_REJECTIONS || view.pods.some(isReady)) return { is: 'healthy' };
+    if (last === undefined || rejected.length < minRejections || view.pods.some(isReady)) return { is: 'healthy' };
     const { nodeName } = view.template.spec;
     const reason = last.status?.reason ?? '';
     const node = last.spec.nodeName ?? 'the node';

@@ -45,9 +45,9 @@ export const schedulingGated = defineCause({
   fixes: [rollBack(['schedulingGates'])],
 });
 
-const DEFAULT_SCHEDULER = 'default-scheduler';
+const defaultScheduler = 'default-scheduler';
 const getSchedulerName = ({ spec }: Pick<Pod, 'spec'>): string =>
-  typeof spec.schedulerName === 'string' && spec.schedulerName !== '' ? spec.schedulerName : DEFAULT_SCHEDULER;
+  typeof spec.schedulerName === 'string' && spec.schedulerName !== '' ? spec.schedulerName : defaultScheduler;
 
 /** Finds a pod that has been pending for minutes without a PodScheduled condition. */
 const findUnprocessedPod = (cluster: ClusterState, view: WorkloadView): Pod | undefined =>
@@ -79,7 +79,7 @@ export const schedulerUnresponsive = defineCause({
     const pod = findUnprocessedPod(cluster, view);
     if (pod === undefined) return { is: 'healthy' };
     const scheduler = getSchedulerName(pod);
-    const isCustom = scheduler !== DEFAULT_SCHEDULER;
+    const isCustom = scheduler !== defaultScheduler;
     return createFinding({
       view,
       // An outage of the default scheduler is better explained by a finding on the scheduler itself.
@@ -119,7 +119,7 @@ export const schedulerUnresponsive = defineCause({
 
 /** Lists the scheduler's pods, Lease and Deployment, matched by name. */
 function listSchedulerObjects(cluster: ClusterState, scheduler: string): Target[] {
-  const name = scheduler === DEFAULT_SCHEDULER ? 'kube-scheduler' : scheduler;
+  const name = scheduler === defaultScheduler ? 'kube-scheduler' : scheduler;
   const listed = cluster.list('Pod', undefined);
   const pods = listed.is === 'unknown' ? [] : parsePods(listed.objects).valid;
   const schedulerPods = pods.filter((pod) => pod.metadata.name === name || pod.metadata.name.startsWith(`${name}-`));

@@ -57,16 +57,16 @@ export const podsPreempted = defineCause({
 });
 
 /** A long-running workload that is preempted this often within an hour probably has the wrong priority. */
-const MIN_REPEATED_PREEMPTIONS = 4;
-const RECENT_SECONDS = 3600;
+const minRepeatedPreemptions = 4;
+const recentSeconds = 3600;
 function analyzeRepeatedPreemption(cluster: ClusterState, view: WorkloadView): Detected<typeof facts> {
   if (!longRunningKinds.some((kind) => kind === view.kind) || Number(view.pods[0]?.spec.priority ?? 0) < 0)
     return { is: 'healthy' };
   const preemption = findPreemptionEvents(cluster, view);
   if (
     preemption === undefined ||
-    preemption.count < MIN_REPEATED_PREEMPTIONS ||
-    (ageSeconds(preemption.at, cluster.at) ?? 0) > RECENT_SECONDS
+    preemption.count < minRepeatedPreemptions ||
+    (ageSeconds(preemption.at, cluster.at) ?? 0) > recentSeconds
   )
     return { is: 'healthy' };
   const priorityClass = getPriorityClassName(view.template);

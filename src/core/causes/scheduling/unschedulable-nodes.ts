@@ -18,7 +18,7 @@ import { findSubjectView } from '../fixes/objects.ts';
 import { defineSchedulingCause } from './define.ts';
 
 /** The maximum number of node names in one finding. */
-const MAX_LISTED_NODES = 5;
+const maxListedNodes = 5;
 
 interface BlockedPod {
   pod: UnschedulablePod['pod'];
@@ -125,7 +125,7 @@ function defineRuleCause(rule: NodeRule): Cause {
       const blocked = findPodBlockedByNode(cluster, candidate.metadata.name);
       if (blocked?.unavailable.by !== rule.by) return { is: 'healthy' };
       const { pod, unavailable, similarNodes } = blocked;
-      const others = `${similarNodes.slice(0, MAX_LISTED_NODES).join(', ')}${similarNodes.length > MAX_LISTED_NODES ? ` and ${similarNodes.length - MAX_LISTED_NODES} more` : ''}`;
+      const others = `${similarNodes.slice(0, maxListedNodes).join(', ')}${similarNodes.length > maxListedNodes ? ` and ${similarNodes.length - maxListedNodes} more` : ''}`;
       const taint = unavailable.taint === undefined ? '' : formatTaint(unavailable.taint);
       return createFinding({
         view: candidate,
@@ -150,10 +150,10 @@ function defineRuleCause(rule: NodeRule): Cause {
 }
 
 /** A new node has condition taints for its first few minutes. */
-const JOINING_SECONDS = 600;
+const joiningSeconds = 600;
 const isJoining = (cluster: ClusterState, name: string): boolean => {
   const node = listNodeInfos(cluster)?.find((nodeInfo) => nodeInfo.node.metadata.name === name)?.node;
-  return (ageSeconds(node?.metadata.creationTimestamp, cluster.at) ?? JOINING_SECONDS) < JOINING_SECONDS;
+  return (ageSeconds(node?.metadata.creationTimestamp, cluster.at) ?? joiningSeconds) < joiningSeconds;
 };
 
 const stateDescriptions = { cordon: 'is cordoned', taint: 'has a new taint', condition: 'is unhealthy' } as const;
@@ -174,7 +174,7 @@ export const nodesUnschedulable = defineSchedulingCause({
     }
     if (nodes.every((candidate) => candidate.by === 'condition' && isJoining(cluster, candidate.node)))
       return undefined;
-    const listedNodes = nodes.slice(0, MAX_LISTED_NODES);
+    const listedNodes = nodes.slice(0, maxListedNodes);
     return {
       facts: { by: nodes[0]?.by ?? 'cordon' },
       lines: listedNodes.map(({ node, by, taint }) => ({
@@ -205,7 +205,7 @@ export const nodesUnschedulable = defineSchedulingCause({
         if (blocker?.is !== 'nodes-unavailable' || !blocker.nodes.every(({ by }) => by === 'cordon')) return undefined;
         return reopenNodes(
           context,
-          blocker.nodes.slice(0, MAX_LISTED_NODES).map(({ node }) => node),
+          blocker.nodes.slice(0, maxListedNodes).map(({ node }) => node),
         );
       },
     },

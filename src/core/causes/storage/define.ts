@@ -111,9 +111,9 @@ function listCandidatePvcs(cluster: ClusterState, candidate: KubeObject): readon
   const listed = getPvcsByName(cluster, candidate.metadata.namespace);
   if (listed.is === 'unknown') return [];
   return volumeClaimTemplates.flatMap((template: { metadata?: { name?: unknown } } | null) =>
-    Array.from({ length: Math.min(replicas, MAX_REPLICAS) }, (_, ordinal) =>
+    Array.from({ length: Math.min(replicas, maxReplicas) }, (_, ordinal) =>
       listed.claims.get(`${template?.metadata?.name}-${candidate.metadata.name}-${ordinal}`),
     ).filter((pvc) => pvc !== undefined),
   );
 }
-const MAX_REPLICAS = 1000;
+const maxReplicas = 1000;

@@ -14,7 +14,7 @@ import { defineCause } from '../cause.ts';
 import { pickOnly } from '../fix.ts';
 
 /** An online file system resize normally takes less than a minute. */
-const RESIZE_TIMEOUT_SECONDS = 600;
+const resizeTimeoutSeconds = 600;
 const failureReason = /^(?:VolumeResizeFailed|FileSystemResizeFailed)$/;
 const successReason = /^(?:VolumeResizeSuccessful|FileSystemResizeSuccessful)$/;
 
@@ -105,7 +105,7 @@ function findResizeBlocker(cluster: ClusterState, pvc: PersistentVolumeClaim): R
   if (
     pending === undefined ||
     !isPvcInUse(cluster, pvc) ||
-    (ageSeconds(pending.lastTransitionTime, cluster.at) ?? 0) < RESIZE_TIMEOUT_SECONDS
+    (ageSeconds(pending.lastTransitionTime, cluster.at) ?? 0) < resizeTimeoutSeconds
   )
     return undefined;
   return {

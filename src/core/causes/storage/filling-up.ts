@@ -15,12 +15,12 @@ import type { Fix } from '../fix.ts';
 import { formatStoredAmount } from '../fixes/limits.ts';
 
 /** At this usage, the next write may fail. */
-const FULL_PERCENT = 97;
+const fullPercent = 97;
 /** Many volumes are stable at this usage, so it is reported only while it grows. */
-const HIGH_PERCENT = 85;
-const FORECAST_SECONDS = 4 * 24 * 3600;
+const highPercent = 85;
+const forecastSeconds = 4 * 24 * 3600;
 /** Growth of fewer percentage points is normal fluctuation. */
-const MIN_GROWTH_POINTS = 3;
+const minGrowthPoints = 3;
 
 interface UsageRule {
   fixes?: readonly Fix[];
@@ -50,7 +50,7 @@ const rules: readonly UsageRule[] = [
           const pvc = readObject(cluster, analysis.object, PersistentVolumeClaim);
           const capacity = toAmount(pvc?.status?.capacity?.storage ?? pvc?.spec.resources?.requests?.storage);
           if (capacity === 0) return undefined;
-          const size = formatStoredAmount('storage', Math.ceil((capacity * GROWTH_FACTOR) / GIB) * GIB);
+          const size = formatStoredAmount('storage', Math.ceil((capacity * growthFactor) / gib) * gib);
           return { params: { size }, reason: 'At least a third of the expanded volume is free.' };
         },
       },
@@ -87,7 +87,7 @@ export const volumeUsageCauses: readonly Cause[] = rules.map((rule) => {
       const used = metric?.current;
       const logEvidence =
         rule.metric === 'volume_used_percent' ? findDiskFullEvidence(cluster, namespace, name) : undefined;
-      if (logEvidence !== undefined && (used === undefined || used >= HIGH_PERCENT))
+      if (logEvidence !== undefined && (used === undefined || used >= highPercent))
         return createFinding({
           view: candidate,
           confidence: 0.92,
@@ -102,17 +102,17 @@ export const volumeUsageCauses: readonly Cause[] = rules.map((rule) => {
           facts: {},
           recommendations: rule.recommend(cluster, candidate),
         });
-      if (metric === undefined || used === undefined || used < HIGH_PERCENT) return { is: 'healthy' };
+      if (metric === undefined || used === undefined || used < highPercent) return { is: 'healthy' };
       const remainingSeconds = estimateSecondsUntilFull(metric, used);
-      if (used < FULL_PERCENT && (remainingSeconds === undefined || remainingSeconds > FORECAST_SECONDS))
+      if (used < fullPercent && (remainingSeconds === undefined || remainingSeconds > forecastSeconds))
         return { is: 'healthy' };
       const forecast =
-        remainingSeconds === undefined || used >= FULL_PERCENT
+        remainingSeconds === undefined || used >= fullPercent
           ? ''
           : `, full in ${formatDuration(remainingSeconds)} at the current rate`;
       return createFinding({
         view: candidate,
-        confidence: used >= FULL_PERCENT ? 0.92 : 0.8,
+        confidence: used >= fullPercent ? 0.92 : 0.8,
         evidence: [{ from: formatObjectRef(candidate), message: `${Math.floor(used)} % used${forecast}` }],
         facts: {},
         recommendations: rule.recommend(cluster, candidate),
@@ -124,7 +124,7 @@ export const volumeUsageCauses: readonly Cause[] = rules.map((rule) => {
 /** Extrapolates the samples linearly. Returns undefined if usage is not growing. */
 function estimateSecondsUntilFull({ samples }: Metric, used: number): number | undefined {
   const [first, last] = [samples[0], samples.at(-1)];
-  if (first === undefined || last === undefined || last[1] - first[1] < MIN_GROWTH_POINTS) return undefined;
+  if (first === undefined || last === undefined || last[1] - first[1] < minGrowthPoints) return undefined;
   return ((100 - used) * (last[0] - first[0])) / (last[1] - first[1]);
 }
 const formatDuration = (seconds: number): string =>
@@ -140,6 +140,6 @@ function isExpandable(cluster: ClusterState, candidate: KubeObject): boolean | u
 }
 
 /** A full volume is two thirds full afterwards, well below the usage at which it is reported. */
-const GROWTH_FACTOR = 1.5;
+const growthFactor = 1.5;
 
-const GIB = 2 ** 30;
+const gib = 2 ** 30;

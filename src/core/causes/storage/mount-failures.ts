@@ -17,7 +17,7 @@ import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { stopOldPodFirst } from '../fixes/rollouts.ts';
 
 /** Mounts are retried every two minutes, so an older failure has been resolved. */
-const FRESH_SECONDS = 600;
+const freshSeconds = 600;
 const reasons = new Set(['FailedMount', 'FailedAttachVolume', 'FailedMapVolume']);
 
 const facts = { volume: z.string().optional() };
@@ -108,7 +108,7 @@ function findMountFailure(cluster: ClusterState, view: WorkloadView): MountFailu
   for (const { pod, symptom } of view.problems) {
     if (symptom !== 'pending' || pod.spec.nodeName === undefined) continue;
     const fresh = listKnownEvents(cluster, pod).filter(
-      ({ reason, last }) => reasons.has(reason) && (ageSeconds(last, cluster.at) ?? 0) <= FRESH_SECONDS,
+      ({ reason, last }) => reasons.has(reason) && (ageSeconds(last, cluster.at) ?? 0) <= freshSeconds,
     );
     for (const event of fresh.toReversed()) {
       if (missingReferenceError.test(event.message)) return undefined;

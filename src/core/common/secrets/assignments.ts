@@ -5,7 +5,7 @@ import { classifyName, isPasswordLike, isPlain, isSecretValue, type NameClass, n
 /** The start and end offsets of a credential in a text. */
 export type Span = readonly [start: number, end: number];
 
-const MAX_PLAIN_LENGTH = 200;
+const maxPlainLength = 200;
 const keywordPattern = new RegExp(String.raw`(?:${nameKeywords})[\w.-]*`, 'gi');
 const quote = String.raw`(?:\\{0,3}["'\x60]|&quot;|%22)`;
 /** What can stand between a name and its value. The first alternative that matches applies. */
@@ -87,7 +87,7 @@ function findValues(text: string, name: Name): Span[] {
   const quoted = matchAt(quotedValue, text, start)?.indices?.groups?.value;
   const bare: Span = quoted ?? spanAt(bareValue, text, start);
   // Accepting a very long value also keeps it from being scanned again for each name in it.
-  if (!quoted && bare[1] - start > MAX_PLAIN_LENGTH) return [bare];
+  if (!quoted && bare[1] - start > maxPlainLength) return [bare];
   const span: Span = quoted ?? [start, bare[1] - (/[,;)}\]]{1,4}$/.exec(text.slice(...bare))?.[0].length ?? 0)];
   const value = text.slice(...span);
   if (quoted === undefined && isCommonErrorWord(value)) return [];

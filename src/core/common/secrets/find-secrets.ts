@@ -55,14 +55,14 @@ const patterns: readonly RegExp[] = [
   /\becho (?:-n )?["']?([^\s"']{1,200})["']? ?\|[^\n|]{0,200}(?:passw|sudo -S)/dg,
 ];
 
-type Candidate = readonly [pattern: RegExp, isSecret: (value: string, match: string) => boolean];
+type SecretPattern = readonly [pattern: RegExp, isSecret: (value: string, match: string) => boolean];
 
 /** The database users that Vault creates have random names. Diagnosis needs them to recognize an expired lease. */
 const vaultUsername = /^v[-_][a-z\d_-]{3,60}[-_][A-Za-z\d]{6,24}(?:[-_]\d{1,10})?$/;
 const isToken = (value: string): boolean => isGenerated(value) && !vaultUsername.test(value);
 
 /** Patterns whose capture is a credential only if it passes a test. */
-const candidates: readonly Candidate[] = [
+const candidates: readonly SecretPattern[] = [
   // A list item whose value precedes its name
   [
     /- value: (\S{1,400})\n {1,40}name: \S{1,80}/dg,
@@ -87,7 +87,7 @@ const isUnexplained = (value: string, match: string): boolean =>
   !identifierName.test(match.replace(value, '').replace(/\W{1,8}$/, ''));
 
 /** Applied only to configuration. In logs, these forms are usually request IDs. */
-const configurationCandidates: readonly Candidate[] = [
+const configurationCandidates: readonly SecretPattern[] = [
   [/(?<![\w.-])(?:[\w.-]{1,60}[ "':=]{1,5})?([\da-f]{32,})(?![\w.-])/dgi, isUnexplained],
   // Vendor headers
   [/\bx-[\w-]{1,60}=([^\s"',]{8,200})/dgi, (value, match) => isPasswordLike(value) && isUnexplained(value, match)],

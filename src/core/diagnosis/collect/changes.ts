@@ -14,15 +14,15 @@ const ManagedFieldsEntry = z.looseObject({
 type Fields = Record<string, unknown>;
 
 /** Older changes are unlikely to have caused the incident. */
-const RECENT_SECONDS = 24 * 3600;
+const recentSeconds = 24 * 3600;
 /** Writes this soon after creation count as part of the creation. */
-const CREATION_WINDOW_SECONDS = 5;
+const creationWindowSeconds = 5;
 /** A manager that owns more fields probably applied the whole object, so its fields do not show what changed. */
-const MAX_FIELDS = 12;
-const MAX_DEPTH = 16;
+const maxFields = 12;
+const maxDepth = 16;
 
 /** Kinds that controllers update continuously. */
-const CONTROLLER_MANAGED_KINDS = new Set([
+const controllerManagedKinds = new Set([
   ...[
     'Pod',
     'ReplicaSet',
@@ -36,7 +36,7 @@ const CONTROLLER_MANAGED_KINDS = new Set([
   ],
   ...['Job', 'PersistentVolume'],
 ]);
-const CONFIGURATION_FIELDS = new Set([
+const configurationFields = new Set([
   'spec',
   'data',
   'binaryData',
@@ -54,18 +54,18 @@ const CONFIGURATION_FIELDS = new Set([
  */
 export function extractChanges(object: KubeObject, now: Instant): ObservedChange[] {
   const { managedFields, namespace, name, creationTimestamp } = object.metadata;
-  if (!Array.isArray(managedFields) || CONTROLLER_MANAGED_KINDS.has(object.kind)) return [];
+  if (!Array.isArray(managedFields) || controllerManagedKinds.has(object.kind)) return [];
   const createdAt = parseInstant(creationTimestamp);
   return managedFields.flatMap((entry): ObservedChange[] => {
     const parsed = ManagedFieldsEntry.safeParse(entry);
     const at = parseInstant(parsed.data?.time);
     if (!parsed.success || at === undefined || parsed.data.subresource === 'status') return [];
-    if (secondsBetween(at, now) > RECENT_SECONDS) return [];
+    if (secondsBetween(at, now) > recentSeconds) return [];
     const fields = listFieldPaths(parsed.data.fieldsV1 ?? {}).filter((path) =>
-      CONFIGURATION_FIELDS.has(path.split(/[.[]/)[0] ?? ''),
+      configurationFields.has(path.split(/[.[]/)[0] ?? ''),
     );
     if (fields.length === 0) return [];
-    const isNew = createdAt !== undefined && secondsBetween(createdAt, at) <= CREATION_WINDOW_SECONDS;
+    const isNew = createdAt !== undefined && secondsBetween(createdAt, at) <= creationWindowSeconds;
     const by = parsed.data.manager?.slice(0, 128);
     return [
       {
@@ -73,7 +73,7 @@ export function extractChanges(object: KubeObject, now: Instant): ObservedChange
         ...(by !== undefined && { by }),
         object: { kind: object.kind, name, ...(namespace !== undefined && { namespace }) },
         message: isNew ? 'created' : 'changed',
-        ...(!isNew && fields.length <= MAX_FIELDS && { fields }),
+        ...(!isNew && fields.length <= maxFields && { fields }),
       },
     ];
   });
@@ -81,7 +81,7 @@ export function extractChanges(object: KubeObject, now: Instant): ObservedChange
 
 /** Lists leaf paths. For example, `f:containers` > `k:{"name":"app"}` > `f:image` becomes `containers[app].image`. */
 function listFieldPaths(fields: Fields, prefix = '', depth = 0): string[] {
-  if (depth > MAX_DEPTH) return [];
+  if (depth > maxDepth) return [];
   const paths: string[] = [];
   for (const [key, inner] of Object.entries(fields)) {
     const segment = toPathSegment(key);
@@ -90,7 +90,7 @@ function listFieldPaths(fields: Fields, prefix = '', depth = 0): string[] {
     const childPaths =
       typeof inner === 'object' && inner !== null ? listFieldPaths(inner as Fields, path, depth + 1) : [];
     paths.push(...(childPaths.length > 0 ? childPaths : [path]));
-    if (paths.length > MAX_FIELDS) return paths.slice(0, MAX_FIELDS + 1);
+    if (paths.length > maxFields) return paths.slice(0, maxFields + 1);
   }
   return paths;
 }
@@ -103,7 +103,7 @@ function toPathSegment(key: string): string | undefined {
 }
 
 /** A platform-wide release can produce far more changes than are useful. */
-const MAX_CHANGES = 500;
+const maxChanges = 500;
 
 /** Merges changes extracted from objects with those from a signal source, keeping the newest. */
 export function mergeChanges(
@@ -122,7 +122,7 @@ export function mergeChanges(
     .map((change) => ({ change, key: `${change.at} ${JSON.stringify(change)}` }))
     .sort((a, b) => (a.key < b.key ? 1 : a.key > b.key ? -1 : 0))
     .map(({ change }) => change)
-    .slice(0, MAX_CHANGES);
+    .slice(0, maxChanges);
   return [
     ...reads.filter((read) => read !== existing),
     { query, result: { is: 'changes', items, ...(incomplete !== undefined && { incomplete }) } },

@@ -23,9 +23,9 @@ import { createLogQueryResolver, type QueryContext, runQueries } from './run-que
 export type { Scope } from '../scope.ts';
 
 /** These lists take the longest, so they are started first. */
-const LARGEST_KINDS: readonly Kind[] = ['Event', 'Pod'];
+const largestKinds: readonly Kind[] = ['Event', 'Pod'];
 const largestFirst = (query: EvidenceQuery): number =>
-  query.verb === 'list' && LARGEST_KINDS.includes(query.kind) ? 0 : 1;
+  query.verb === 'list' && largestKinds.includes(query.kind) ? 0 : 1;
 
 type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & {
   cluster: QueryContext['cluster'] & Pick<Cluster, 'toClusterTime'>;

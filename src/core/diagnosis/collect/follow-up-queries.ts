@@ -14,13 +14,13 @@ import { findCandidates } from '../candidates.ts';
 import type { Scope } from '../scope.ts';
 
 /** The number of unhealthy pods per workload whose logs are read. Replicas usually fail in the same way. */
-const MAX_UNHEALTHY_PODS = 3;
+const maxUnhealthyPods = 3;
 /**
  * Requests can fail while every pod is ready, so logs of healthy workloads are read too. Up to this many logs are all
  * read; larger clusters are sampled.
  */
-const FULL_SCAN_LOG_LIMIT = 150;
-const HEALTHY_LOG_SAMPLE_SIZE = 40;
+const fullScanLogLimit = 150;
+const healthyLogSampleSize = 40;
 
 /**
  * Plans the next collection round: analyzer queries first, then logs of unhealthy workloads, then logs of healthy ones.
@@ -57,7 +57,7 @@ export function planFollowUpQueries(cluster: ClusterState, scope: Scope, hasLoca
       ...sortByDependencyCount(cluster, healthy),
     ]);
     const logs = [...prioritized].flatMap((object) => getCurrentLogQueries(samplePods.get(object)));
-    add(logs.length <= FULL_SCAN_LOG_LIMIT ? logs : logs.slice(0, HEALTHY_LOG_SAMPLE_SIZE));
+    add(logs.length <= fullScanLogLimit ? logs : logs.slice(0, healthyLogSampleSize));
   }
   for (const [candidate, samplePod] of samplePods)
     add(getCurrentLogQueries(findConfirmationPod(cluster, candidate, samplePod)));
@@ -105,7 +105,7 @@ function getPlanningQueries(cluster: ClusterState, candidate: KubeObject): Evide
 
 function getUnhealthyPodLogQueries(cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {
   return (findView(cluster, candidate)?.problems ?? [])
-    .slice(0, MAX_UNHEALTHY_PODS)
+    .slice(0, maxUnhealthyPods)
     .flatMap(({ pod }) => buildLogQueries(pod))
     .map((query) => ({ verb: 'logs', ...query }));
 }

@@ -4,10 +4,10 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 
 /** Allows for a small clock correction on the node. */
-const EARLY_TOLERANCE_MS = 60_000;
+const earlyToleranceMs = 60_000;
 /** Allows for a slow collection, which reads pods after the time that it records. */
-const LATE_TOLERANCE_MS = 600_000;
-const TIME_FIELDS: ReadonlySet<string> = new Set(['startedAt', 'finishedAt', 'lastTransitionTime']);
+const lateToleranceMs = 600_000;
+const timeFields: ReadonlySet<string> = new Set(['startedAt', 'finishedAt', 'lastTransitionTime']);
 
 /**
  * Corrects the times in a pod's status that cannot be true. They come from the container runtime and the node's clock:
@@ -22,14 +22,14 @@ export function correctPodTimes(pod: KubeObject, at: Instant): KubeObject {
   if (pod.kind !== 'Pod') return pod;
   const now = toMillis(at);
   const createdAt = parseMillis(pod.metadata.creationTimestamp);
-  const latest = Math.max(now, createdAt ?? now) + LATE_TOLERANCE_MS;
+  const latest = Math.max(now, createdAt ?? now) + lateToleranceMs;
   const isPossible = (time: number | undefined): time is number => isClockSet(time) && time <= latest;
   const startTime = parseMillis(asRecord(pod.status).startTime);
   // `startTime` is the lower bound on a node whose clock is behind. A static pod runs before its API object exists.
   const earliest =
     createdAt === undefined || pod.metadata.ownerReferences?.some(({ kind }) => kind === 'Node')
       ? 0
-      : Math.min(createdAt, isPossible(startTime) ? startTime : createdAt) - EARLY_TOLERANCE_MS;
+      : Math.min(createdAt, isPossible(startTime) ? startTime : createdAt) - earlyToleranceMs;
 
   const correctRun = (run: unknown): unknown => {
     const [start, end] = [parseMillis(asRecord(run).startedAt), parseMillis(asRecord(run).finishedAt)];
@@ -42,7 +42,7 @@ export function correctPodTimes(pod: KubeObject, at: Instant): KubeObject {
   };
   const correct: ChildMapper = (value, key) => {
     if (key === 'startTime') return !value || isPossible(startTime) ? value : pod.metadata.creationTimestamp;
-    if (!TIME_FIELDS.has(key)) return mapChildren(key === 'terminated' ? correctRun(value) : value, correct);
+    if (!timeFields.has(key)) return mapChildren(key === 'terminated' ? correctRun(value) : value, correct);
     const time = parseMillis(value);
     return isPossible(time) && time >= earliest ? value : omitField;
   };

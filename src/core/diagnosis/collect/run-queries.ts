@@ -42,8 +42,8 @@ export function toGapReason(error: unknown): string {
   }
 }
 
-const CONCURRENCY = 8;
-const SIGNAL_BUDGET = { calls: 60, bytes: 32_000_000, seconds: 15 };
+const concurrency = 8;
+const signalBudget = { calls: 60, bytes: 32_000_000, seconds: 15 };
 
 /** The cluster, time and settings used to run queries. */
 export interface QueryContext {
@@ -86,7 +86,7 @@ export async function runQueries(
       cached.set(formatQuery(source), pending);
       results[index] = await pending;
     },
-    { concurrency: CONCURRENCY },
+    { concurrency: concurrency },
   );
   return queries.flatMap((query, index) => {
     const result = results[index];
@@ -145,7 +145,7 @@ async function runQuery(
       }
       case 'signals': {
         const { of, namespace } = query;
-        const budget = settings.signals ?? SIGNAL_BUDGET;
+        const budget = settings.signals ?? signalBudget;
         let incomplete: string | undefined;
         const onIncomplete = (error: Error) => {
           incomplete = toGapReason(error);

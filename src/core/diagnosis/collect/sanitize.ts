@@ -5,11 +5,11 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import type { EvidenceRedactor } from '../../ports.ts';
 
-const MAX_LINE_LENGTH = 2000;
+const maxLineLength = 2000;
 /** Limits storage per log. The end is kept because it is the most relevant part. */
-const MAX_LOG_LENGTH = 65_536;
+const maxLogLength = 65_536;
 /** ConfigMaps can contain whole dashboards or certificate bundles. Settings are usually short or near the start. */
-const MAX_CONFIG_VALUE_LENGTH = 32_768;
+const maxConfigValueLength = 32_768;
 
 /** Returns the last lines of a log with ANSI colors and control characters removed and credentials redacted. */
 export function sanitizeLog(text: string, maxLines: number, redactor = createEvidenceRedactor()): string {
@@ -17,9 +17,9 @@ export function sanitizeLog(text: string, maxLines: number, redactor = createEvi
     log
       .split('\n')
       .slice(-factor * maxLines - (log.endsWith('\n') ? 1 : 0))
-      .map((line) => line.slice(0, factor * MAX_LINE_LENGTH))
+      .map((line) => line.slice(0, factor * maxLineLength))
       .join('\n')
-      .slice(-factor * MAX_LOG_LENGTH);
+      .slice(-factor * maxLogLength);
   // More is redacted than kept, because a cut could separate a secret from what identifies it.
   return cut(redactor.text(cut(text, 2)), 1);
 }
@@ -37,7 +37,7 @@ export function sanitizeObject(
         ignoredAnnotations.some((prefix) => name.startsWith(prefix)) ? omitField : text,
       );
     if (key === 'data')
-      return mapChildren(value, (text) => (typeof text === 'string' ? text.slice(0, MAX_CONFIG_VALUE_LENGTH) : text));
+      return mapChildren(value, (text) => (typeof text === 'string' ? text.slice(0, maxConfigValueLength) : text));
     return key === 'status' || key === 'containers' ? value : mapChildren(value, trim);
   };
   return redactor.json(mapChildren(object, trim) as KubeObject);

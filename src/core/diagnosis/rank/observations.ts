@@ -10,9 +10,9 @@ import { describeTemplateChanges } from '../../model/workloads/template-diff.ts'
 import { listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
 
-const MAX_LOG_LINES = 2;
-const MAX_CHANGES = 5;
-const MAX_RELATED_WORKLOADS = 3;
+const maxLogLines = 2;
+const maxChanges = 5;
+const maxRelatedWorkloads = 3;
 
 /**
  * Collects observed facts about an unhealthy workload with no known cause: frequent log errors, the latest change,
@@ -56,7 +56,7 @@ function describeFrequentErrors(cluster: ClusterState, view: WorkloadView): Evid
     )
     .sort((a, b) => Number(baseline.has(a.shape)) - Number(baseline.has(b.shape)) || b.count - a.count)
     .filter(({ shape }) => !seen.has(shape) && seen.add(shape))
-    .slice(0, MAX_LOG_LINES)
+    .slice(0, maxLogLines)
     .map(({ from, line, count, shape }) => {
       const qualifier = baseline.size > 0 && !baseline.has(shape) ? ', only by unhealthy pods' : '';
       return { from, message: `logged${count > 1 ? ` ${count} times` : ''}${qualifier}: ${line}` };
@@ -67,12 +67,12 @@ function describeLatestChange({ namespace, current, earlier: [previous] }: Workl
   if (current === undefined || previous === undefined) return [];
   const changes = describeTemplateChanges(previous.template, current.template);
   if (changes.length === 0) return [];
-  const remainder = changes.length > MAX_CHANGES ? ` and ${changes.length - MAX_CHANGES} more` : '';
+  const remainder = changes.length > maxChanges ? ` and ${changes.length - maxChanges} more` : '';
   const timestamp = current.createdAt === undefined ? '' : ` at ${current.createdAt}`;
   return [
     {
       from: `replicaset/${namespace ?? ''}/${current.replicaSet}`,
-      message: `last changed in revision ${current.number}${timestamp}: ${changes.slice(0, MAX_CHANGES).join('; ')}${remainder}`,
+      message: `last changed in revision ${current.number}${timestamp}: ${changes.slice(0, maxChanges).join('; ')}${remainder}`,
     },
   ];
 }
@@ -128,12 +128,11 @@ function describeRelatedWorkloads(
     return [];
   });
   // Sharing a node is not significant in a single-node cluster.
-  if (node === undefined || isSingleNode || colocated.length === 0) return dependencies.slice(0, MAX_RELATED_WORKLOADS);
-  const remainder =
-    colocated.length > MAX_RELATED_WORKLOADS ? ` and ${colocated.length - MAX_RELATED_WORKLOADS} more` : '';
+  if (node === undefined || isSingleNode || colocated.length === 0) return dependencies.slice(0, maxRelatedWorkloads);
+  const remainder = colocated.length > maxRelatedWorkloads ? ` and ${colocated.length - maxRelatedWorkloads} more` : '';
   const shared = {
     from: `node/${node}`,
-    message: `${colocated.slice(0, MAX_RELATED_WORKLOADS).join(', ')}${remainder} ${colocated.length === 1 ? 'is' : 'are'} also unhealthy on this node`,
+    message: `${colocated.slice(0, maxRelatedWorkloads).join(', ')}${remainder} ${colocated.length === 1 ? 'is' : 'are'} also unhealthy on this node`,
   };
-  return [...dependencies.slice(0, MAX_RELATED_WORKLOADS), shared];
+  return [...dependencies.slice(0, maxRelatedWorkloads), shared];
 }

@@ -8,12 +8,12 @@ import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.t
 import type { CandidateReport } from '../analyze-candidate.ts';
 
 /** A problem older than this is unlikely to be related to the current incident. */
-const CHRONIC_SECONDS = 24 * 3600;
+const chronicSeconds = 24 * 3600;
 /** The kubelet's maximum restart back-off, used to estimate a crash loop's age from its restart count. */
-const MAX_BACKOFF_SECONDS = 300;
+const maxBackoffSeconds = 300;
 
 /** Problems with these kinds have no impact until the next drain, traffic peak or deployment. */
-const LATENT_IMPACT_KINDS: ReadonlySet<string> = new Set([
+const latentImpactKinds: ReadonlySet<string> = new Set([
   'HorizontalPodAutoscaler',
   'PodDisruptionBudget',
   'ResourceQuota',
@@ -30,14 +30,13 @@ interface RankedFinding {
 }
 
 /** From most to least urgent. */
-const IMPACTS = ['outage', 'possible-outage', 'contained', 'chronic', 'latent'] as const;
+const impacts = ['outage', 'possible-outage', 'contained', 'chronic', 'latent'] as const;
 
-function classifyImpact(finding: RankedFinding, at: Instant, hasOutage: boolean): (typeof IMPACTS)[number] {
+function classifyImpact(finding: RankedFinding, at: Instant, hasOutage: boolean): (typeof impacts)[number] {
   const { analysis, report, affected, hasDependents } = finding;
   const { kind } = report.candidate;
   const isIsolated = affected.length === 0;
-  const isLatent =
-    report.latentCauses?.includes(analysis.cause.id) || (LATENT_IMPACT_KINDS.has(kind) && !hasDependents);
+  const isLatent = report.latentCauses?.includes(analysis.cause.id) || (latentImpactKinds.has(kind) && !hasDependents);
   if (isIsolated && isLatent) return 'latent';
   if (isChronic(report, analysis, at) || isAbandonedNode(finding, at)) return 'chronic';
   if (!isIsolated || hasDependents || kind === 'Node') return 'outage';
@@ -67,7 +66,7 @@ export function sortFindings(findings: readonly RankedFinding[], at: Instant): A
     [object.namespace, object.name, object.kind, object.container, cause.id].join(' ');
   const hasOutage = findings.some(({ report, analysis }) => isDown(report) && !isChronic(report, analysis, at));
   return findings
-    .map((finding) => ({ ...finding, impact: IMPACTS.indexOf(classifyImpact(finding, at, hasOutage)) }))
+    .map((finding) => ({ ...finding, impact: impacts.indexOf(classifyImpact(finding, at, hasOutage)) }))
     .sort(
       (a, b) =>
         a.impact - b.impact ||
@@ -83,7 +82,7 @@ export function sortFindings(findings: readonly RankedFinding[], at: Instant): A
 function isAbandonedNode({ report: { candidate }, affected }: RankedFinding, at: Instant): boolean {
   if (candidate.kind !== 'Node' || affected.some(({ kind }) => kind !== 'DaemonSet')) return false;
   const ready = findCondition(parseNodes([candidate]).valid[0]?.status?.conditions, 'Ready');
-  return ready?.status !== 'True' && (ageSeconds(ready?.lastTransitionTime, at) ?? 0) > CHRONIC_SECONDS;
+  return ready?.status !== 'True' && (ageSeconds(ready?.lastTransitionTime, at) ?? 0) > chronicSeconds;
 }
 
 /** Whether the candidate is a workload with unhealthy or missing pods. */
@@ -91,7 +90,7 @@ export const isUnhealthy = ({ view }: CandidateReport): boolean =>
   view !== undefined && (view.problems.length > 0 || view.shortfall !== undefined);
 
 function isChronic({ view }: CandidateReport, { failureStats }: AnalysisResult, at: Instant): boolean {
-  if (failureStats.since !== undefined && secondsBetween(failureStats.since, at) > CHRONIC_SECONDS) return true;
+  if (failureStats.since !== undefined && secondsBetween(failureStats.since, at) > chronicSeconds) return true;
   const problems = view?.problems ?? [];
   return (
     problems.length > 0 &&
@@ -99,7 +98,7 @@ function isChronic({ view }: CandidateReport, { failureStats }: AnalysisResult, 
       const restarts = Math.max(0, ...(pod.status?.containerStatuses ?? []).map((status) => status.restartCount));
       const ready = findCondition(pod.status?.conditions, pod.spec.nodeName ? 'Ready' : 'PodScheduled');
       const unreadySeconds = ready?.status === 'True' ? 0 : (ageSeconds(ready?.lastTransitionTime, at) ?? 0);
-      return Math.max(restarts * MAX_BACKOFF_SECONDS, unreadySeconds) > CHRONIC_SECONDS;
+      return Math.max(restarts * maxBackoffSeconds, unreadySeconds) > chronicSeconds;
     })
   );
 }

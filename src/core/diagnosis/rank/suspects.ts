@@ -13,7 +13,7 @@ import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
 
 /** Log signals that indicate a failing dependency. */
-const DEPENDENCY_ERRORS: readonly LogSignalKind[] = [
+const dependencyErrors: readonly LogSignalKind[] = [
   'connection-refused',
   'connection-lost',
   'timed-out',
@@ -34,7 +34,7 @@ export function findSuspects(cluster: ClusterState, report: CandidateReport, ind
   const { view, candidate } = report;
   if (view === undefined) return [];
   const { namespace } = candidate.metadata;
-  const fromLogs = getLogSignals(cluster, view, { kinds: DEPENDENCY_ERRORS }).signals.flatMap((fact) => {
+  const fromLogs = getLogSignals(cluster, view, { kinds: dependencyErrors }).signals.flatMap((fact) => {
     const { host, port } = fact;
     const resolution =
       host === undefined

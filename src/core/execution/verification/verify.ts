@@ -50,7 +50,7 @@ interface Observation {
   settings: RecoverySettings;
   now: Instant;
 }
-type Verdict = Pick<Verification, 'verdict' | 'message' | 'failureMode'>;
+type Conclusion = Pick<Verification, 'verdict' | 'message' | 'failureMode'>;
 
 /**
  * Updates the verification state with one check.
@@ -84,7 +84,7 @@ const extend = ({ baseline, longestGapSeconds, startedAt, checks }: Verification
   isExtended: true,
 });
 
-function decide(verification: Verification, observation: Observation): Verdict {
+function decide(verification: Verification, observation: Observation): Conclusion {
   const { check, settings, now } = observation;
   if (check.is === 'unknown' && check.isFinal) return { verdict: 'unverifiable', message: `${check.message}.` };
   if (check.is === 'failed')
@@ -116,7 +116,7 @@ function decideWhileHealthy(
   { longestGapSeconds }: Verification,
   stableSeconds: number,
   { settings, firingAlert }: Observation,
-): Verdict {
+): Conclusion {
   const window = getStabilityWindow(settings, longestGapSeconds);
   const [stable, required] = [formatSeconds(stableSeconds), formatSeconds(window)];
   if (stableSeconds < window)

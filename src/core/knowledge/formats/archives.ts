@@ -1,13 +1,13 @@
 import { type FileEntry, Uint8ArrayReader, ZipReader } from '@zip.js/zip.js/lib/zip-core-native.js';
-import { type Bytes, MIB, readAll } from './bytes.ts';
+import { type Bytes, mib, readAll } from './bytes.ts';
 import { invalidFile } from './document.ts';
 
 /** The index of a zip file is at its end, so the compressed file is held in memory. */
-const MAX_ZIP_SIZE = 100 * MIB;
-const MAX_ENTRIES = 50_000;
-const MAX_EXPANDED_SIZE = 1024 * MIB;
+const maxZipSize = 100 * mib;
+const maxEntries = 50_000;
+const maxExpandedSize = 1024 * mib;
 /** Repetitive logs reach about 300:1. The maximum of DEFLATE is 1032:1. */
-const MAX_RATIO = 500;
+const maxRatio = 500;
 
 /** The bytes decompressed from one upload. Nested streams share the count, so nesting cannot multiply the limit. */
 export interface Expansion {
@@ -21,9 +21,9 @@ export interface ArchiveEntry {
 }
 
 function checkExpansion(compressed: number, expanded: number, total: number): void {
-  if (total <= MAX_EXPANDED_SIZE && expanded <= Math.max(MIB, compressed * MAX_RATIO)) return;
+  if (total <= maxExpandedSize && expanded <= Math.max(mib, compressed * maxRatio)) return;
   throw invalidFile(
-    `The file may be a zip bomb: it expands to more than ${MAX_RATIO} times its size or ${MAX_EXPANDED_SIZE / MIB} MiB`,
+    `The file may be a zip bomb: it expands to more than ${maxRatio} times its size or ${maxExpandedSize / mib} MiB`,
     'If you trust it, extract it and add its files.',
   );
 }
@@ -76,7 +76,7 @@ async function* readEntry(entry: FileEntry, expansion: Expansion): Bytes {
  * @throws If the archive is corrupt, too large or an office document.
  */
 export async function listZipEntries(bytes: Bytes, expansion: Expansion): Promise<ArchiveEntry[]> {
-  const content = new Uint8Array(Buffer.concat(await readAll(bytes, MAX_ZIP_SIZE)));
+  const content = new Uint8Array(Buffer.concat(await readAll(bytes, maxZipSize)));
   const reader = new ZipReader(new Uint8ArrayReader(content), { useWebWorkers: false, filenameValidation: 'tolerant' });
   const entries: ArchiveEntry[] = [];
   for await (const entry of reader.getEntriesGenerator()) {
@@ -84,8 +84,7 @@ export async function listZipEntries(bytes: Bytes, expansion: Expansion): Promis
     if (name === '[Content_Types].xml' || name === 'mimetype')
       throw invalidFile('The file is a binary office document', 'Export it as HTML or CSV.');
     if (entry.directory || /(^|\/)(\.[^./]|__MACOSX\/)/.test(name)) continue;
-    if (entries.length === MAX_ENTRIES)
-      throw invalidFile(`The archive has more than ${MAX_ENTRIES} files`, 'Split it.');
+    if (entries.length === maxEntries) throw invalidFile(`The archive has more than ${maxEntries} files`, 'Split it.');
     entries.push({ name, read: () => readEntry(entry, expansion) });
   }
   return entries.sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -4,10 +4,10 @@ import { invalidFile } from './document.ts';
 export type Bytes = AsyncIterable<Uint8Array>;
 
 /** One mebibyte. */
-export const MIB = 1024 * 1024;
-const HEAD_SIZE = 8192;
-const PIECE_SIZE = 65_536;
-const LINE_FEED = 0x0a;
+export const mib = 1024 * 1024;
+const headSize = 8192;
+const pieceSize = 65_536;
+const lineFeed = 0x0a;
 
 /** Passes the first 8 KiB and the complete stream to `read`, and closes the stream afterwards. */
 export async function* withHead<T>(
@@ -21,12 +21,12 @@ export async function* withHead<T>(
     yield* pieces;
   }
   try {
-    while (start.length < HEAD_SIZE) {
+    while (start.length < headSize) {
       const next = await pieces.next();
       if (next.done) break;
       start = Buffer.concat([start, next.value]);
     }
-    yield* read(start.subarray(0, HEAD_SIZE), replay());
+    yield* read(start.subarray(0, headSize), replay());
   } finally {
     await pieces.return();
   }
@@ -34,7 +34,7 @@ export async function* withHead<T>(
 
 async function* splitPieces(bytes: Bytes): AsyncGenerator<Uint8Array, void> {
   for await (const piece of bytes)
-    for (let start = 0; start < piece.length; start += PIECE_SIZE) yield piece.subarray(start, start + PIECE_SIZE);
+    for (let start = 0; start < piece.length; start += pieceSize) yield piece.subarray(start, start + pieceSize);
 }
 
 /**
@@ -48,7 +48,7 @@ export async function readAll<T extends { length: number }>(stream: AsyncIterabl
   for await (const piece of stream) {
     length += piece.length;
     if (length > maxLength)
-      throw invalidFile(`The file exceeds the limit of ${maxLength / MIB} MiB for its format`, 'Split it.');
+      throw invalidFile(`The file exceeds the limit of ${maxLength / mib} MiB for its format`, 'Split it.');
     pieces.push(piece);
   }
   return pieces;
@@ -105,12 +105,12 @@ export async function* decodeText(head: Buffer, bytes: Bytes): AsyncGenerator<st
     rest = Buffer.concat([rest, piece]);
     // A very long line is cut before the first byte of a character.
     const end =
-      rest.length > MIB
+      rest.length > mib
         ? Math.max(
             rest.length - 4,
             rest.findLastIndex((byte) => (byte & 0xc0) !== 0x80),
           )
-        : rest.lastIndexOf(LINE_FEED) + 1;
+        : rest.lastIndexOf(lineFeed) + 1;
     yield decodeLines(rest.subarray(0, end));
     rest = rest.subarray(end);
   }

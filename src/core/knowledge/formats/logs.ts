@@ -2,13 +2,13 @@ import { sanitizeText } from '../../../contracts/common/text.ts';
 import { getFileName, type ParseResult, type Section, toParseError } from './document.ts';
 
 // These limits bound memory use for a log of any size.
-const MAX_ERROR_GROUPS = 5000;
-const MAX_OTHER_GROUPS = 1000;
-const MAX_LINE_LENGTH = 2000;
-const MAX_TRACE_LENGTH = 3000;
-const MAX_EXAMPLES = 5;
+const maxErrorGroups = 5000;
+const maxOtherGroups = 1000;
+const maxLineLength = 2000;
+const maxTraceLength = 3000;
+const maxExamples = 5;
 /** The share of words that two lines of a group have in common. */
-const MIN_SIMILARITY = 0.8;
+const minSimilarity = 0.8;
 
 const timestampPattern =
   /\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?|\d\d\/\w{3}\/\d{4}(?::\d\d){3}|^(?:\w{3} [ \d]\d|[IWEF]\d{4}) \d\d:\d\d:\d\d/;
@@ -39,7 +39,7 @@ export function hasLogLines(text: string): boolean {
 const detach = (text: string): string => Buffer.from(text).toString();
 
 const isSimilar = (a: readonly string[], b: readonly string[]): boolean =>
-  a.filter((word, index) => word === b[index]).length >= a.length * MIN_SIMILARITY;
+  a.filter((word, index) => word === b[index]).length >= a.length * minSimilarity;
 
 /** Groups lines that are equal apart from numbers, IDs and a few words, in constant time per line. */
 class LineGroups {
@@ -80,8 +80,8 @@ class LineGroups {
       this.groups.push(group);
       for (const half of halves) this.#byHalf.set(half, [group, ...(this.#byHalf.get(half) ?? [])].slice(0, 8));
     }
-    if (group.examples.size < MAX_EXAMPLES && !group.examples.has(template)) group.examples.set(template, detach(line));
-    if (this.#byTemplate.size < this.#limit * MAX_EXAMPLES || group.count === 0) this.#byTemplate.set(template, group);
+    if (group.examples.size < maxExamples && !group.examples.has(template)) group.examples.set(template, detach(line));
+    if (this.#byTemplate.size < this.#limit * maxExamples || group.count === 0) this.#byTemplate.set(template, group);
     return group;
   }
 }
@@ -90,8 +90,8 @@ async function forEachLine(text: AsyncIterable<string>, visit: (line: string) =>
   let rest = '';
   for await (const piece of text) {
     const lines = (rest + piece).split(/[\r\n]+/);
-    rest = (lines.pop() ?? '').slice(0, MAX_LINE_LENGTH);
-    for (const line of lines) visit(sanitizeText(line.slice(0, MAX_LINE_LENGTH)));
+    rest = (lines.pop() ?? '').slice(0, maxLineLength);
+    for (const line of lines) visit(sanitizeText(line.slice(0, maxLineLength)));
   }
   visit(sanitizeText(rest));
 }
@@ -107,8 +107,8 @@ function formatGroup({ count, first, last, examples, trace }: Group): Section {
  * the first stack trace. Other lines are grouped in a last section. The readable part of a truncated file is kept.
  */
 export async function* parseLog(path: string, text: AsyncIterable<string>): AsyncGenerator<ParseResult> {
-  const errors = new LineGroups(MAX_ERROR_GROUPS);
-  const others = new LineGroups(MAX_OTHER_GROUPS);
+  const errors = new LineGroups(maxErrorGroups);
+  const others = new LineGroups(maxOtherGroups);
   let lastError: Group | undefined;
   let isInKey = false;
   try {
@@ -120,7 +120,7 @@ export async function* parseLog(path: string, text: AsyncIterable<string>): Asyn
         // Frames are kept once. Exception lines are kept whenever they are new.
         const isFrame = /^\s/.test(line);
         const isWanted = isFrame ? lastError.count === 1 : !lastError.trace.includes(line);
-        if (isWanted && lastError.trace.length < MAX_TRACE_LENGTH / (isFrame ? 2 : 1))
+        if (isWanted && lastError.trace.length < maxTraceLength / (isFrame ? 2 : 1))
           lastError.trace += detach(`\n${line}`);
       } else if (!infoPattern.test(line) && errorPattern.test(line)) lastError = errors.add(line);
       else {
@@ -138,7 +138,7 @@ export async function* parseLog(path: string, text: AsyncIterable<string>): Asyn
   sections.push({ title: 'Other messages', text: remainder.join('\n\n') });
   yield { kind: 'document', path, title: getFileName(path), type: 'log', source: 'file', metadata: {}, sections };
   if (errors.omitted > 0) {
-    const message = `The log has more than ${MAX_ERROR_GROUPS} kinds of errors, so ${errors.omitted} lines were skipped. Split it.`;
+    const message = `The log has more than ${maxErrorGroups} kinds of errors, so ${errors.omitted} lines were skipped. Split it.`;
     yield { kind: 'error', path, message };
   }
 }

@@ -88,7 +88,7 @@ const skippedIds = /^(breadcrumb-section|footer)$/;
 const blockTags = /^(p|div|br|hr|li|tr|pre|dt|dd|table|section|article|blockquote|summary|ac:plain-text-body)$/;
 /** Code is marked as in Markdown, so that drafting can tell commands from prose. */
 const codeBlockTags = /^(pre|ac:plain-text-body)$/;
-const MAX_DEPTH = 2000;
+const maxDepth = 2000;
 
 function isHidden(tag: string, attributes: Record<string, string>): boolean {
   const { id = '', style = '', hidden } = attributes;
@@ -103,7 +103,7 @@ function readHtml(html: string): { title: string; headings: Heading[] } {
   const modes: ('text' | 'hidden' | 'title' | 'heading' | 'code' | 'cell')[] = [];
   const handler = {
     onopentag(tag: string, attributes: Record<string, string>) {
-      if (modes.length > MAX_DEPTH)
+      if (modes.length > maxDepth)
         throw invalidFile('The HTML is nested too deeply', 'Export it as Markdown or plain text.');
       let mode = modes.at(-1) ?? 'text';
       if (mode === 'hidden' || isHidden(tag, attributes)) mode = 'hidden';

@@ -2,16 +2,16 @@ import { normalizeLine, sanitizeText } from '../../../contracts/common/text.ts';
 import type { FileFormat } from '../../../contracts/knowledge/format.ts';
 import { redactJson, redactText } from '../../common/redaction.ts';
 import { type ArchiveEntry, type Expansion, gunzip, listZipEntries } from './archives.ts';
-import { type Bytes, decodeHead, decodeText, MIB, readAll, withHead } from './bytes.ts';
+import { type Bytes, decodeHead, decodeText, mib, readAll, withHead } from './bytes.ts';
 import { invalidFile, type ParseResult, toParseError } from './document.ts';
 import { hasLogLines, parseLog } from './logs.ts';
 import { parseHtml, parseMarkdown, parsePlainText } from './pages.ts';
 import { isSlackDayFile, isSlackIndexFile, parseSlackUsers, SlackChannel } from './slack.ts';
 import { hasTicketHeader, parseTickets } from './tickets.ts';
 
-const MAX_PAGE_SIZE = 10 * MIB;
-const MAX_JSON_SIZE = 50 * MIB;
-const MAX_DOCUMENTS = 200_000;
+const maxPageSize = 10 * mib;
+const maxJsonSize = 50 * mib;
+const maxDocuments = 200_000;
 
 /** A file to parse. Without `format`, the name and then the content decide. */
 export interface SourceFile {
@@ -46,17 +46,17 @@ async function* parseText({ path, format: requested }: SourceFile, head: Buffer,
   const text = decodeText(head, bytes);
   if (format === 'log') yield* parseLog(path, text);
   else if (format === 'csv') yield* parseTickets(path, text);
-  else if (format !== 'slack') yield pageParsers[format](path, (await readAll(text, MAX_PAGE_SIZE)).join(''));
+  else if (format !== 'slack') yield pageParsers[format](path, (await readAll(text, maxPageSize)).join(''));
   else if (!isSlackIndexFile(path)) {
     const channel = new SlackChannel();
-    yield* channel.add(path, (await readAll(text, MAX_JSON_SIZE)).join(''));
+    yield* channel.add(path, (await readAll(text, maxJsonSize)).join(''));
     yield* channel.listThreads(path);
   }
 }
 
 async function* parseSlackExport(path: string, entries: readonly ArchiveEntry[]): Results {
   const readJson = async (entry: ArchiveEntry) =>
-    (await readAll(withHead(entry.read(), decodeText), MAX_JSON_SIZE)).join('');
+    (await readAll(withHead(entry.read(), decodeText), maxJsonSize)).join('');
   let users = new Map<string, string>();
   for (const entry of entries.filter(({ name }) => /(^|\/)(org_)?users\.json$/.test(name))) {
     try {
@@ -157,11 +157,11 @@ export async function* parseFile(file: SourceFile, bytes: Bytes): Results {
   let count = 0;
   for await (const parsed of parseContent(file, read(), expansion)) {
     if (readError !== undefined) throw readError;
-    if (++count > MAX_DOCUMENTS) {
+    if (++count > maxDocuments) {
       yield {
         kind: 'error',
         path: file.path,
-        message: `Reading stopped after ${MAX_DOCUMENTS} documents. Split the file.`,
+        message: `Reading stopped after ${maxDocuments} documents. Split the file.`,
       };
       return;
     }

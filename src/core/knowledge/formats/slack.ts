@@ -38,8 +38,8 @@ const Items = z.union([
 
 const ignoredSubtypes = /^(channel_|group_|bot_(add|remove)|(un)?pinned_item|tombstone|message_(deleted|changed))/;
 /** Messages outside of threads form one conversation until a pause of this length. */
-const CONVERSATION_GAP_SECONDS = 600;
-const MAX_CHANNEL_LENGTH = 100_000_000;
+const conversationGapSeconds = 600;
+const maxChannelLength = 100_000_000;
 const dayFile = /(^|\/)\d{4}-\d\d-\d\d\.json$/;
 
 /** Whether a path names one day of a channel, as in `ops/2026-03-14.json`. */
@@ -118,7 +118,7 @@ function groupThreads(messages: Iterable<Message>): Map<string, Message[]> {
   let previous = Number.NEGATIVE_INFINITY;
   return Map.groupBy(sorted, ({ ts, thread_ts }) => {
     if (thread_ts || parents.has(ts)) return thread_ts ?? ts;
-    if (Number(ts) - previous > CONVERSATION_GAP_SECONDS) conversation = ts;
+    if (Number(ts) - previous > conversationGapSeconds) conversation = ts;
     previous = Number(ts);
     return conversation;
   });
@@ -143,8 +143,7 @@ export class SlackChannel {
       if (message === undefined) invalid++;
       else if (!ignoredSubtypes.test(message.subtype ?? '')) {
         this.#length += JSON.stringify(message).length;
-        if (this.#length > MAX_CHANNEL_LENGTH)
-          throw invalidFile('The channel is too large', 'Export a shorter period.');
+        if (this.#length > maxChannelLength) throw invalidFile('The channel is too large', 'Export a shorter period.');
         this.#messages.set(message.ts, message);
         const name = getName(message.user_profile);
         if (message.user && name && !this.#users.has(message.user)) this.#users.set(message.user, name);

@@ -1,11 +1,11 @@
 import { CsvError, parse } from 'csv-parse/sync';
 import * as z from 'zod';
 import { redactJson } from '../../common/redaction.ts';
-import { MIB } from './bytes.ts';
+import { mib } from './bytes.ts';
 import { invalidFile, type ParsedDocument, type ParseResult } from './document.ts';
 
-const MAX_ROW_SIZE = MIB;
-const MAX_BROKEN_ROWS = 1000;
+const maxRowSize = mib;
+const maxBrokenRows = 1000;
 
 // Normalized column names in order of preference. ServiceNow exports either field names or labels.
 const idColumns = ['issue key', 'work item key', 'number', 'key', 'ticket id', 'incident id', 'id'];
@@ -74,7 +74,7 @@ function parseFirstRow(bytes: Buffer, delimiter: string, relaxQuotes = false): R
       delimiter,
       record_delimiter: ['\r\n', '\n', '\r'],
       relax_quotes: relaxQuotes,
-      max_record_size: MAX_ROW_SIZE,
+      max_record_size: maxRowSize,
       to: 1,
       on_record(record, info) {
         size = info.bytes;
@@ -108,7 +108,7 @@ async function* readRows(text: AsyncIterable<string>): AsyncGenerator<Row & { li
   }
   for await (const piece of text) {
     pending = Buffer.concat([pending, Buffer.from(piece)]);
-    yield* drain(2 * MAX_ROW_SIZE);
+    yield* drain(2 * maxRowSize);
   }
   yield* drain(0);
 }
@@ -165,9 +165,9 @@ export async function* parseTickets(path: string, text: AsyncIterable<string>): 
     } else if (cells && cells.length >= columns.length && !cells.slice(columns.length).some(Boolean)) {
       yield buildTicket(path, line, columns, cells);
     } else {
-      if (++brokenRows > MAX_BROKEN_ROWS)
+      if (++brokenRows > maxBrokenRows)
         throw invalidFile(
-          `Reading stopped at line ${line} after ${MAX_BROKEN_ROWS} broken rows`,
+          `Reading stopped at line ${line} after ${maxBrokenRows} broken rows`,
           'Export the file again.',
         );
       const problem = cells

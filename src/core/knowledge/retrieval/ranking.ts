@@ -6,7 +6,7 @@ import type { Embedding, SearchCandidates } from '../../ports.ts';
 import { measureTermOverlap, type Relevance } from './relevance.ts';
 
 /** A chunk that at least one retriever found. */
-export interface Candidate extends Relevance {
+export interface RetrievedChunk extends Relevance {
   chunk: Chunk;
   /** From 0 to 1, where 1 means that every retriever ranked it first. */
   score: number;
@@ -31,8 +31,8 @@ export function fuseRankings(
   rankings: SearchCandidates,
   weights: KnowledgeSettings['weights'],
   query: { text: string; embedding: Embedding | undefined },
-): Candidate[] {
-  const candidates = new Map<string, Pick<Candidate, 'chunk' | 'similarity'>>();
+): RetrievedChunk[] {
+  const candidates = new Map<string, Pick<RetrievedChunk, 'chunk' | 'similarity'>>();
   for (const { chunk, embedding } of rankings.keyword)
     candidates.set(chunk.id, { chunk, similarity: getSimilarity(query.embedding, embedding) });
   for (const { chunk, score } of rankings.vector) candidates.set(chunk.id, { chunk, similarity: score });
@@ -82,7 +82,7 @@ function getSimilarity(a: Embedding | undefined, b: Embedding | undefined): numb
  * @see Carbonell and Goldstein, SIGIR 1998.
  */
 export function selectResults(
-  candidates: readonly Candidate[],
+  candidates: readonly RetrievedChunk[],
   profile: RetrievalProfile,
   diversity: number,
 ): SearchHit[] {

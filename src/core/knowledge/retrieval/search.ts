@@ -4,7 +4,7 @@ import type { SearchRequest, SearchResult } from '../../../contracts/knowledge/s
 import { getPassageText, splitCamelCase } from '../../../contracts/knowledge/text.ts';
 import type { Embedder, Embedding, KnowledgeIndex, Ports, Reranker, SearchCandidates } from '../../ports.ts';
 import { hasDocuments } from '../documents.ts';
-import { type Candidate, fuseRankings, selectResults } from './ranking.ts';
+import { fuseRankings, type RetrievedChunk, selectResults } from './ranking.ts';
 import { filterRelevant } from './relevance.ts';
 
 /** The ports that a search uses. */
@@ -89,7 +89,7 @@ export async function searchIndex(
   return { status: items.length > 0 ? 'found' : 'no_match', items, warnings };
 }
 
-const isReal = ({ chunk }: Candidate): boolean => !isDemoDocument(chunk.document);
+const isReal = ({ chunk }: RetrievedChunk): boolean => !isDemoDocument(chunk.document);
 
 /** A log can repeat an error thousands of times. If logs fill a ranking, the other types are searched separately. */
 async function findCandidates(
@@ -118,9 +118,9 @@ async function embedQuery(embedder: Embedder, text: string, timeoutSeconds: numb
 async function rerank(
   reranker: Reranker,
   text: string,
-  candidates: Candidate[],
+  candidates: RetrievedChunk[],
   timeoutSeconds: number,
-): Promise<Candidate[]> {
+): Promise<RetrievedChunk[]> {
   if (reranker.model === undefined || candidates.length < 2) return candidates;
   const scores = await reranker.score(
     splitCamelCase(text),

@@ -14,7 +14,7 @@ export interface ApiServerBackend {
   service: { namespace: string; name: string };
 }
 
-const REGISTRATION_KINDS = [
+const registrationKinds = [
   'ValidatingWebhookConfiguration',
   'MutatingWebhookConfiguration',
   'APIService',
@@ -22,7 +22,7 @@ const REGISTRATION_KINDS = [
 
 /** Lists the Services that the API server depends on: fail-closed admission webhooks and aggregated APIs. */
 export function listApiServerBackends(cluster: ClusterState): ApiServerBackend[] {
-  return REGISTRATION_KINDS.flatMap((kind) => {
+  return registrationKinds.flatMap((kind) => {
     const listed = cluster.list(kind, undefined);
     return (listed.is === 'found' ? listed.objects : []).flatMap((source) =>
       listRequiredServices(source).map((service) => ({ source, service })),

@@ -57,7 +57,7 @@ export interface AdmissionError {
  * Tried in order. Taken from the ResourceQuota, LimitRanger, ServiceAccount, PodSecurity and webhook admission plugins
  * of kube-apiserver 1.20 to 1.36. Capitalization and surrounding text vary by version.
  */
-const PATTERNS: readonly { is: AdmissionErrorKind; pattern: RegExp }[] = [
+const patterns: readonly { is: AdmissionErrorKind; pattern: RegExp }[] = [
   { is: 'quota-exceeded', pattern: /exceeded quota: (?<name>[^\s,]{1,253}),?(?<detail>[^\n]{0,1500})/i },
   { is: 'quota-exceeded', pattern: /insufficient quota to (?<detail>match these scopes: [^\n]{0,600})/i },
   { is: 'resources-required', pattern: /failed quota: (?<name>[^\s:]{1,253}): (?<detail>must specify [^\n]{0,1500})/i },
@@ -108,7 +108,7 @@ const PATTERNS: readonly { is: AdmissionErrorKind; pattern: RegExp }[] = [
 /** Parses an admission error from the API server. Returns undefined if it is not recognized. */
 export function parseAdmissionError(message: string): AdmissionError | undefined {
   const text = message.slice(0, 8000);
-  for (const { is, pattern } of PATTERNS) {
+  for (const { is, pattern } of patterns) {
     const groups = pattern.exec(text)?.groups;
     if (groups === undefined) continue;
     const detail = (groups.detail ?? '').trim();

@@ -18,10 +18,10 @@ export interface PodRejection {
 }
 
 /** A new namespace briefly rejects pods. */
-const GRACE_SECONDS = 20;
-const TRANSIENT_REJECTION = /serviceaccount "default"|No API token|status unknown for quota|failed calling webhook/i;
+const graceSeconds = 20;
+const transientRejection = /serviceaccount "default"|No API token|status unknown for quota|failed calling webhook/i;
 /** The maximum controller backoff (1000 s) plus a margin. Without a newer event, retries have succeeded or stopped. */
-const RECENT_SECONDS = 1200;
+const recentSeconds = 1200;
 
 /** Finds the error that currently prevents a workload from creating pods. Cached per view. */
 export const findPodRejection = memoizeByState(
@@ -36,7 +36,7 @@ function findInConditions(cluster: ClusterState, { object, kind, namespace }: Wo
   const failure = progress?.reason === 'ReplicaSetCreateError' ? progress : findCondition(conditions, 'ReplicaFailure');
   if (failure === undefined || failure.reason === 'FailedDelete') return undefined;
   if (failure.type === 'ReplicaFailure' && failure.status !== 'True') return undefined;
-  const isNew = (ageSeconds(failure.lastTransitionTime, cluster.at) ?? GRACE_SECONDS) < GRACE_SECONDS;
+  const isNew = (ageSeconds(failure.lastTransitionTime, cluster.at) ?? graceSeconds) < graceSeconds;
   if (isNew && mayBeTransient(cluster, namespace, failure.message ?? '')) return undefined;
   return {
     from: formatObjectRef({ ...object, kind }),
@@ -46,7 +46,7 @@ function findInConditions(cluster: ClusterState, { object, kind, namespace }: Wo
 
 /** A terminating pod, as in a rollout, is about to release its share of a quota. */
 function mayBeTransient(cluster: ClusterState, namespace: string | undefined, message: string): boolean {
-  if (!message.includes('exceeded quota')) return TRANSIENT_REJECTION.test(message);
+  if (!message.includes('exceeded quota')) return transientRejection.test(message);
   const pods = cluster.list('Pod', namespace);
   return pods.is === 'unknown' || pods.objects.some(({ metadata }) => metadata.deletionTimestamp);
 }
@@ -61,11 +61,11 @@ function findInEvents(cluster: ClusterState, view: WorkloadView): PodRejection |
     // A controller often creates some pods and fails on the rest within the same second.
     if (newest === undefined || (created?.last ?? '') > (newest.last ?? '')) continue;
     const age = ageSeconds(newest.last, cluster.at);
-    if (age !== undefined && age > RECENT_SECONDS) continue;
+    if (age !== undefined && age > recentSeconds) continue;
     const firstSeenAge = ageSeconds(newest.first, cluster.at);
     if (
       newest.count < 2 &&
-      (firstSeenAge ?? GRACE_SECONDS) < GRACE_SECONDS &&
+      (firstSeenAge ?? graceSeconds) < graceSeconds &&
       mayBeTransient(cluster, view.namespace, newest.message)
     )
       continue;
@@ -146,7 +146,7 @@ export interface RejectedWorkload {
   rejection: AdmissionRejection;
 }
 
-const SHARED_CAUSES: readonly AdmissionErrorKind[] = ['quota-exceeded', 'webhook-unavailable'];
+const sharedCauses: readonly AdmissionErrorKind[] = ['quota-exceeded', 'webhook-unavailable'];
 
 /**
  * Lists workloads blocked by an exceeded quota or an unavailable webhook. Skips kinds that cannot be listed.
@@ -156,7 +156,7 @@ const SHARED_CAUSES: readonly AdmissionErrorKind[] = ['quota-exceeded', 'webhook
 export const listRejectedWorkloads = memoizeByState(
   (cluster, namespace: string | undefined): readonly RejectedWorkload[] =>
     listServingWorkloads(cluster, namespace).flatMap(({ view }) => {
-      const rejection = view && findAdmissionRejection(cluster, view, SHARED_CAUSES);
+      const rejection = view && findAdmissionRejection(cluster, view, sharedCauses);
       return view && rejection ? [{ view, rejection }] : [];
     }),
 );

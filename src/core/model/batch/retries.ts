@@ -5,8 +5,8 @@ import { normalizeWorkload } from '../workloads/normalize.ts';
 import { getApplicationKey } from '../workloads/template-diff.ts';
 
 /** Name suffixes that are typical of reruns: counters, timestamps, commit hashes and generated characters. */
-const RERUN_SUFFIX = /[-_.](?:v?\d{1,17}|[0-9a-f]{7,40}|retry|rerun|again|new|fixed|[bcdfghjklmnpqrstvwxz2-9]{5})$/;
-const getBaseName = (name: string): string => name.replace(RERUN_SUFFIX, '');
+const rerunSuffix = /[-_.](?:v?\d{1,17}|[0-9a-f]{7,40}|retry|rerun|again|new|fixed|[bcdfghjklmnpqrstvwxz2-9]{5})$/;
+const getBaseName = (name: string): string => name.replace(rerunSuffix, '');
 
 /** Whether a failed Job was later rerun successfully under a similar name. The failed Job is rarely deleted. */
 export function hasSuccessfulRerun(cluster: ClusterState, job: KubeObject): boolean {
@@ -29,7 +29,7 @@ function getJobSignature(job: KubeObject): string {
 }
 
 /** Task schedulers label a pod with at least its task and its run. */
-const MIN_SHARED_LABELS = 2;
+const minSharedLabels = 2;
 
 /** Whether a later pod completed the same task. Task schedulers create bare pods and retry with a new one. */
 export function hasSuccessfulRetry(failed: Pod, pods: readonly Pod[]): boolean {
@@ -41,7 +41,7 @@ export function hasSuccessfulRetry(failed: Pod, pods: readonly Pod[]): boolean {
       other.status?.phase === 'Succeeded' &&
       other.metadata.namespace === failed.metadata.namespace &&
       (other.metadata.creationTimestamp ?? '') > (failed.metadata.creationTimestamp ?? '') &&
-      labels.filter(([key, value]) => other.metadata.labels?.[key] === value).length >= MIN_SHARED_LABELS &&
+      labels.filter(([key, value]) => other.metadata.labels?.[key] === value).length >= minSharedLabels &&
       getApplicationKey(other) === signature,
   );
 }

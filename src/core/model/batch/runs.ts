@@ -8,11 +8,11 @@ import { isStaleFailedJob, listCronJobRuns } from '../workloads/jobs.ts';
 import { hasSuccessfulRerun } from './retries.ts';
 import { parseSchedule, wasDue } from './schedule.ts';
 
-const HOUR_SECONDS = 3600;
+const hourSeconds = 3600;
 /** A CronJob that runs this often is assumed to rely on the next run as its retry. */
-const MIN_RUNS_PER_HOUR = 4;
+const minRunsPerHour = 4;
 /** Number of consecutive runs without success at which a failure is reported. */
-const FAILED_RUN_THRESHOLD = 3;
+const failedRunThreshold = 3;
 
 /** Whether a frequent CronJob succeeded recently enough to ignore a failed run. */
 export function isTransientCronFailure(cron: KubeObject, at: Instant): boolean {
@@ -21,8 +21,8 @@ export function isTransientCronFailure(cron: KubeObject, at: Instant): boolean {
   const schedule = parsed && parseSchedule(parsed.spec.schedule);
   if (lastSuccess === undefined || schedule === undefined) return false;
   return (
-    wasDue(schedule, addSeconds(at, -HOUR_SECONDS), at, MIN_RUNS_PER_HOUR) &&
-    !wasDue(schedule, lastSuccess, at, FAILED_RUN_THRESHOLD)
+    wasDue(schedule, addSeconds(at, -hourSeconds), at, minRunsPerHour) &&
+    !wasDue(schedule, lastSuccess, at, failedRunThreshold)
   );
 }
 

@@ -5,8 +5,8 @@ import { addSeconds, type Instant, toInstant, toMillis } from '../../../contract
 /** A CronJob schedule: a cron expression, or the interval of an `@every` schedule. */
 export type Schedule = { everySeconds: number } | { cron: Cron };
 
-const MAX_SCHEDULE_LENGTH = 500;
-const UTC_OFFSET_HOURS = Array.from({ length: 27 }, (_, index) => index - 12);
+const maxScheduleLength = 500;
+const utcOffsetHours = Array.from({ length: 27 }, (_, index) => index - 12);
 
 /**
  * Parses a CronJob's `spec.schedule`, ignoring any time zone prefix.
@@ -16,7 +16,7 @@ const UTC_OFFSET_HOURS = Array.from({ length: 27 }, (_, index) => index - 12);
  */
 export function parseSchedule(text: string): Schedule | undefined {
   const expression = text
-    .slice(0, MAX_SCHEDULE_LENGTH)
+    .slice(0, maxScheduleLength)
     .replace(/^(?:CRON_)?TZ=\S{1,100}\s+/, '')
     .trim()
     .toLowerCase()
@@ -39,7 +39,7 @@ export function parseSchedule(text: string): Schedule | undefined {
 
 /** Whether at least `times` runs were due after `from` and up to `to`, whichever time zone the controller uses. */
 export const wasDue = (schedule: Schedule, from: Instant, to: Instant, times: number): boolean =>
-  UTC_OFFSET_HOURS.every((hours) => {
+  utcOffsetHours.every((hours) => {
     const shift = (time: Instant): Instant => addSeconds(time, hours * 3600);
     return listScheduledTimes(schedule, shift(from), shift(to), times).length >= times;
   });

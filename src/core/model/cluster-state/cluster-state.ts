@@ -13,18 +13,14 @@ import { getListCacheKey } from './list-cache.ts';
 type ListResult = ReturnType<ClusterState['list']>;
 
 /** Supplementary kinds whose absence is not an evidence gap. */
-const OPTIONAL_KINDS: ReadonlySet<Kind> = new Set(['PodMetrics', 'NodeMetrics']);
+const optionalKinds: ReadonlySet<Kind> = new Set(['PodMetrics', 'NodeMetrics']);
 /**
  * API groups that many clusters do not install, so "not served" means there are no objects. For any other group it
  * means that the endpoint is not a Kubernetes API server.
  */
-const OPTIONAL_API_GROUPS: ReadonlySet<string> = new Set([
-  'metrics.k8s.io',
-  'gateway.networking.k8s.io',
-  'argoproj.io',
-]);
+const optionalApiGroups: ReadonlySet<string> = new Set(['metrics.k8s.io', 'gateway.networking.k8s.io', 'argoproj.io']);
 const isAbsentKind = (kind: Kind, reason: string): boolean =>
-  OPTIONAL_API_GROUPS.has(kinds[kind].group) && parseGapReason(reason).is === 'not_served';
+  optionalApiGroups.has(kinds[kind].group) && parseGapReason(reason).is === 'not_served';
 
 /**
  * Creates a queryable view of a stored record. Lists are sorted so that response order cannot affect a diagnosis.
@@ -50,7 +46,7 @@ export function createClusterState(
 
   const unknownResult = (source: string, reason: string): UnknownResult => ({ is: 'unknown', source, reason });
   const trackGap = <A extends { is: string }>(result: A | UnknownResult, kind?: Kind): A | UnknownResult => {
-    if (isUnknown(result) && !(kind && OPTIONAL_KINDS.has(kind))) gaps.set(result.source, result.reason);
+    if (isUnknown(result) && !(kind && optionalKinds.has(kind))) gaps.set(result.source, result.reason);
     return result;
   };
 

@@ -11,11 +11,7 @@ import { type Kind, kinds } from '../../../contracts/kubernetes/core.ts';
 export const isUncollected = (reason: string): boolean => parseGapReason(reason).is === 'uncollected';
 
 /** API groups that many clusters do not install. */
-const OPTIONAL_API_GROUPS: ReadonlySet<string> = new Set([
-  'metrics.k8s.io',
-  'gateway.networking.k8s.io',
-  'argoproj.io',
-]);
+const optionalApiGroups: ReadonlySet<string> = new Set(['metrics.k8s.io', 'gateway.networking.k8s.io', 'argoproj.io']);
 
 /** Lists the kinds that were not collected and therefore not analyzed, sorted by name. */
 export const listUncollectedKinds = ({ reads }: ClusterStateRecord): Kind[] =>
@@ -24,7 +20,7 @@ export const listUncollectedKinds = ({ reads }: ClusterStateRecord): Kind[] =>
       query.verb === 'list' &&
       result.is === 'unknown' &&
       isUncollected(result.reason) &&
-      !OPTIONAL_API_GROUPS.has(kinds[query.kind].group)
+      !optionalApiGroups.has(kinds[query.kind].group)
         ? [query.kind]
         : [],
     )

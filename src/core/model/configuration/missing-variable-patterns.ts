@@ -12,23 +12,23 @@ export interface VariablePattern {
 }
 
 /** An uppercase variable name. Repetition in these fragments is bounded because logs are untrusted input. */
-const UPPER_NAME = '(?<name>[A-Z][A-Z0-9]{0,60}(?:_[A-Z0-9]{1,60}){1,12}|[A-Z][A-Z0-9]{2,60})';
+const upperName = '(?<name>[A-Z][A-Z0-9]{0,60}(?:_[A-Z0-9]{1,60}){1,12}|[A-Z][A-Z0-9]{2,60})';
 /** A variable name in any case. */
-const ANY_NAME = '(?<name>[A-Za-z_][A-Za-z0-9_.]{1,127})';
+const anyName = '(?<name>[A-Za-z_][A-Za-z0-9_.]{1,127})';
 /** Optional request metadata that looks like environment variables (RFC 3875, section 4.1). */
-const CGI_VARIABLE =
+const cgiVariable =
   '(?:HTTP_(?!PROXY|PORT|ADDR)|(?:AUTH_TYPE|CONTENT_(?:LENGTH|TYPE)|PATH_(?:INFO|TRANSLATED)|QUERY_STRING|REMOTE_(?:ADDR|HOST|USER)|REQUEST_(?:METHOD|URI))\\b)';
 /** An uppercase key in a failed lookup, excluding CGI variables. */
-const KEY = `(?!${CGI_VARIABLE})${UPPER_NAME}`;
+const key = `(?!${cgiVariable})${upperName}`;
 /** A hierarchical setting name, such as `tax.endpoint` or `Mail:ApiKey`. */
-const SETTING = '(?<name>[A-Za-z][\\w-]{1,60}(?:[.:][A-Za-z][\\w-]{1,60}){1,6})';
+const setting = '(?<name>[A-Za-z][\\w-]{1,60}(?:[.:][A-Za-z][\\w-]{1,60}){1,6})';
 /** An optional quotation mark. */
-const QUOTE = '["\'`]?';
+const quote = '["\'`]?';
 /** Synonyms of "is not set". */
-const MISSING =
+const missing =
   '(?:is |was |are |be )?(?:not set|unset|missing|not defined|undefined|not found|not provided|not present|not specified|not configured|empty|null)';
 /** Spellings of "environment variable". */
-const ENV = '(?:environment|env\\.?|environmental) ?(?:variable|var)s?';
+const env = '(?:environment|env\\.?|environmental) ?(?:variable|var)s?';
 /** Joins fragments into a global, multiline regular expression. */
 const buildRegex = (...parts: string[]) => new RegExp(parts.join(''), 'gm');
 
@@ -37,7 +37,7 @@ const settingPatterns: readonly VariablePattern[] = [
   {
     id: 'spring placeholder',
     isSetting: true,
-    regex: buildRegex('Could not resolve placeholder [\'"]', ANY_NAME, '[\'"]'),
+    regex: buildRegex('Could not resolve placeholder [\'"]', anyName, '[\'"]'),
     examples: [
       'java.lang.IllegalArgumentException: Could not resolve placeholder \'DATABASE_URL\' in value "${DATABASE_URL}"',
     ],
@@ -48,11 +48,11 @@ const settingPatterns: readonly VariablePattern[] = [
     isSetting: true,
     regex: buildRegex(
       '(?:[Pp]roperty|[Cc]onfig(?:uration)?|[Ss]etting|[Oo]ption)(?: key| value)?:? ',
-      QUOTE,
-      SETTING,
-      QUOTE,
+      quote,
+      setting,
+      quote,
       ' {1,3}',
-      MISSING,
+      missing,
     ),
     examples: [
       "IllegalStateException: Required property 'tax.endpoint' is not set",
@@ -63,7 +63,7 @@ const settingPatterns: readonly VariablePattern[] = [
   {
     id: 'rails secrets',
     isSetting: true,
-    regex: buildRegex('Missing `', ANY_NAME, "` for '[^']{1,40}' environment"),
+    regex: buildRegex('Missing `', anyName, "` for '[^']{1,40}' environment"),
     examples: [
       "ArgumentError: Missing `secret_key_base` for 'production' environment, set this string with `bin/rails credentials:edit`",
     ],
@@ -72,7 +72,7 @@ const settingPatterns: readonly VariablePattern[] = [
   {
     id: 'pydantic settings',
     isSetting: true,
-    regex: buildRegex('^', ANY_NAME, '\\r?\\n {0,4}(?:Field required|field required)'),
+    regex: buildRegex('^', anyName, '\\r?\\n {0,4}(?:Field required|field required)'),
     examples: [
       '1 validation error for Settings\ndatabase_url\n  Field required [type=missing, input_value={}, input_type=dict]',
       'pydantic.error_wrappers.ValidationError: 1 validation error for Settings\nAPI_KEY\n  field required (type=value_error.missing)',
@@ -88,9 +88,9 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'environment variable X is missing',
     regex: buildRegex(
       '\\b(?:[Ee]nvironment|[Ee]nv|ENV) ?(?:[Vv]ariable|[Vv]ar|VAR) {1,3}',
-      QUOTE,
-      ANY_NAME,
-      QUOTE,
+      quote,
+      anyName,
+      quote,
       ',? {1,3}(?:is |was |has |must |which )?(?:required|not set|unset|missing|not defined|undefined|not found|not been set|not provided|not configured|not present|not specified|be set|empty)',
     ),
     examples: [
@@ -108,11 +108,11 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'required environment variable X',
     regex: buildRegex(
       '(?:[Rr]equired|REQUIRED|[Mm]issing|MISSING|[Uu]ndefined|[Uu]nset|[Nn]o such|[Nn]o value for|[Ss]pecify|[Dd]efine|[Pp]rovide|[Ff]etch|[Rr]ead|[Gg]et)(?: the| an?| required| mandatory| following)* ',
-      ENV,
+      env,
       '(?:\\(s\\))?:? {0,3}',
-      QUOTE,
+      quote,
       '(?!is\\b|not\\b|was\\b|are\\b|for\\b|from\\b|in\\b|to\\b|and\\b|or\\b|could\\b|must\\b|has\\b|while\\b|before\\b)',
-      ANY_NAME,
+      anyName,
     ),
     examples: [
       'required environment variable DATABASE_URL',
@@ -128,10 +128,10 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
   {
     id: 'X environment variable is missing',
     regex: buildRegex(
-      UPPER_NAME,
-      QUOTE,
+      upperName,
+      quote,
       ' {1,3}',
-      ENV,
+      env,
       ' {1,3}(?:is |was |has |must )?(?:required|not set|unset|missing|not defined|undefined|not found|not been set|be set|be defined|be provided|empty)',
     ),
     examples: [
@@ -145,11 +145,11 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'set the X environment variable',
     regex: buildRegex(
       '(?:[Ss]et|[Ss]pecify|[Dd]efine|[Pp]rovide|[Ee]xport) (?:the |an? )?',
-      QUOTE,
-      UPPER_NAME,
-      QUOTE,
+      quote,
+      upperName,
+      quote,
       ' ',
-      ENV,
+      env,
     ),
     examples: [
       'django.core.exceptions.ImproperlyConfigured: Set the SECRET_KEY environment variable',
@@ -161,9 +161,9 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'X is not set',
     regex: buildRegex(
       '(?:^|[\\s"\'`$(\\[:{])',
-      UPPER_NAME,
+      upperName,
       '\\}?',
-      QUOTE,
+      quote,
       ' {1,3}(?:is |was |has |are )?(?:not set|unset|not been set|not defined|not provided|not configured|missing(?! (?:the|an?|its|from)\\b)|undefined|required(?: but| and|$|[.,;!"\']))',
     ),
     examples: [
@@ -186,8 +186,8 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'X must be set',
     regex: buildRegex(
       '(?:^|[\\s"\'`$(\\[:])',
-      UPPER_NAME,
-      QUOTE,
+      upperName,
+      quote,
       ' (?:must|needs to|has to|should) be (?:set|defined|provided|specified|present|configured|non-empty|given)',
     ),
     examples: [
@@ -200,9 +200,9 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'must set X',
     regex: buildRegex(
       '(?:must|need to|have to|please|should)(?: also)? (?:set|specify|define|provide|export) (?:the |a value for |env )?',
-      QUOTE,
+      quote,
       '\\$?',
-      UPPER_NAME,
+      upperName,
     ),
     examples: [
       'you must set DATABASE_URL',
@@ -213,7 +213,7 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
   },
   {
     id: 'os.environ KeyError',
-    regex: buildRegex('KeyError(?:: |\\()["\']', KEY, '["\']'),
+    regex: buildRegex('KeyError(?:: |\\()["\']', key, '["\']'),
     examples: [
       "Task mail.send[77] raised unexpected: KeyError('MAIL_REGION')",
       "KeyError: 'DATABASE_URL'",
@@ -230,7 +230,7 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'process.env.X is undefined',
     regex: buildRegex(
       'process\\.env\\.',
-      ANY_NAME,
+      anyName,
       ' {0,2}(?:is|was|must|=|to be)? {0,2}(?:not set|not defined|undefined|missing|required|empty|null|be set|be defined|unset)',
     ),
     examples: [
@@ -244,9 +244,9 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'node startup validation',
     regex: buildRegex(
       '^ {0,8}',
-      QUOTE,
-      UPPER_NAME,
-      QUOTE,
+      quote,
+      upperName,
+      quote,
       ': {1,3}(?:undefined|Required|Invalid input: expected string, received undefined|"?is required)',
     ),
     examples: [
@@ -258,7 +258,7 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
   },
   {
     id: 'joi',
-    regex: buildRegex('["\']', UPPER_NAME, '["\'] (?:is required|is not allowed to be empty)'),
+    regex: buildRegex('["\']', upperName, '["\'] (?:is required|is not allowed to be empty)'),
     examples: ['Error: Config validation error: "JWT_SECRET" is required'],
     counterexamples: ['"name" is required'],
   },
@@ -278,7 +278,7 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
   },
   {
     id: 'go envconfig',
-    regex: buildRegex('required key ', ANY_NAME, ' missing value'),
+    regex: buildRegex('required key ', anyName, ' missing value'),
     examples: ['required key DATABASE_URL missing value'],
     counterexamples: ['required key missing'],
   },
@@ -286,8 +286,8 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'viper and similar libraries',
     regex: buildRegex(
       '(?:required|missing|mandatory|no value for|undefined)(?: required| mandatory)? (?:config(?:uration)?|setting|option|property|parameter)(?: key| value| variable| option| setting)?:? ',
-      QUOTE,
-      UPPER_NAME,
+      quote,
+      upperName,
     ),
     examples: [
       'missing required config key "DATABASE_URL"',
@@ -298,19 +298,19 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
   },
   {
     id: 'environment variable not found: X',
-    regex: buildRegex(ENV, ' ', MISSING, ': {0,2}', QUOTE, ANY_NAME),
+    regex: buildRegex(env, ' ', missing, ': {0,2}', quote, anyName),
     examples: ['error=environment variable not found: SIGNING_KEY_ID path=/sign'],
     counterexamples: ['environment variable not found: is it exported?'],
   },
   {
     id: 'ruby fetch',
-    regex: buildRegex('key not found: ["\']', UPPER_NAME, '["\']'),
+    regex: buildRegex('key not found: ["\']', upperName, '["\']'),
     examples: ['config/application.rb:9:in `fetch\': key not found: "SECRET_KEY_BASE" (KeyError)'],
     counterexamples: ['key not found: "user"'],
   },
   {
     id: 'ruby env',
-    regex: buildRegex('[Mm]issing [^\\n]{1,200}\\bENV\\[["\']', UPPER_NAME, '["\']\\]'),
+    regex: buildRegex('[Mm]issing [^\\n]{1,200}\\bENV\\[["\']', upperName, '["\']\\]'),
     examples: [
       "Missing encryption key to decrypt file with. Ask your team for your master key and write it to /app/config/master.key or put it in the ENV['RAILS_MASTER_KEY'].",
     ],
@@ -318,7 +318,7 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
   },
   {
     id: 'php getenv',
-    regex: buildRegex('Undefined (?:array key|index):? ["\']?', KEY, '["\']?'),
+    regex: buildRegex('Undefined (?:array key|index):? ["\']?', key, '["\']?'),
     examples: ['PHP Warning:  Undefined array key "DB_HOST" in /app/index.php on line 3', 'Undefined index: DB_HOST'],
     counterexamples: [
       'Undefined array key "user"',
@@ -329,9 +329,9 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
     id: 'missing X, listed',
     regex: buildRegex(
       '[Mm]issing(?: required)?(?: variables?| vars?| value| values| key| keys)?(?: for| of)?:? ',
-      QUOTE,
+      quote,
       '\\$?',
-      UPPER_NAME,
+      upperName,
       '(?![\\w-]* (?:file|header|token in|argument))',
     ),
     examples: [
@@ -343,7 +343,7 @@ export const namedVariablePatterns: readonly VariablePattern[] = [
   },
   {
     id: 'list under a heading',
-    regex: buildRegex(ENV, '[^\\n]{0,80}:\\s{0,3}\\n\\s{0,8}(?:[-*•] {0,3})?', QUOTE, UPPER_NAME),
+    regex: buildRegex(env, '[^\\n]{0,80}:\\s{0,3}\\n\\s{0,8}(?:[-*•] {0,3})?', quote, upperName),
     examples: [
       'You need to specify one of the following as an environment variable:\n    - MYSQL_ROOT_PASSWORD\n    - MYSQL_ALLOW_EMPTY_PASSWORD',
       'The following environment variables are missing:\n  DATABASE_URL',
@@ -358,9 +358,9 @@ export const unnamedVariablePatterns: readonly VariablePattern[] = [
     id: 'an environment variable is missing',
     regex: buildRegex(
       '(?:[Rr]equired|[Mm]andatory|[Nn]ecessary|[Ee]xpected|[Aa]n?|[Tt]he|^|: )(?: required)? ?',
-      ENV,
+      env,
       '(?:\\(s\\))? ',
-      MISSING,
+      missing,
     ),
     examples: [
       'config: required environment variable is not set',
@@ -374,7 +374,7 @@ export const unnamedVariablePatterns: readonly VariablePattern[] = [
     id: 'missing environment variable',
     regex: buildRegex(
       '(?:[Mm]issing|[Uu]nset|[Uu]ndefined|[Ii]ncomplete|[Nn]o)(?: some| a| an| one of the| required| mandatory)* ',
-      ENV,
+      env,
       '(?:\\(s\\))?(?:$|[.!,;)])',
     ),
     examples: [

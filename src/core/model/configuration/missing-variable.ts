@@ -13,11 +13,11 @@ export interface VariableMention {
 }
 
 /** Warnings and fallback messages, which do not explain a crash. */
-const NON_FATAL_LINE =
+const nonFatalLine =
   /\bdefault(?:s|ing|ed)?\b|\boptional\b|falling back|fallback|\bignor(?:ed|ing)\b|\bskipping\b|deprecated|\b(?:disabled|disabling)\b|^(?!PHP )\S{0,40}\s{0,3}\[?(?:INFO|DEBUG|TRACE|WARN|WARNING)\b|level=(?:info|debug|trace|warn(?:ing)?)\b|"level":\s?"(?:info|debug|trace|warn(?:ing)?)"/i;
 
 /** Common uppercase words that are not variable names. */
-const NON_VARIABLE_WORDS = new Set([
+const nonVariableWords = new Set([
   'TLS',
   'SSL',
   'HTTP',
@@ -56,7 +56,7 @@ const NON_VARIABLE_WORDS = new Set([
 ]);
 
 /** A plain lowercase or capitalized word is treated as prose. */
-const looksLikeVariable = (name: string): boolean => !NON_VARIABLE_WORDS.has(name) && !/^[A-Z]?[a-z]+$/.test(name);
+const looksLikeVariable = (name: string): boolean => !nonVariableWords.has(name) && !/^[A-Z]?[a-z]+$/.test(name);
 
 /** Finds the missing variables in a log, in order and without duplicates. An unnamed mention comes last. */
 export function findVariableMentions(log: string): VariableMention[] {
@@ -79,7 +79,7 @@ export function matchVariablePattern(
   for (const match of log.matchAll(pattern.regex)) {
     const name = match.groups?.name?.replace(/\.$/, '');
     const line = extractLine(log, match.index, match[0].length);
-    if (NON_FATAL_LINE.test(line) || (name !== undefined && !looksLikeVariable(name))) continue;
+    if (nonFatalLine.test(line) || (name !== undefined && !looksLikeVariable(name))) continue;
     hits.push({
       offset: match.index,
       mention: name === undefined ? { line } : { name, line, ...(pattern.isSetting ? { isSetting: true } : {}) },

@@ -10,15 +10,15 @@ export function findSimilarName(input: string, existing: readonly string[]): str
   const scored = existing
     .filter((name) => name !== input)
     .map((name) => ({ name, distance: getNameDistance(input, name) }))
-    .filter(({ distance }) => distance < NO_MATCH_DISTANCE)
+    .filter(({ distance }) => distance < noMatchDistance)
     .sort((a, b) => a.distance - b.distance);
   const [first, second] = scored;
   return first !== undefined && first.distance !== second?.distance ? first.name : undefined;
 }
 
-const NO_MATCH_DISTANCE = 4;
+const noMatchDistance = 4;
 /** The Kubernetes limit. Longer input is not compared, because edit distance takes quadratic time. */
-const MAX_NAME_LENGTH = 253;
+const maxNameLength = 253;
 const normalize = (name: string): string => name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
 /** Turns `cart-config-v2` into `cart-config`. */
 const stripVersionSuffix = (name: string): string =>
@@ -27,9 +27,9 @@ const stripVersionSuffix = (name: string): string =>
 function getNameDistance(a: string, b: string): number {
   if (normalize(a) === normalize(b)) return 0;
   const maxEdits = Math.min(2, Math.floor(Math.min(a.length, b.length) / 4));
-  if (a.length <= MAX_NAME_LENGTH && Math.abs(a.length - b.length) <= maxEdits) {
+  if (a.length <= maxNameLength && Math.abs(a.length - b.length) <= maxEdits) {
     const { steps } = editDistance(a, b);
     if (steps <= maxEdits) return steps;
   }
-  return stripVersionSuffix(a) === stripVersionSuffix(b) ? 3 : NO_MATCH_DISTANCE;
+  return stripVersionSuffix(a) === stripVersionSuffix(b) ? 3 : noMatchDistance;
 }

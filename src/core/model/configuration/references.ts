@@ -70,12 +70,12 @@ export interface MissingObject {
   key?: string;
 }
 
-const KIND_BY_RESOURCE: Readonly<Record<string, MissingObject['kind']>> = {
+const kindByResource: Readonly<Record<string, MissingObject['kind']>> = {
   secret: 'Secret',
   serviceaccount: 'ServiceAccount',
   secretproviderclass: 'SecretProviderClass',
 };
-const toKind = (resource = ''): MissingObject['kind'] => KIND_BY_RESOURCE[resource.toLowerCase()] ?? 'ConfigMap';
+const toKind = (resource = ''): MissingObject['kind'] => kindByResource[resource.toLowerCase()] ?? 'ConfigMap';
 
 /** Extracts the missing object from a CreateContainerConfigError or FailedMount message. */
 export function parseMissingObject(message: string): MissingObject | undefined {

@@ -2,7 +2,7 @@
  * Errors that many controllers pass on, with the next step for each. Tried in order; `$1` is the first capture group.
  * Source: AWS API errors, Karpenter, Cluster Autoscaler, the VPC CNI and the AWS Load Balancer Controller.
  */
-const KNOWN_ERRORS: readonly [RegExp, string][] = [
+const knownErrors: readonly [RegExp, string][] = [
   [
     /AssumeRoleWithWebIdentity|No OpenIDConnect provider/,
     "Correct the IAM role's trust policy: it must name the cluster's OIDC provider and the ServiceAccount",
@@ -80,7 +80,7 @@ const KNOWN_ERRORS: readonly [RegExp, string][] = [
 
 /** Returns the next step for a controller's message, if it contains a well-known error. */
 export function findAdvice(message: string): string | undefined {
-  for (const [pattern, advice] of KNOWN_ERRORS) {
+  for (const [pattern, advice] of knownErrors) {
     const match = pattern.exec(message);
     if (match !== null) return advice.replace('$1', () => match[1] ?? '');
   }

@@ -42,11 +42,10 @@ function listNamedResources(event: KubeObject): KubeObject[] {
   return [{ apiVersion: String(apiVersion), kind: String(kind), metadata }];
 }
 
-const POOL_AT_LIMIT =
-  /(?:exceed limits|limits have been exhausted) for nodepool:? (?:"|\(NodePool=)([a-z0-9.-]{1,253})/g;
+const poolAtLimit = /(?:exceed limits|limits have been exhausted) for nodepool:? (?:"|\(NodePool=)([a-z0-9.-]{1,253})/g;
 /** Lists the NodePools that a Karpenter message reports as being at their limits. */
 export const listExhaustedNodePools = (message: string): string[] =>
-  [...message.matchAll(POOL_AT_LIMIT)].flatMap(([, name]) => name ?? []);
+  [...message.matchAll(poolAtLimit)].flatMap(([, name]) => name ?? []);
 
 /** Lists the objects that a spec names in fields such as `secretStoreRef` or `issuerRef`. */
 export function listSpecReferences(spec: unknown, namespace: string | undefined): Target[] {

@@ -16,27 +16,27 @@ export interface ControllerReport extends Evidence {
 type Subject = Pick<KubeObject, 'kind' | 'metadata'> & { status?: unknown };
 
 /** Controllers retry at least every 1000 s, and clients rate-limit repeated events. */
-const RECENT_SECONDS = 1800;
-const PERSISTENT_SECONDS = 120;
-const MIN_OCCURRENCES = 3;
+const recentSeconds = 1800;
+const persistentSeconds = 120;
+const minOccurrences = 3;
 /** `Unknown` is the normal state while a resource is provisioned. */
-const PROVISIONING_SECONDS = 600;
-const HISTORY_SECONDS = 86_400;
-const ONE_OFF_KIND = /(?:Backup|Restore|Request|Order|Run|Workflow|Job|Snapshot|Upload)$/;
+const provisioningSeconds = 600;
+const historySeconds = 86_400;
+const oneOffKind = /(?:Backup|Restore|Request|Order|Run|Workflow|Job|Snapshot|Upload)$/;
 
 /** Condition types follow naming conventions. Source: the Kubernetes API conventions and kstatus. */
-const BAD_WHEN_TRUE =
+const badWhenTrue =
   /^(?!No[A-Z]).{0,300}(?:Degraded|Failed|Failure|Failing|Error|Stalled|NotReady|Unavailable|Unhealthy|Denied|Terminal)$/;
-const BAD_WHEN_FALSE =
+const badWhenFalse =
   /(?:Ready|Available|Healthy|Synced|Reconciled|Accepted|Programmed|Succeeded|Success|Satisfied|Granted|Assigned|Allocated|Launched|Registered|Provisioned|Valid)$/;
 /** Types that describe the whole object. */
-const SUMMARY =
+const summary =
   /^(?:Ready|NotReady|Available|Healthy|Synced|Reconciled|ReconcileSuccess|Accepted|Degraded|Stalled|Launched|\w{0,40}Error|ACK\.Terminal|Failed)$/;
-const INTENTIONAL = /Paus|Suspend|Disabled|Hibernat|Stopped|ScaledToZero|NoTraffic|Completed|Deleting/i;
-const IN_PROGRESS = /Progressing|InProgress|Creating|Pending|Issuing|Updating|Upgrading|Reconciling|Provisioning$/;
+const intentional = /Paus|Suspend|Disabled|Hibernat|Stopped|ScaledToZero|NoTraffic|Completed|Deleting/i;
+const inProgress = /Progressing|InProgress|Creating|Pending|Issuing|Updating|Upgrading|Reconciling|Provisioning$/;
 /** Audit results and write conflicts do not mean that the object is failing. */
-const HARMLESS_WARNING = /PolicyViolation|Deprecat|object has been modified/i;
-const SUCCESS = /^(?:Success|Ensured|Synced$|Updated|Ready$|Valid$|Issued$|IPAllocated$|TriggeredScaleUp$)|Succeeded$/;
+const harmlessWarning = /PolicyViolation|Deprecat|object has been modified/i;
+const success = /^(?:Success|Ensured|Synced$|Updated|Ready$|Valid$|Issued$|IPAllocated$|TriggeredScaleUp$)|Succeeded$/;
 
 /** Lists the current failures of an object of any kind: conditions first, then the newest event of each reason. */
 export function listControllerReports(cluster: ClusterState, subject: Subject): ControllerReport[] {
@@ -47,13 +47,13 @@ export function listControllerReports(cluster: ClusterState, subject: Subject): 
   ];
 }
 
-const FAILED_PHASE = /^(?:failed|failure|error|degraded|invalid|unavailable|unhealthy)$/i;
+const failedPhase = /^(?:failed|failure|error|degraded|invalid|unavailable|unhealthy)$/i;
 
 /** Some controllers omit the status of a condition that holds. Others report only a phase, which is read as a condition. */
 function listConditions({ status }: Subject) {
   const { conditions, state, phase = state, error, message = error } = asRecord(status);
   const items: unknown[] = Array.isArray(conditions) ? [...conditions] : [];
-  if (typeof phase === 'string' && FAILED_PHASE.test(phase))
+  if (typeof phase === 'string' && failedPhase.test(phase))
     items.push({ type: 'Failed', reason: phase, message, isPhase: true });
   return items.flatMap((item) => Condition.safeParse({ status: 'True', ...asRecord(item) }).data ?? []);
 }
@@ -63,15 +63,15 @@ function listFailingConditions(subject: Subject, at: Instant): ControllerReport[
   return listConditions(subject).flatMap((condition) => {
     const { type, status, observedGeneration, lastTransitionTime } = condition;
     const reason = condition.reason || type;
-    const age = ageSeconds(lastTransitionTime ?? creationTimestamp, at) ?? PROVISIONING_SECONDS;
-    const isFailing = BAD_WHEN_TRUE.test(type) ? status === 'True' : BAD_WHEN_FALSE.test(type) && status !== 'True';
+    const age = ageSeconds(lastTransitionTime ?? creationTimestamp, at) ?? provisioningSeconds;
+    const isFailing = badWhenTrue.test(type) ? status === 'True' : badWhenFalse.test(type) && status !== 'True';
     const isOutdated = Number(observedGeneration || generation) < generation;
-    const isSettling = (status === 'Unknown' || IN_PROGRESS.test(reason)) && !/Fail|Error/.test(reason);
+    const isSettling = (status === 'Unknown' || inProgress.test(reason)) && !/Fail|Error/.test(reason);
     // One-off resources, such as backups and certificate requests, are kept after they have failed.
-    const isHistory = age > HISTORY_SECONDS && ONE_OFF_KIND.test(subject.kind);
-    if (!isFailing || isHistory || isOutdated || INTENTIONAL.test(reason) || (isSettling && age < PROVISIONING_SECONDS))
+    const isHistory = age > historySeconds && oneOffKind.test(subject.kind);
+    if (!isFailing || isHistory || isOutdated || intentional.test(reason) || (isSettling && age < provisioningSeconds))
       return [];
-    const isPersistent = SUMMARY.test(type) && age >= PERSISTENT_SECONDS;
+    const isPersistent = summary.test(type) && age >= persistentSeconds;
     const text = condition.isPhase
       ? `status is ${reason}: ${condition.message ?? 'no message'}`
       : formatCondition(condition);
@@ -83,16 +83,16 @@ function listWarnings(cluster: ClusterState, subject: Subject): ControllerReport
   const events = listKnownEvents(cluster, subject);
   if (events.length === 0) return [];
   const isReadyNow = findCondition(listConditions(subject), 'Ready')?.status === 'True';
-  const resolvedAt = events.findLast(({ type, reason }) => type === 'Normal' && SUCCESS.test(reason))?.last ?? '';
+  const resolvedAt = events.findLast(({ type, reason }) => type === 'Normal' && success.test(reason))?.last ?? '';
   const reports = new Map<string, ControllerReport>();
   for (const { from, type, reason, message, count, last = cluster.at } of events.toReversed()) {
     // Cluster Autoscaler reports its refusal as a Normal event.
-    if ((type !== 'Warning' && reason !== 'NotTriggerScaleUp') || HARMLESS_WARNING.test(reason + message)) continue;
-    if (last < resolvedAt || (ageSeconds(last, cluster.at) ?? 0) > RECENT_SECONDS) continue;
+    if ((type !== 'Warning' && reason !== 'NotTriggerScaleUp') || harmlessWarning.test(reason + message)) continue;
+    if (last < resolvedAt || (ageSeconds(last, cluster.at) ?? 0) > recentSeconds) continue;
     // Karpenter shares a reason with the scheduler, whose messages start with a node count.
     const key = `${reason} ${/^\d/.test(message)}`;
     const newest = reports.get(key);
-    const isPersistent = !isReadyNow && (count >= MIN_OCCURRENCES || newest !== undefined);
+    const isPersistent = !isReadyNow && (count >= minOccurrences || newest !== undefined);
     reports.set(key, {
       from,
       reason,

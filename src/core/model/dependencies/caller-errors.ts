@@ -12,7 +12,7 @@ import type { Caller } from './edges.ts';
 import { listFailingCalls } from './inferred-edges.ts';
 
 /** A misconfiguration causes errors continuously, so older errors are unrelated. */
-const RECENT_SECONDS = 3600;
+const recentSeconds = 3600;
 
 /**
  * Returns the signals of a workload's unhealthy pods, then those its ready pods logged in the past hour. Single
@@ -25,7 +25,7 @@ export const getRecentLogSignals = (
 ): PodLogSignal[] => [
   ...getLogSignals(cluster, view, { kinds }).signals,
   ...getLogSignals(cluster, view, { kinds, healthy: true, includeIncidental: true }).signals.filter(
-    ({ incidental, lastSeen }) => !incidental && (ageSeconds(lastSeen, cluster.at) ?? 0) <= RECENT_SECONDS,
+    ({ incidental, lastSeen }) => !incidental && (ageSeconds(lastSeen, cluster.at) ?? 0) <= recentSeconds,
   ),
 ];
 
@@ -38,7 +38,7 @@ export const unreachableKinds: readonly LogSignalKind[] = [
 ];
 /** Also includes the errors that a proxy produces for an unavailable backend. */
 const failedCallKinds: readonly LogSignalKind[] = [...unreachableKinds, 'connection-lost', 'upstream-error'];
-const MAX_SAMPLED_CALLERS = 3;
+const maxSampledCallers = 3;
 
 /**
  * Collects up to three lines of evidence that calls to a dependency fail, from checks, traces and caller logs.
@@ -70,7 +70,7 @@ export function findCallerErrors(
     if (signal !== undefined && !lines.has(signal.from))
       lines.set(signal.from, { from: signal.from, message: signal.line });
   }
-  return [...lines.values()].slice(0, MAX_SAMPLED_CALLERS);
+  return [...lines.values()].slice(0, maxSampledCallers);
 }
 
 function findFailedChecks(cluster: ClusterState, callers: readonly Caller[]): Evidence[] {
@@ -105,24 +105,24 @@ function isSameDestination(a: Destination, b: Destination): boolean {
 }
 
 /** How many healthy workloads to fetch logs from per collection round, by how likely a problem is. */
-const LOG_QUERY_LIMITS = { likely: 8, unlikely: 3 } as const;
-const queriedWorkloads = new WeakMap<ClusterState, Record<keyof typeof LOG_QUERY_LIMITS, Set<KubeObject>>>();
+const logQueryLimits = { likely: 8, unlikely: 3 } as const;
+const queriedWorkloads = new WeakMap<ClusterState, Record<keyof typeof logQueryLimits, Set<KubeObject>>>();
 
 /** Builds log queries for the healthy callers of a suspect dependency, because calls can fail while pods stay ready. */
 export function buildCallerLogQueries(
   cluster: ClusterState,
   callers: readonly Caller[],
-  likelihood: keyof typeof LOG_QUERY_LIMITS = 'likely',
+  likelihood: keyof typeof logQueryLimits = 'likely',
 ): EvidenceQuery[] {
   const queried = queriedWorkloads.get(cluster) ?? { likely: new Set(), unlikely: new Set() };
   queriedWorkloads.set(cluster, queried);
-  const workloads = [...new Set(callers.map((caller) => caller.workload))].slice(0, MAX_SAMPLED_CALLERS);
+  const workloads = [...new Set(callers.map((caller) => caller.workload))].slice(0, maxSampledCallers);
   return workloads.flatMap((workload) => {
     const viewResult = getWorkloadView(cluster, workload);
     const [pod] = viewResult.is === 'found' ? viewResult.view.pods : [];
     // Logs of unhealthy pods are always collected.
     if (viewResult.is !== 'found' || pod === undefined || viewResult.view.problems.length > 0) return [];
-    if (!queried[likelihood].has(workload) && queried[likelihood].size >= LOG_QUERY_LIMITS[likelihood]) return [];
+    if (!queried[likelihood].has(workload) && queried[likelihood].size >= logQueryLimits[likelihood]) return [];
     queried[likelihood].add(workload);
     return buildLogQueries(pod, true)
       .filter((query) => !query.previous)
@@ -131,7 +131,7 @@ export function buildCallerLogQueries(
 }
 
 /** An application that just started may not have called all its dependencies yet. */
-const MIN_READY_SECONDS = 300;
+const minReadySeconds = 300;
 
 /**
  * Whether the callers demonstrably work without a dependency: none is unhealthy, and at least one has been ready for
@@ -146,7 +146,7 @@ export function areCallersUnaffected(cluster: ClusterState, callers: readonly Ca
   return views.some((view) =>
     listPodsWithLogs(cluster, view).some((pod) => {
       const ready = findCondition(pod.status?.conditions, 'Ready');
-      if (ready?.status !== 'True' || (ageSeconds(ready.lastTransitionTime, cluster.at) ?? 0) < MIN_READY_SECONDS)
+      if (ready?.status !== 'True' || (ageSeconds(ready.lastTransitionTime, cluster.at) ?? 0) < minReadySeconds)
         return false;
       return buildLogQueries(pod, true).some((query) => {
         const log = cluster.logs(query);

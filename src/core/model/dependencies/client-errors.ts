@@ -37,7 +37,7 @@ const serverStateKinds: readonly LogSignalKind[] = [
 const dataLayerKinds: ReadonlySet<LogSignalKind> = new Set(['read-only', 'leader-missing']);
 
 /** Clients such as log shippers retry and log only warnings. This many count as persistent. */
-const MIN_OCCURRENCES = 10;
+const minOccurrences = 10;
 
 const getIndex = memoizeByState(indexClientErrors);
 const noErrors: readonly ClientError[] = [];
@@ -74,7 +74,7 @@ function indexClientErrors(cluster: ClusterState, namespace: string | undefined)
             isWeak:
               errors.isHealthy &&
               !signal.persistent &&
-              !(dataLayerKinds.has(signal.kind) && signal.count >= MIN_OCCURRENCES),
+              !(dataLayerKinds.has(signal.kind) && signal.count >= minOccurrences),
           },
         ]);
       }

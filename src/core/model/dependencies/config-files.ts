@@ -1,7 +1,7 @@
 import type { Setting } from './setting-addresses.ts';
 
 /** Larger files are usually dashboards or bundles rather than configuration. */
-const MAX_FILE_CHARS = 200_000;
+const maxFileChars = 200_000;
 const comment = /^[ \t]{0,200}(?:#|\/\/|;).{0,2000}$/gm;
 /** Splits on lines and inline mappings: `{ address: cart, port_value: 8080 }` has two settings. */
 const separators = /(\n|[{}]|,(?=[ \t]{0,20}(?:["'][\w.-]{1,80}["']:|[\w.-]{1,80}:[ \t])))/;
@@ -14,7 +14,7 @@ const settingPattern =
  * `proxy_pass http://cart:8080;`, becomes a value with an empty name.
  */
 export function parseConfigFile(text: string): Setting[] {
-  if (text.length > MAX_FILE_CHARS) return [];
+  if (text.length > maxFileChars) return [];
   const blocks = new BlockTracker();
   const settings: Setting[] = [];
   let isLineStart = true;

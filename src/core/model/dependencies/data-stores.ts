@@ -66,14 +66,14 @@ const productList: readonly DataStoreProduct[] = Object.entries(products).map(([
 export const detectDataStoreProducts = (line: string): readonly DataStoreProduct[] =>
   productList.filter(({ words }) => words.test(line));
 
-const SQL_CLIENT = /SQLSTATE|\bjava\.sql\.|JDBC|sqlalchemy|django\.db|ActiveRecord::|Sequelize/;
+const sqlClient = /SQLSTATE|\bjava\.sql\.|JDBC|sqlalchemy|django\.db|ActiveRecord::|Sequelize/;
 const sqlProducts = productList.filter(({ name }) => /sql|oracle/.test(name));
 
 /** Returns the products that an error can come from: by its first line, its stack trace, or else its client library. */
 export function detectErrorProducts({ line, context = '' }: LogSignal): readonly DataStoreProduct[] {
   const inLine = detectDataStoreProducts(line);
   const named = inLine.length > 0 ? inLine : detectDataStoreProducts(context);
-  return named.length === 0 && SQL_CLIENT.test(line) && !/sqlite/i.test(line) ? sqlProducts : named;
+  return named.length === 0 && sqlClient.test(line) && !/sqlite/i.test(line) ? sqlProducts : named;
 }
 
 /** Returns the products that a Service serves: by its ports, or else by the images of its workloads. */
@@ -144,7 +144,7 @@ export const isDataStoreTemplate = ({ spec }: PodTemplate): boolean =>
     ports?.some(({ containerPort }) => productList.some(({ port }) => port === containerPort)),
   );
 
-const MAX_PROXY_HOPS = 3;
+const maxProxyHops = 3;
 
 /**
  * Follows connection poolers and proxies to the workload that stores the data. Stops at the first workload that does
@@ -152,7 +152,7 @@ const MAX_PROXY_HOPS = 3;
  */
 export function findBackingDataStore(cluster: ClusterState, workload: KubeObject): KubeObject {
   let current = workload;
-  for (let hop = 0; hop < MAX_PROXY_HOPS; hop += 1) {
+  for (let hop = 0; hop < maxProxyHops; hop += 1) {
     const backends = new Set(
       getDependencyEdges(cluster, current).flatMap(({ address, destination }) =>
         destination.to === 'service' &&
@@ -170,7 +170,7 @@ export function findBackingDataStore(cluster: ClusterState, workload: KubeObject
 }
 
 /** A finding needs two clients with the same error. The third allows for an idle client. */
-const CLIENTS_PER_DATA_STORE = 3;
+const clientsPerDataStore = 3;
 
 /**
  * Picks up to three clients of each data store for log collection, most used data store first. A read-only or
@@ -188,5 +188,5 @@ export function sampleDataStoreClients(cluster: ClusterState, workloads: readonl
     for (const store of new Set(stores)) byStore.set(store, [...(byStore.get(store) ?? []), workload]);
   }
   const mostUsed = [...byStore.values()].sort((a, b) => b.length - a.length);
-  return [...new Set(mostUsed.flatMap((clients) => clients.slice(0, CLIENTS_PER_DATA_STORE)))];
+  return [...new Set(mostUsed.flatMap((clients) => clients.slice(0, clientsPerDataStore)))];
 }

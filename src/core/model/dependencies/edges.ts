@@ -162,7 +162,7 @@ function buildCallerIndex(cluster: ClusterState, namespace: string | undefined):
 }
 
 /** The `location` of the edge from a StatefulSet to its governing Service, which many StatefulSets never use. */
-export const GOVERNING_SERVICE_LOCATION = 'spec.serviceName';
+export const governingServiceLocation = 'spec.serviceName';
 /** Returns an edge if the Service that provides a StatefulSet's pod DNS names does not exist. */
 function findMissingGoverningService(cluster: ClusterState, workload: KubeObject): DependencyEdge[] {
   const { serviceName } = (workload.spec ?? {}) as { serviceName?: unknown };
@@ -171,6 +171,6 @@ function findMissingGoverningService(cluster: ClusterState, workload: KubeObject
   const destination = resolveAddress(cluster, address, workload.metadata.namespace);
   if (destination.to !== 'missing') return [];
   return [
-    { address, destination, definedIn: workload, location: GOVERNING_SERVICE_LOCATION, name: '', container: undefined },
+    { address, destination, definedIn: workload, location: governingServiceLocation, name: '', container: undefined },
   ];
 }

@@ -98,7 +98,7 @@ export const dependencyErrorKinds: readonly LogSignalKind[] = [
   'upstream-error',
 ];
 /** Entries this close together are treated as one failure. */
-const ADJACENT_ENTRIES = 3;
+const adjacentEntries = 3;
 
 function readDependencyErrors(cluster: ClusterState, client: KubeObject): DependencyErrors | UnknownResult | undefined {
   const viewResult = getWorkloadView(cluster, client);
@@ -142,35 +142,30 @@ function readDependencyErrors(cluster: ClusterState, client: KubeObject): Depend
   const candidates = isHealthy || (isRunning && attributed.length > 0) ? attributed : all;
   const nearest = Math.min(...candidates.map(({ signal }) => signal.fromEnd));
   const [primary] = candidates
-    .filter(({ signal }) => signal.fromEnd <= nearest + ADJACENT_ENTRIES)
+    .filter(({ signal }) => signal.fromEnd <= nearest + adjacentEntries)
     .sort((a, b) => dependencyErrorKinds.indexOf(a.signal.kind) - dependencyErrorKinds.indexOf(b.signal.kind));
   if (primary === undefined) return isHealthy ? undefined : unknown;
   return { view, isHealthy, errors: candidates, primary };
 }
 
-const RECENT_SECONDS = 1800;
+const recentSeconds = 1800;
 /** Severe enough that one occurrence at the end of the log counts. */
 const severeKinds: ReadonlySet<LogSignalKind> = new Set(['read-only', 'too-many-connections', 'leader-missing']);
-const FINAL_ENTRIES = 2;
+const finalEntries = 2;
 /** A single warning can be transient, for example while a topic is being created. */
-const MIN_WARNINGS = 3;
+const minWarnings = 3;
 
 /** Whether an error in a healthy workload's log still applies. */
 function isOngoing(cluster: ClusterState, view: WorkloadView, signal: PodLogSignal): boolean {
   const { kind, persistent, sporadic, count, fromEnd, finalLevel } = signal;
   if (!isRecent(signal, cluster.at)) return false;
-  if (
-    severeKinds.has(kind) &&
-    !sporadic &&
-    fromEnd <= FINAL_ENTRIES &&
-    (finalLevel !== 'warn' || count >= MIN_WARNINGS)
-  )
+  if (severeKinds.has(kind) && !sporadic && fromEnd <= finalEntries && (finalLevel !== 'warn' || count >= minWarnings))
     return true;
   return persistent === true && isRecentSignal(cluster, view, signal);
 }
 
 const isRecent = ({ lastSeen }: PodLogSignal, now: Instant): boolean =>
-  lastSeen === undefined || secondsBetween(lastSeen, now) <= RECENT_SECONDS;
+  lastSeen === undefined || secondsBetween(lastSeen, now) <= recentSeconds;
 
 /** A dropped connection with an unconfigured public IP address is most likely a client disconnecting. */
 const isExternalClientDisconnect = ({ signal: { kind, host = '' }, dependency }: DependencyError): boolean =>

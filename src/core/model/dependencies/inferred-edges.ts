@@ -21,9 +21,9 @@ import {
 } from './edges.ts';
 
 /** The `location` of an edge known only from logs, for example because the address is in a Secret or in code. */
-export const LOG_LOCATION = 'logged address';
+export const logLocation = 'logged address';
 const connectionErrorKinds: readonly LogSignalKind[] = [...failedCallKinds, 'name-not-found'];
-const RECENT_SECONDS = 1800;
+const recentSeconds = 1800;
 
 /**
  * Returns edges for addresses that appear in a workload's connection errors but not in its configuration. For ready
@@ -40,8 +40,7 @@ function inferEdgesFromLogs(cluster: ClusterState, workload: KubeObject): Depend
     ...getLogSignals(cluster, view, { kinds: connectionErrorKinds }).signals,
     ...getLogSignals(cluster, view, { kinds: connectionErrorKinds, healthy: true }).signals.filter(
       ({ persistent, lastSeen, host }) =>
-        (persistent || hasNoPods(cluster, host, namespace)) &&
-        (ageSeconds(lastSeen, cluster.at) ?? 0) <= RECENT_SECONDS,
+        (persistent || hasNoPods(cluster, host, namespace)) && (ageSeconds(lastSeen, cluster.at) ?? 0) <= recentSeconds,
     ),
   ];
   const edges = new Map<string, DependencyEdge>();
@@ -55,7 +54,7 @@ function inferEdgesFromLogs(cluster: ClusterState, workload: KubeObject): Depend
         edge.address.host === host || edge.address.host.startsWith(`${host}.`) || hasSameService(edge, destination),
     );
     if (destination.to === 'unresolved' || isConfigured || edges.has(host)) continue;
-    edges.set(host, { address, destination, definedIn: workload, location: LOG_LOCATION, name: '', container });
+    edges.set(host, { address, destination, definedIn: workload, location: logLocation, name: '', container });
   }
   return [...edges.values()];
 }
@@ -116,7 +115,7 @@ function getCallIndex(
 }
 
 /** The `location` of an edge known only from traces. */
-export const TRACE_LOCATION = 'traces';
+export const traceLocation = 'traces';
 /** Finds the running workloads that call a service according to traces, regardless of their configuration. */
 export function findTracedCallers(cluster: ClusterState, namespace: string | undefined, name: string): Caller[] {
   const callsByCaller = new Map(listCallsTo(cluster, namespace, name).map((call) => [getCallerName(call), call]));
@@ -129,7 +128,7 @@ export function findTracedCallers(cluster: ClusterState, namespace: string | und
     return [
       {
         workload: object,
-        edge: { address, destination, definedIn: object, location: TRACE_LOCATION, name: '', container: undefined },
+        edge: { address, destination, definedIn: object, location: traceLocation, name: '', container: undefined },
       },
     ];
   });
@@ -146,21 +145,21 @@ export function findServiceCallers(cluster: ClusterState, service: Service): rea
 /** Quotes up to three addresses that callers use. For a caller known only from logs, the log line is the evidence. */
 export const describeCallers = (callers: readonly Caller[]): Evidence[] =>
   callers
-    .filter(({ edge }) => edge.location !== LOG_LOCATION)
+    .filter(({ edge }) => edge.location !== logLocation)
     .slice(0, 3)
     .map(({ workload, edge }) => ({
       from: formatObjectRef(workload),
       message: `${edge.location} = ${edge.address.text}`,
     }));
 
-const FAILING_PERCENT = 25;
+const failingPercent = 25;
 /** Lists the traced calls to a service that have an error rate of at least 25%. */
 export const listFailingCalls = (
   cluster: ClusterState,
   namespace: string | undefined,
   name: string,
 ): readonly TraceEdge[] =>
-  listCallsTo(cluster, namespace, name).filter(({ errorPercent = 0 }) => errorPercent >= FAILING_PERCENT);
+  listCallsTo(cluster, namespace, name).filter(({ errorPercent = 0 }) => errorPercent >= failingPercent);
 
 /**
  * Lists nonexistent Services for which every traced caller has a high error rate. Skips names that also appear as
@@ -176,7 +175,7 @@ function listMissingTracedServices(
   return [...index].flatMap(([name, calls]) => {
     const [first] = calls;
     if (first === undefined || callers.has(name) || detectDataStoreProducts(name).length > 0) return [];
-    if (calls.some(({ errorPercent = 0 }) => errorPercent < FAILING_PERCENT)) return [];
+    if (calls.some(({ errorPercent = 0 }) => errorPercent < failingPercent)) return [];
     const destination = resolveAddress(
       cluster,
       { text: first.to, host: parseTraceHost(first.to) },

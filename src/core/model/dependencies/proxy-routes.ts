@@ -4,27 +4,27 @@ export interface ProxyRoute {
   host: string;
 }
 
-const PATH = String.raw`["'^]{0,2}(?<path>/[\w./-]{0,200})`;
-const HOST = String.raw`["']?(?:\w{2,5}://)?(?<host>[\w.-]{1,253})`;
+const pathPattern = String.raw`["'^]{0,2}(?<path>/[\w./-]{0,200})`;
+const hostPattern = String.raw`["']?(?:\w{2,5}://)?(?<host>[\w.-]{1,253})`;
 /** Matches the text between two directives without running into the next route. */
 const within = (boundary: string): string => `(?:(?!${boundary})[^]){0,1000}?`;
 
 const routePatterns = [
   // nginx
-  String.raw`\blocation\s{1,9}(?:[=~*^]{1,2}\s{1,9})?${PATH}${within('location ')}\b(?:proxy|grpc)_pass\s{1,40}${HOST}`,
+  String.raw`\blocation\s{1,9}(?:[=~*^]{1,2}\s{1,9})?${pathPattern}${within('location ')}\b(?:proxy|grpc)_pass\s{1,40}${hostPattern}`,
   // Envoy
-  String.raw`\bprefix"?: ${PATH}${within('match')}\bcluster"?: ${HOST}`,
+  String.raw`\bprefix"?: ${pathPattern}${within('match')}\bcluster"?: ${hostPattern}`,
   // Apache httpd and Caddy
-  String.raw`\b(?:ProxyPass|reverse_proxy) ${PATH}[*"]?\s{1,40}${HOST}`,
-  String.raw`\bhandle(?:_path)? ${PATH}${within('handle')}\breverse_proxy ${HOST}`,
+  String.raw`\b(?:ProxyPass|reverse_proxy) ${pathPattern}[*"]?\s{1,40}${hostPattern}`,
+  String.raw`\bhandle(?:_path)? ${pathPattern}${within('handle')}\breverse_proxy ${hostPattern}`,
   // Spring Cloud Gateway
-  String.raw`\buri: ${HOST}${within('uri:|id:')}\bPath=${PATH}`,
+  String.raw`\buri: ${hostPattern}${within('uri:|id:')}\bPath=${pathPattern}`,
 ].map((pattern) => new RegExp(pattern, 'g'));
 
 /** nginx upstreams and Envoy clusters give a host another name. */
 const aliasPatterns = [
-  String.raw`\bupstream (?<alias>[\w.-]{1,80})${within('}')}\bserver\s{1,40}${HOST}`,
-  String.raw`\bname"?: "?(?<alias>[\w.-]{1,80})${within('\\bname"?:')}\baddress"?: ${HOST}`,
+  String.raw`\bupstream (?<alias>[\w.-]{1,80})${within('}')}\bserver\s{1,40}${hostPattern}`,
+  String.raw`\bname"?: "?(?<alias>[\w.-]{1,80})${within('\\bname"?:')}\baddress"?: ${hostPattern}`,
 ].map((pattern) => new RegExp(pattern, 'g'));
 
 /** Extracts the routes of a proxy configuration file, which may be a fragment. Other files yield none. */

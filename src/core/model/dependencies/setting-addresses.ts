@@ -58,10 +58,10 @@ export function findSettingAddresses<S extends Setting>(settings: readonly S[]):
 /** Finds the nearest port setting with the same prefix, such as `DB_PORT` for `DB_HOST`. */
 function findPortSetting(settings: readonly Setting[], position: number, prefix: readonly string[]) {
   const nearby = settings
-    .slice(Math.max(0, position - MAX_PORT_DISTANCE), position + MAX_PORT_DISTANCE)
+    .slice(Math.max(0, position - maxPortDistance), position + maxPortDistance)
     .map((setting, index) => ({
       setting,
-      distance: Math.abs(Math.max(0, position - MAX_PORT_DISTANCE) + index - position),
+      distance: Math.abs(Math.max(0, position - maxPortDistance) + index - position),
     }))
     .sort((a, b) => a.distance - b.distance);
   for (const { setting } of nearby) {
@@ -79,4 +79,4 @@ function findPortSetting(settings: readonly Setting[], position: number, prefix:
   return undefined;
 }
 /** How many settings before and after a host to search for its port. */
-const MAX_PORT_DISTANCE = 40;
+const maxPortDistance = 40;

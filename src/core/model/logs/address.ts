@@ -6,53 +6,55 @@ export interface LoggedAddress {
   port?: number;
 }
 
-const HOST = '[A-Za-z0-9](?:[A-Za-z0-9_-]{0,62})(?:\\.[A-Za-z0-9_-]{1,63}){0,8}\\.?';
+const hostPattern = '[A-Za-z0-9](?:[A-Za-z0-9_-]{0,62})(?:\\.[A-Za-z0-9_-]{1,63}){0,8}\\.?';
 const joinPattern = (...parts: string[]) => new RegExp(parts.join(''), 'g');
 const hostGroup = (host: string) => `(?<host>${host})`;
-const PORT = '(?<port>\\d{1,5})\\b';
+const portPattern = '(?<port>\\d{1,5})\\b';
 
 /** Patterns that capture a remote address, most reliable first. */
 const addressPatterns: readonly RegExp[] = [
-  joinPattern('\\b(?:lookup|getaddrinfo for) ', hostGroup(`(?!address information)${HOST}`), '(?= on |:|,| |$)'),
-  joinPattern('\\b(?:ENOTFOUND|EAI_AGAIN|UnknownHostException:) ', hostGroup(HOST), `(?::${PORT})?`),
+  joinPattern('\\b(?:lookup|getaddrinfo for) ', hostGroup(`(?!address information)${hostPattern}`), '(?= on |:|,| |$)'),
+  joinPattern('\\b(?:ENOTFOUND|EAI_AGAIN|UnknownHostException:) ', hostGroup(hostPattern), `(?::${portPattern})?`),
   // gRPC targets.
-  joinPattern('\\bdns:(?:///)?', hostGroup(HOST), `(?::${PORT})?`),
-  joinPattern('upstream: "[a-z]{1,12}://', hostGroup(HOST), `(?::${PORT})?`),
-  joinPattern('\\bconnect to ', hostGroup(HOST), ` port ${PORT}`),
-  joinPattern('host=["\']?', hostGroup(HOST), `["']?(?:,? port=["']?${PORT})?`),
-  joinPattern('\\b[Hh]ost: ', hostGroup(HOST), `,? [Pp]ort: ${PORT}`),
+  joinPattern('\\bdns:(?:///)?', hostGroup(hostPattern), `(?::${portPattern})?`),
+  joinPattern('upstream: "[a-z]{1,12}://', hostGroup(hostPattern), `(?::${portPattern})?`),
+  joinPattern('\\bconnect to ', hostGroup(hostPattern), ` port ${portPattern}`),
+  joinPattern('host=["\']?', hostGroup(hostPattern), `["']?(?:,? port=["']?${portPattern})?`),
+  joinPattern('\\b[Hh]ost: ', hostGroup(hostPattern), `,? [Pp]ort: ${portPattern}`),
   joinPattern(
     '\\bserver (?:at|on) ["\'`]',
-    hostGroup(HOST),
-    `(?::${PORT})?["'\`](?: \\([^)]{1,60}\\))?(?:, port ${PORT.replace('port', 'port2')})?`,
+    hostGroup(hostPattern),
+    `(?::${portPattern})?["'\`](?: \\([^)]{1,60}\\))?(?:, port ${portPattern.replace('port', 'port2')})?`,
   ),
-  joinPattern('\\b[a-z][a-z0-9+.-]{1,30}://(?:[^\\s/@"\']{1,200}@)?', hostGroup(HOST), `(?::${PORT})?`),
-  joinPattern('(?<![\\w.-])', hostGroup(HOST), `/(?:<unresolved>|[0-9a-f.:]{0,45}):${PORT}`),
+  joinPattern('\\b[a-z][a-z0-9+.-]{1,30}://(?:[^\\s/@"\']{1,200}@)?', hostGroup(hostPattern), `(?::${portPattern})?`),
+  joinPattern('(?<![\\w.-])', hostGroup(hostPattern), `/(?:<unresolved>|[0-9a-f.:]{0,45}):${portPattern}`),
   // Node.js prints IPv6 addresses without brackets, followed by the port.
   joinPattern(
     '(?<![\\w:.-])(?=[0-9a-f:]{0,40}::|(?:[0-9a-f]{1,4}:){8})(?<host>[0-9a-f:]{3,39}[0-9a-f]):',
-    PORT,
+    portPattern,
     '(?![:.\\w])',
   ),
-  joinPattern('(?<host>::1|(?<=\\[)[0-9a-f:]{2,45}(?=\\]))\\]?:', PORT),
+  joinPattern('(?<host>::1|(?<=\\[)[0-9a-f:]{2,45}(?=\\]))\\]?:', portPattern),
   joinPattern(
     '(?<![\\w./-])',
-    hostGroup(`(?!\\d{1,19}:|\\d{4}-\\d\\d-\\d\\dT|(?:status|code|errno|pid|port|line|exit|level|id|error):)${HOST}`),
-    `:${PORT}`,
+    hostGroup(
+      `(?!\\d{1,19}:|\\d{4}-\\d\\d-\\d\\dT|(?:status|code|errno|pid|port|line|exit|level|id|error):)${hostPattern}`,
+    ),
+    `:${portPattern}`,
   ),
   joinPattern(
     '(?:host(?: ?name)?|address|resolve|translate|upstream|reach|broker|server)[ :=]{1,2}["\'`[]',
-    hostGroup(HOST),
+    hostGroup(hostPattern),
     '["\'`\\]]',
   ),
   joinPattern(
     '(?:resolve host|resolve|host|address):? ',
-    hostGroup(`(?!name\\b|not\\b|is\\b|in\\b|to\\b|for\\b|could\\b)${HOST}`),
+    hostGroup(`(?!name\\b|not\\b|is\\b|in\\b|to\\b|for\\b|could\\b)${hostPattern}`),
     '(?=$|[\\s,;:)])',
   ),
   joinPattern(
     ': ',
-    hostGroup(`(?!getaddrinfo)(?=[a-z][a-z0-9.-]{1,252}:)${HOST}`),
+    hostGroup(`(?!getaddrinfo)(?=[a-z][a-z0-9.-]{1,252}:)${hostPattern}`),
     ': (?:Name does not resolve|Name or service not known)',
   ),
   /(?<![\w@/.-])(?<host>(?!java\.io\b)[a-z0-9][a-z0-9-]{0,62}(?:\.[a-z0-9-]{1,63}){0,6}\.(?:com|org|net|io|dev|app|cloud|example|internal|local|svc|eu|co|ai))(?![\w.(-]*[\w(])/g,
@@ -104,7 +106,7 @@ export function parseLoggedAddress(line: string): LoggedAddress {
 function inferPort(text: string, host: string): string | undefined {
   const dialed = /\b(?:dial|connect)\S{0,12} (?:tcp )?[\w.-]{1,100}:(\d{1,5})\b/.exec(text)?.[1];
   if (dialed !== undefined) return dialed;
-  const url = new RegExp(`\\b([a-z]{4,10})://[^\\s/]{0,200}${host.replaceAll('.', '\\.')}(?::${PORT})?`, 'i');
+  const url = new RegExp(`\\b([a-z]{4,10})://[^\\s/]{0,200}${host.replaceAll('.', '\\.')}(?::${portPattern})?`, 'i');
   const [, scheme, urlPort] = url.exec(text) ?? [];
   if (urlPort !== undefined) return urlPort;
   const port = scheme === undefined ? undefined : getSchemePort(scheme);

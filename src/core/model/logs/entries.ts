@@ -16,10 +16,10 @@ export interface LogEntry {
 }
 
 /** A long log is reduced to its start (configuration errors) and its end (crashes). */
-const HEAD_CHARS = 200_000;
-const TAIL_CHARS = 1_000_000;
-const MAX_LINE_CHARS = 4000;
-const MAX_LINES_PER_ENTRY = 200;
+const headChars = 200_000;
+const tailChars = 1_000_000;
+const maxLineChars = 4000;
+const maxLinesPerEntry = 200;
 
 /** The prefix that the container runtime adds, present in logs copied directly from a node. */
 const criPrefix = /^\S{20,40} std(?:out|err) [FP] /;
@@ -31,13 +31,13 @@ const continuationLine =
   /^(?:\s+\S|at |Caused by:|\.\.\. \d+ more|---> |goroutine \d|During handling of|The above exception)/;
 /** Go and logfmt escape the line breaks of a multiline error. */
 const escapedBreak = /(?:\\r)?\\n(?:\\t| {1,20})?/;
-const METHOD = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|PROPFIND)';
+const method = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|PROPFIND)';
 /** Access log formats: Common Log Format, columns (Gin, Fiber), key-value fields, and Express. */
 const accessLogPatterns = [
-  `"${METHOD} (?<path>\\S{1,2000})(?: HTTP/[\\d.]{1,3})?"[^"]{0,3}(?:\\s|status=)(?<status>\\d{3})\\b`,
-  `\\| {1,3}(?<status>\\d{3}) {1,3}\\|.{1,100}\\| {0,3}${METHOD} {1,10}(?:\\| {1,3})?"?(?<path>/[^\\s"]{0,2000})`,
-  `\\bmethod="?${METHOD}\\b.{1,80}\\b(?:path|uri|url)="?(?<path>/[^\\s"]{0,2000})[\\s"].{0,160}\\bstatus(?:_code)?="?(?<status>\\d{3})\\b`,
-  `^(?:\\d\\S{7,40} )?${METHOD} (?<path>/\\S{0,2000}) (?<status>\\d{3})(?:$| (?:in )?\\d{1,9}(?:\\.\\d{1,9})? ?m?s\\b)`,
+  `"${method} (?<path>\\S{1,2000})(?: HTTP/[\\d.]{1,3})?"[^"]{0,3}(?:\\s|status=)(?<status>\\d{3})\\b`,
+  `\\| {1,3}(?<status>\\d{3}) {1,3}\\|.{1,100}\\| {0,3}${method} {1,10}(?:\\| {1,3})?"?(?<path>/[^\\s"]{0,2000})`,
+  `\\bmethod="?${method}\\b.{1,80}\\b(?:path|uri|url)="?(?<path>/[^\\s"]{0,2000})[\\s"].{0,160}\\bstatus(?:_code)?="?(?<status>\\d{3})\\b`,
+  `^(?:\\d\\S{7,40} )?${method} (?<path>/\\S{0,2000}) (?<status>\\d{3})(?:$| (?:in )?\\d{1,9}(?:\\.\\d{1,9})? ?m?s\\b)`,
 ].map((pattern) => new RegExp(pattern));
 const matchAccessLog = (line: string) =>
   accessLogPatterns.map((pattern) => pattern.exec(line)?.groups).find((match) => match !== undefined);
@@ -63,7 +63,7 @@ export function parseLogEntries(log: string, collectedAt: Instant): LogEntry[] {
       current.request === undefined &&
       (continuationLine.test(line) || continuesEntry(current, line, collectedAt))
     ) {
-      if (current.texts.length < MAX_LINES_PER_ENTRY) current.texts.push(line.trim());
+      if (current.texts.length < maxLinesPerEntry) current.texts.push(line.trim());
       continue;
     }
     current = parseEntry(line, collectedAt);
@@ -83,11 +83,11 @@ const continuesEntry = ({ at, level }: LogEntry, line: string, collectedAt: Inst
   matchAccessLog(line) === undefined;
 
 function splitLines(log: string): string[] {
-  const isTooLong = log.length > HEAD_CHARS + TAIL_CHARS;
-  const text = isTooLong ? `${log.slice(0, HEAD_CHARS)}\n${log.slice(-TAIL_CHARS)}` : log;
+  const isTooLong = log.length > headChars + tailChars;
+  const text = isTooLong ? `${log.slice(0, headChars)}\n${log.slice(-tailChars)}` : log;
   return sanitizeText(text)
     .split('\n')
-    .map((line) => line.slice(0, MAX_LINE_CHARS));
+    .map((line) => line.slice(0, maxLineChars));
 }
 
 function parseEntry(line: string, collectedAt: Instant): LogEntry {
@@ -109,7 +109,7 @@ function parseEntry(line: string, collectedAt: Instant): LogEntry {
     level: detectLogLevel(line),
     at,
     line,
-    texts: rest.split(escapedBreak).slice(0, MAX_LINES_PER_ENTRY),
+    texts: rest.split(escapedBreak).slice(0, maxLinesPerEntry),
   };
   const match = matchAccessLog(line);
   return match === undefined

@@ -31,9 +31,9 @@ interface Tally {
   recentTimes?: readonly Instant[];
 }
 /** An info message counts only within this many entries of the end of the log. */
-const TAIL_ENTRIES = 5;
+const tailEntries = 5;
 /** An error is persistent if it occurs this often and appears in the last tenth of the log. */
-const MIN_PERSISTENT_COUNT = 3;
+const minPersistentCount = 3;
 /** Errors that can resolve without intervention. Occasional occurrences are normal. */
 const transientKinds: ReadonlySet<LogSignalKind> = new Set([
   'connection-refused',
@@ -45,23 +45,23 @@ const transientKinds: ReadonlySet<LogSignalKind> = new Set([
   'leader-missing',
 ]);
 /** Retry backoff is typically capped at five minutes, so an ongoing error recurs at least that often. */
-const BACK_OFF_SECONDS = 300;
+const backOffSeconds = 300;
 /** An error above this share of the log is not sporadic: the application may try rarely and fail every time. */
-const DOMINANT_SHARE = 0.25;
+const dominantShare = 0.25;
 function isSporadic({ signal, recentTimes: [first, ...rest] = [] }: Tally, entries: number): boolean {
   const last = rest.at(-1);
   if (first === undefined || last === undefined || !transientKinds.has(signal.kind)) return false;
-  if (signal.count > DOMINANT_SHARE * entries) return false;
-  return secondsBetween(first, last) > BACK_OFF_SECONDS * MIN_PERSISTENT_COUNT;
+  if (signal.count > dominantShare * entries) return false;
+  return secondsBetween(first, last) > backOffSeconds * minPersistentCount;
 }
-const getTailStart = (entries: number): number => entries - Math.max(TAIL_ENTRIES * 2, entries / 10);
+const getTailStart = (entries: number): number => entries - Math.max(tailEntries * 2, entries / 10);
 /** One error can span a few entries. */
-const FINAL_ENTRIES = 2;
+const finalEntries = 2;
 const levels = ['error', 'warn', undefined] as const;
 /** Limits the work spent on a log with many distinct errors. */
-const MAX_SIGNALS = 300;
+const maxSignals = 300;
 /** A process that lacks a variable exits during startup, so its log is short. */
-const VARIABLE_SCAN_CHARS = 100_000;
+const variableScanChars = 100_000;
 
 function scanLog(log: string, collectedAt: Instant): LogSignal[] {
   const entries = parseLogEntries(log, collectedAt);
@@ -73,7 +73,7 @@ function scanLog(log: string, collectedAt: Instant): LogSignal[] {
   // A variable mentioned only at warning or info level is optional.
   const errorEntries = entries.filter(({ level }) => level === undefined || level === 'error');
   const texts = new Set(errorEntries.flatMap((item) => item.texts));
-  for (const { name, line } of findVariableMentions([...texts].join('\n').slice(-VARIABLE_SCAN_CHARS))) {
+  for (const { name, line } of findVariableMentions([...texts].join('\n').slice(-variableScanChars))) {
     const mentions = errorEntries.filter((item) => item.texts.some((text) => text.includes(name ?? line)));
     const [first, last] = [mentions[0], mentions.at(-1)];
     tallies.set(`variable ${name}`, {
@@ -95,13 +95,12 @@ function scanLog(log: string, collectedAt: Instant): LogSignal[] {
   const isRare = createRarityCheck(entries);
   return all
     .map((item) => {
-      const incidental = resolved.has(item) || (item.levelRank === 2 && item.lastIndex < entries.length - TAIL_ENTRIES);
-      const repeatsUntilEnd =
-        item.signal.count >= MIN_PERSISTENT_COUNT && item.lastIndex >= getTailStart(entries.length);
+      const incidental = resolved.has(item) || (item.levelRank === 2 && item.lastIndex < entries.length - tailEntries);
+      const repeatsUntilEnd = item.signal.count >= minPersistentCount && item.lastIndex >= getTailStart(entries.length);
       const sporadic = isSporadic(item, entries.length);
       const persistent = !incidental && item.levelRank === 0 && repeatsUntilEnd && !sporadic && !isRare(item.signal);
       const fromEnd = Math.max(0, entries.length - 1 - item.lastIndex);
-      const finalLevel = incidental || fromEnd > FINAL_ENTRIES ? undefined : levels[item.levelRank];
+      const finalLevel = incidental || fromEnd > finalEntries ? undefined : levels[item.levelRank];
       return {
         ...item,
         signal: {
@@ -120,7 +119,7 @@ function scanLog(log: string, collectedAt: Instant): LogSignal[] {
 }
 
 /** A request failure rate below this is treated as normal. */
-const RARE_SHARE = 0.1;
+const rareShare = 0.1;
 function createRarityCheck(entries: readonly LogEntry[]): (signal: LogSignal) => boolean {
   const requestCounts = new Map<string, number>();
   for (const { request } of entries) {
@@ -136,7 +135,7 @@ function createRarityCheck(entries: readonly LogEntry[]): (signal: LogSignal) =>
       ? entries.filter(({ request, line }) => request !== undefined && line.includes(`${host}:${port}`)).length
       : 0;
   return (signal) =>
-    signal.count < RARE_SHARE * Math.max(requestCounts.get(getTarget(signal) ?? '') ?? 0, countProxied(signal));
+    signal.count < rareShare * Math.max(requestCounts.get(getTarget(signal) ?? '') ?? 0, countProxied(signal));
 }
 
 function recordMatch(tallies: Map<string, Tally>, match: LogMatch, entry: LogEntry, index: number): void {
@@ -144,7 +143,7 @@ function recordMatch(tallies: Map<string, Tally>, match: LogMatch, entry: LogEnt
   const levelRank = entry.level === 'info' ? 2 : entry.level === 'warn' ? 1 : 0;
   const existing = tallies.get(key);
   if (existing === undefined) {
-    if (tallies.size >= MAX_SIGNALS) return;
+    if (tallies.size >= maxSignals) return;
     const times = entry.at === undefined ? {} : { firstSeen: entry.at, lastSeen: entry.at };
     const hasMoreText = entry.texts.length > 1 || entry.line.length > 300;
     const context = hasMoreText && { context: entry.texts.join('\n').slice(0, 2000) };
@@ -161,5 +160,5 @@ function recordMatch(tallies: Map<string, Tally>, match: LogMatch, entry: LogEnt
   existing.lastIndex = index;
   if (entry.at === undefined) return;
   existing.signal.lastSeen = entry.at;
-  existing.recentTimes = [...(existing.recentTimes ?? []), entry.at].slice(-MIN_PERSISTENT_COUNT);
+  existing.recentTimes = [...(existing.recentTimes ?? []), entry.at].slice(-minPersistentCount);
 }

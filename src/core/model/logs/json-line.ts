@@ -29,8 +29,8 @@ const messageKeys = /^(?:msg|message|@m|@mt|short_message|log|text|textpayload|e
 /** Common names of error fields, such as `err`, `error.message`, `exception`, `@x` and MongoDB's `attr`. */
 const errorKeys =
   /^(?:err(?:or|msg)?|errors?|cause|reason|details?|exception|exc_info|thrown|@x|attr|failure|stack(?:_?trace)?|rootcause)(?:$|[._A-Z])/i;
-const MAX_DEPTH = 4;
-const MAX_LINES = 60;
+const maxDepth = 4;
+const maxLines = 60;
 
 /**
  * Parses a JSON log line as written by zap, logrus, bunyan, pino, log4j, Serilog, ECS and similar loggers.
@@ -53,7 +53,7 @@ export function parseJsonLogLine(line: string): JsonLogLine | undefined {
       getFirstField(parsed, levelKeys) ?? (isFields(parsed.log) ? parsed.log.level : getImplicitLevel(parsed)),
     ),
     time: getFirstField(parsed, timeKeys),
-    texts: [...messages, ...errors].flatMap((text) => text.split('\n')).slice(0, MAX_LINES),
+    texts: [...messages, ...errors].flatMap((text) => text.split('\n')).slice(0, maxLines),
     ...(request === undefined ? {} : { request }),
   };
 }
@@ -70,9 +70,9 @@ const getFirstField = (fields: Fields, keys: readonly string[]): unknown =>
 
 /** Collects nested strings, because an error may be an object with a message, a code and a cause. */
 function collectStrings(texts: string[], value: unknown, depth: number): void {
-  if (texts.length >= MAX_LINES) return;
+  if (texts.length >= maxLines) return;
   if (typeof value === 'string') texts.push(value.slice(0, 20_000));
-  else if (depth < MAX_DEPTH && typeof value === 'object' && value !== null)
+  else if (depth < maxDepth && typeof value === 'object' && value !== null)
     for (const inner of Object.values(value).slice(0, 20)) collectStrings(texts, inner, depth + 1);
 }
 

@@ -88,7 +88,7 @@ export function listFrequentErrors(log: string, collectedAt: Instant): RepeatedE
     .map(({ line, count }) => ({ line, count }));
 }
 
-const RECENT_SECONDS = 1800;
+const recentSeconds = 1800;
 
 /**
  * Searches the last 30 minutes of a pod's logs. Entries without a timestamp count as recent.
@@ -105,7 +105,7 @@ export function findRecentLogLines(
     const log = cluster.logs(query);
     if (log.is !== 'found') return [];
     return parseLogEntries(log.text, cluster.at)
-      .filter((entry) => (ageSeconds(entry.at, cluster.at) ?? 0) <= RECENT_SECONDS && predicate(entry))
+      .filter((entry) => (ageSeconds(entry.at, cluster.at) ?? 0) <= recentSeconds && predicate(entry))
       .map(({ line }) => ({ from: formatQuery({ verb: 'logs', ...query }), message: line.trim().slice(0, 300) }));
   });
   const line = matches.at(-1);

@@ -19,8 +19,8 @@ const formats: readonly RegExp[] = [
   // Access logs: [20/May/2026:08:38:12 +0000]
   new RegExp(`\\[(?<day>\\d\\d)/${month}/(?<year>\\d{4}):${clock} (?<zone>[+-]\\d{4})\\]`),
 ];
-const SECONDS_PER_DAY = 86_400;
-const MAX_CLOCK_SKEW_SECONDS = 300;
+const secondsPerDay = 86_400;
+const maxClockSkewSeconds = 300;
 
 /**
  * Parses a log line's timestamp in a format other than RFC 3339.
@@ -45,11 +45,11 @@ function buildInstant(groups: Record<string, string | undefined>, collectedAt: I
       ? collectedAt.slice(0, 10)
       : `${year ?? collectedAt.slice(0, 4)}-${monthNumber}-${day.padStart(2, '0')}`;
   const at = parseInstant(`${date}T${time}.${fraction.slice(0, 3)}${zone.replace(/(\d\d)(\d\d)$/, '$1:$2')}`);
-  if (at === undefined || year !== undefined || secondsBetween(collectedAt, at) <= MAX_CLOCK_SKEW_SECONDS) return at;
+  if (at === undefined || year !== undefined || secondsBetween(collectedAt, at) <= maxClockSkewSeconds) return at;
   // The result is in the future, so the line is from the previous day or year.
   const earlier =
     day === undefined
-      ? new Date(toMillis(at) - SECONDS_PER_DAY * 1000).toISOString()
+      ? new Date(toMillis(at) - secondsPerDay * 1000).toISOString()
       : `${Number(collectedAt.slice(0, 4)) - 1}${at.slice(4)}`;
   return parseInstant(earlier);
 }

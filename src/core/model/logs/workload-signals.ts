@@ -11,7 +11,7 @@ import {
   isReady,
   listContainers,
   type PodContainer,
-  START_TERMINATION_REASON,
+  startTerminationReason,
 } from '../pods/pod-state.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
 import { getWorkloadView, type WorkloadView } from '../workloads/workload-view.ts';
@@ -112,14 +112,14 @@ function readTerminationSignals(cluster: ClusterState, { pod, spec, status }: Po
   if (termination === undefined || termination.message === '') return [];
   const origin = { from: formatPodRef(pod), pod: pod.metadata.name, container: spec.name };
   return extractLogSignals(termination.message, cluster.at)
-    .filter(({ kind }) => !START_TERMINATION_REASON.test(termination.reason) || kind === 'too-many-files')
+    .filter(({ kind }) => !startTerminationReason.test(termination.reason) || kind === 'too-many-files')
     .map((signal) => ({ ...signal, ...origin }));
 }
 
 /** An error last logged longer ago than this may have been resolved. */
-const STALE_AFTER_SECONDS = 600;
+const staleAfterSeconds = 600;
 /** A single error from a single pod is treated as noise. */
-const MIN_REPORTING_PODS = 2;
+const minReportingPods = 2;
 
 /** Errors that do not resolve without intervention, so a recent occurrence still applies. */
 const permanentKinds: ReadonlySet<LogSignalKind> = new Set([
@@ -151,7 +151,7 @@ function isCorroborated(cluster: ClusterState, signal: PodLogSignal): boolean {
     return false;
   if (permanentKinds.has(signal.kind) && signal.lastSeen !== undefined) return true;
   const group = getReporters(cluster).get(getGroupingKey(signal));
-  return group?.hasRecentTimestamp === true && group.pods.size >= MIN_REPORTING_PODS;
+  return group?.hasRecentTimestamp === true && group.pods.size >= minReportingPods;
 }
 
 function indexReporters(cluster: ClusterState): ReadonlyMap<string, Reporters> {
@@ -175,17 +175,17 @@ function indexReporters(cluster: ClusterState): ReadonlyMap<string, Reporters> {
 
 /** Whether the signal was last logged more than 10 minutes ago. A signal without a timestamp is never stale. */
 export const isStaleSignal = (cluster: ClusterState, { lastSeen }: PodLogSignal): boolean =>
-  (ageSeconds(lastSeen, cluster.at) ?? 0) > STALE_AFTER_SECONDS;
+  (ageSeconds(lastSeen, cluster.at) ?? 0) > staleAfterSeconds;
 
-const RECENT_SECONDS = 1800;
-const MIN_UNDATED_OCCURRENCES = 10;
+const recentSeconds = 1800;
+const minUndatedOccurrences = 10;
 
 /** Whether a signal is from the past 30 minutes. Without timestamps, its pod must be that new or it must be frequent. */
 export function isRecentSignal(cluster: ClusterState, view: WorkloadView, signal: PodLogSignal): boolean {
-  if (signal.lastSeen === undefined && signal.count >= MIN_UNDATED_OCCURRENCES) return true;
+  if (signal.lastSeen === undefined && signal.count >= minUndatedOccurrences) return true;
   const pod = view.pods.find(({ metadata }) => metadata.name === signal.pod);
   const age = ageSeconds(signal.lastSeen ?? pod?.metadata.creationTimestamp, cluster.at);
-  return age !== undefined && age <= RECENT_SECONDS;
+  return age !== undefined && age <= recentSeconds;
 }
 
 /** Lists the errors that a workload's ready pods keep logging. */

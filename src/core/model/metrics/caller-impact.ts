@@ -19,11 +19,11 @@ export function listEffectiveCallers(cluster: ClusterState, view: WorkloadView):
 }
 
 /** A call is slow if it takes this many times the server-side latency, or that of the caller's other calls. */
-const SLOW_CALL_FACTOR = 3;
-const SLOW_CALL_MIN_DELAY_MS = 50;
-const ERROR_MARGIN_PERCENT = 10;
+const slowCallFactor = 3;
+const slowCallMinDelayMs = 50;
+const errorMarginPercent = 10;
 /** An error rate that is abnormal even if the caller has no request metrics. */
-const HIGH_ERROR_PERCENT = 25;
+const highErrorPercent = 25;
 
 /**
  * Finds traced calls to a workload that are slower, or fail more often, than its own metrics indicate. Server-side
@@ -38,21 +38,20 @@ export function findDegradedCalls(cluster: ClusterState, view: WorkloadView): Tr
     const clientLatency = call.p90Milliseconds ?? 0;
     const exceedsCallerBaseline =
       callerBaseline !== undefined &&
-      clientLatency > callerBaseline * SLOW_CALL_FACTOR &&
-      clientLatency - callerBaseline > SLOW_CALL_MIN_DELAY_MS;
+      clientLatency > callerBaseline * slowCallFactor &&
+      clientLatency - callerBaseline > slowCallMinDelayMs;
     if (exceedsCallerBaseline && !getDegradation(cluster, view).hasRequestMetrics) return [call];
-    if (symptoms.length === 0)
-      return !hasRequestMetrics && (call.errorPercent ?? 0) >= HIGH_ERROR_PERCENT ? [call] : [];
+    if (symptoms.length === 0) return !hasRequestMetrics && (call.errorPercent ?? 0) >= highErrorPercent ? [call] : [];
     const serverLatency =
       getCurrentValue('request_latency_p90_milliseconds') ??
       computeBaseline(others.map((otherCall) => otherCall.p90Milliseconds ?? 0))?.median;
     const isSlow =
       serverLatency !== undefined &&
-      clientLatency > serverLatency * SLOW_CALL_FACTOR &&
-      clientLatency - serverLatency > SLOW_CALL_MIN_DELAY_MS;
+      clientLatency > serverLatency * slowCallFactor &&
+      clientLatency - serverLatency > slowCallMinDelayMs;
     const successPercent = getCurrentValue('request_success_percent');
     const isFailing =
-      successPercent !== undefined && (call.errorPercent ?? 0) > 100 - successPercent + ERROR_MARGIN_PERCENT;
+      successPercent !== undefined && (call.errorPercent ?? 0) > 100 - successPercent + errorMarginPercent;
     return isSlow || isFailing ? [call] : [];
   });
 }
@@ -92,11 +91,11 @@ export function isOnlySharedDependency(cluster: ClusterState, view: WorkloadView
 const listOtherCallees = (cluster: ClusterState, caller: WorkloadView, callee: WorkloadView): WorkloadView[] =>
   listCallees(cluster, caller).flatMap((target) => ('view' in target && target.view !== callee ? target.view : []));
 
-const LATENCY_METRIC = 'request_latency_p90_milliseconds';
+const latencyMetric = 'request_latency_p90_milliseconds';
 /** The fraction of a caller's added latency that the callee must explain. The rest is noise or parallel work. */
-const MIN_DELAY_SHARE = 0.6;
-const MIN_LATENCY_FACTOR = 1.25;
-const MIN_DEVIATIONS = 3;
+const minDelayShare = 0.6;
+const minLatencyFactor = 1.25;
+const minDeviations = 3;
 
 /**
  * Like `getDegradation`, but includes small latency increases that explain a caller's slowdown. The same delay is a
@@ -109,16 +108,16 @@ function assessCallerImpact(cluster: ClusterState, view: WorkloadView): Degradat
   if (degradation.symptoms.length > 0 || !degradation.hasRequestMetrics) return degradation;
   const minorChanges = getWorkloadMetrics(cluster, view).flatMap((metric): MetricChange[] => {
     const delta =
-      metric.name === LATENCY_METRIC && metric.baseline !== undefined
+      metric.name === latencyMetric && metric.baseline !== undefined
         ? (metric.current ?? 0) - metric.baseline.median
         : 0;
-    if (metric.baseline === undefined || delta <= MIN_DEVIATIONS * metric.baseline.spread) return [];
+    if (metric.baseline === undefined || delta <= minDeviations * metric.baseline.spread) return [];
     const factor = (metric.current ?? 0) / metric.baseline.median;
-    return factor < MIN_LATENCY_FACTOR ? [] : [{ metric, direction: 'up', factor }];
+    return factor < minLatencyFactor ? [] : [{ metric, direction: 'up', factor }];
   });
   const addedLatency = Math.max(0, ...minorChanges.map(({ metric }) => getDelta(metric)));
   const explainsCallerDelay =
-    addedLatency > 0 && listCallerDelays(cluster, view).some((delay) => addedLatency >= MIN_DELAY_SHARE * delay);
+    addedLatency > 0 && listCallerDelays(cluster, view).some((delay) => addedLatency >= minDelayShare * delay);
   return explainsCallerDelay ? { ...degradation, symptoms: minorChanges } : degradation;
 }
 
@@ -130,7 +129,7 @@ function listCallerDelays(cluster: ClusterState, view: WorkloadView): number[] {
   for (const workload of seen) for (const caller of listCallers(cluster, workload)) seen.add(caller);
   return [...seen].slice(1).flatMap((caller) =>
     getDegradation(cluster, caller)
-      .symptoms.filter(({ metric }) => metric.name === LATENCY_METRIC)
+      .symptoms.filter(({ metric }) => metric.name === latencyMetric)
       .map(({ metric }) => getDelta(metric)),
   );
 }

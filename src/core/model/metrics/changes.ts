@@ -10,9 +10,9 @@ export interface MetricChange {
 }
 
 /** A difference of this many median absolute deviations is outside normal variation. */
-const MIN_DEVIATIONS = 6;
+const minDeviations = 6;
 /** Caps the factor, which would be infinite for a baseline of zero. */
-const MAX_FACTOR = 1000;
+const maxFactor = 1000;
 
 /** Compares a metric with its baseline. Returns undefined if the change is insignificant or either value is missing. */
 export function detectMetricChange(metric: Metric): MetricChange | undefined {
@@ -20,10 +20,10 @@ export function detectMetricChange(metric: Metric): MetricChange | undefined {
   if (baseline === undefined || current === undefined) return undefined;
   const { minFactor, minDelta } = metricDefinitions[name];
   const delta = Math.abs(current - baseline.median);
-  if (delta < minDelta || delta < MIN_DEVIATIONS * baseline.spread) return undefined;
+  if (delta < minDelta || delta < minDeviations * baseline.spread) return undefined;
   const direction = current > baseline.median ? 'up' : 'down';
   const [larger, smaller] = direction === 'up' ? [current, baseline.median] : [baseline.median, current];
-  const factor = smaller <= 0 ? MAX_FACTOR : Math.min(MAX_FACTOR, larger / smaller);
+  const factor = smaller <= 0 ? maxFactor : Math.min(maxFactor, larger / smaller);
   return factor < minFactor ? undefined : { metric, direction, factor };
 }
 

@@ -32,14 +32,14 @@ export const getDegradation = memoizeByState((cluster, view: WorkloadView) =>
 );
 
 /** Below this rate, request metrics are too noisy to evaluate. */
-const MIN_REQUESTS_PER_SECOND = 0.05;
+const minRequestsPerSecond = 0.05;
 const hasLowTraffic = (metrics: readonly Metric[]): boolean => {
   const requestRates = metrics.filter(({ name }) => name === 'requests_per_second');
   return (
     requestRates.length > 0 &&
     requestRates.every(
       ({ current, baseline }) =>
-        Math.max(current ?? MIN_REQUESTS_PER_SECOND, baseline?.median ?? 0) < MIN_REQUESTS_PER_SECOND,
+        Math.max(current ?? minRequestsPerSecond, baseline?.median ?? 0) < minRequestsPerSecond,
     )
   );
 };
@@ -86,10 +86,10 @@ export const hasOnlyLostTraffic = ({ symptoms, noTraffic, network }: Degradation
   noTraffic.length > 0 && symptoms.length === 0 && network.length === 0;
 
 /** Increases below this factor are ignored when another workload has a severe increase. */
-const MINOR_LATENCY_FACTOR = 3;
-const SEVERE_LATENCY_FACTOR = 10;
+const minorLatencyFactor = 3;
+const severeLatencyFactor = 10;
 /** Users do not notice latency below this value, even if it has tripled. */
-const NEGLIGIBLE_LATENCY_MS = 50;
+const negligibleLatencyMs = 50;
 
 interface WorstLatency {
   factor: number;
@@ -109,8 +109,8 @@ export function isLatencyNoise(
   if (symptoms.length === 0 || !symptoms.every(isLatency)) return false;
   const worst = getWorstLatency(cluster, namespace);
   return (
-    worst.milliseconds < NEGLIGIBLE_LATENCY_MS ||
-    (worst.factor >= SEVERE_LATENCY_FACTOR && symptoms.every(({ factor }) => factor < MINOR_LATENCY_FACTOR))
+    worst.milliseconds < negligibleLatencyMs ||
+    (worst.factor >= severeLatencyFactor && symptoms.every(({ factor }) => factor < minorLatencyFactor))
   );
 }
 

@@ -136,9 +136,9 @@ export type DegradationCause =
   | 'no-traffic';
 
 /** Older releases are not considered as a cause. */
-const RECENT_RELEASE_SECONDS = 3600;
+const recentReleaseSeconds = 3600;
 /** Some extra latency is expected while a rollout is in progress. */
-const ROLLOUT_SECONDS = 120;
+const rolloutSeconds = 120;
 
 /**
  * Determines the most likely cause of a workload's degradation from its metrics.
@@ -212,7 +212,7 @@ const hasReleaseRegression = (cluster: ClusterState, view: WorkloadView): boolea
 export function findRecentRelease(cluster: ClusterState, { current, earlier }: WorkloadView): Revision | undefined {
   if (current?.createdAt === undefined || earlier.length === 0) return undefined;
   const age = secondsBetween(current.createdAt, cluster.at);
-  return age < ROLLOUT_SECONDS || age > RECENT_RELEASE_SECONDS ? undefined : current;
+  return age < rolloutSeconds || age > recentReleaseSeconds ? undefined : current;
 }
 
 /** Defaults to true if the metric has no samples from before the release. */

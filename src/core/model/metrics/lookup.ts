@@ -9,7 +9,7 @@ import { findSlowCalls, getCallerName, parseCallee } from './traces.ts';
 
 type MetricIndex = ReadonlyMap<string, readonly Metric[]>;
 const indexCache = new WeakMap<readonly MetricSeries[], MetricIndex>();
-const NO_METRICS: readonly Metric[] = [];
+const noMetrics: readonly Metric[] = [];
 
 /** Maps each label that identifies the owner of a metric to its index key prefix. */
 const ownerLabels = {
@@ -154,10 +154,10 @@ export function listServiceNames(cluster: ClusterState, view: WorkloadView): str
 
 /** Returns node-level metrics, excluding those of the node's pods. */
 export const getNodeMetrics = (cluster: ClusterState, node: string): readonly Metric[] =>
-  getMetricIndex(cluster, undefined)?.get(`node/${node}`) ?? NO_METRICS;
+  getMetricIndex(cluster, undefined)?.get(`node/${node}`) ?? noMetrics;
 /** Returns the metrics of a PersistentVolumeClaim. */
 export const getPvcMetrics = (
   cluster: ClusterState,
   namespace: string | undefined,
   pvcName: string,
-): readonly Metric[] => getMetricIndex(cluster, namespace)?.get(`claim/${pvcName}`) ?? NO_METRICS;
+): readonly Metric[] => getMetricIndex(cluster, namespace)?.get(`claim/${pvcName}`) ?? noMetrics;

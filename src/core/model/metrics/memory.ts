@@ -13,14 +13,14 @@ export interface Growth {
   resets: number;
 }
 
-const MIN_SAMPLES = 12;
-const MIN_DURATION_SECONDS = 1800;
+const minSamples = 12;
+const minDurationSeconds = 1800;
 /** A drop below this fraction of the peak counts as a reset, such as a process restart. */
-const RESET_RATIO = 0.6;
+const resetRatio = 0.6;
 /** Minimum growth from one third of a segment to the next. */
-const MIN_GROWTH_FACTOR = 1.06;
+const minGrowthFactor = 1.06;
 /** Growth that slows to less than this fraction is leveling off, as caches and heaps do after startup. */
-const MIN_SUSTAINED_RATIO = 0.5;
+const minSustainedRatio = 0.5;
 
 /**
  * Detects steady or sawtooth growth in a time series.
@@ -46,7 +46,7 @@ function splitAtResets(samples: Samples): Samples[] {
   const segments: (readonly [number, number])[][] = [[]];
   let peak = 0;
   for (const sample of samples) {
-    if (sample[1] < peak * RESET_RATIO) {
+    if (sample[1] < peak * resetRatio) {
       segments.push([]);
       peak = 0;
     }
@@ -58,16 +58,16 @@ function splitAtResets(samples: Samples): Samples[] {
 
 function measureGrowth(segment: Samples): Omit<Growth, 'resets'> | undefined {
   const [first, last] = [segment[0], segment.at(-1)];
-  if (first === undefined || last === undefined || segment.length < MIN_SAMPLES) return undefined;
-  if (last[0] - first[0] < MIN_DURATION_SECONDS) return undefined;
+  if (first === undefined || last === undefined || segment.length < minSamples) return undefined;
+  if (last[0] - first[0] < minDurationSeconds) return undefined;
   const third = Math.floor(segment.length / 3);
   const getMedian = (from: number, to?: number) =>
     computeBaseline(segment.slice(from, to).map(([, value]) => value))?.median ?? 0;
   const [low, middle, high] = [getMedian(0, third), getMedian(third, 2 * third), getMedian(2 * third)];
   if (
-    middle < low * MIN_GROWTH_FACTOR ||
-    high < middle * MIN_GROWTH_FACTOR ||
-    high - middle < MIN_SUSTAINED_RATIO * (middle - low)
+    middle < low * minGrowthFactor ||
+    high < middle * minGrowthFactor ||
+    high - middle < minSustainedRatio * (middle - low)
   )
     return undefined;
   // The medians of the first and last thirds are two thirds of the duration apart.

@@ -11,7 +11,7 @@ const comparableMetrics: ReadonlySet<MetricName> = new Set([
   'network_retransmissions_per_second',
 ]);
 /** An outlier cannot be identified with fewer peers. */
-const MIN_PEERS = 2;
+const minPeers = 2;
 
 /** Returns the key that groups a pod with its replicas or a node with the other nodes, if the metric is comparable. */
 function getPeerGroup({ name, labels }: Pick<Metric, 'name' | 'labels'>): string | undefined {
@@ -37,7 +37,7 @@ function applyPeerBaselines(
   return metrics.map((metric) => {
     const group = metric.baseline === undefined ? getPeerGroup(metric) : undefined;
     const peerValues = group === undefined ? undefined : groups.get(group);
-    if (peerValues === undefined || metric.current === undefined || peerValues.length <= MIN_PEERS) return metric;
+    if (peerValues === undefined || metric.current === undefined || peerValues.length <= minPeers) return metric;
     // Including the metric itself barely moves a median of three or more values. Excluding it would be quadratic.
     return { ...metric, baseline: summarize(peerValues), baselineSource: 'peers' };
   });
@@ -62,15 +62,15 @@ export interface Metric {
 }
 
 /** Shorter series do not provide a baseline. */
-const MIN_BASELINE_SAMPLES = 6;
+const minBaselineSamples = 6;
 /** A series that ends this long before the newest one belongs to a deleted pod and has no current value. */
-const STALE_SERIES_SECONDS = 300;
+const staleSeriesSeconds = 300;
 
 /** A change that lasts this long is not a transient spike. */
-const SUSTAINED_SECONDS = 240;
-const MIN_SUSTAINED_SAMPLES = 3;
+const sustainedSeconds = 240;
+const minSustainedSamples = 3;
 /** Deviations by which the start of a series must differ from its first half to become the baseline. */
-const BASELINE_DRIFT_DEVIATIONS = 3;
+const baselineDriftDeviations = 3;
 
 /**
  * Reduces time series to a baseline and a current value each. The baseline comes from the series labeled
@@ -132,9 +132,9 @@ function summarizeSingleSeries(
   const samples = series.values ?? [];
   const numbers = getValues(series);
   const last = samples.at(-1)?.[0];
-  if (last !== undefined && newest - last > STALE_SERIES_SECONDS)
+  if (last !== undefined && newest - last > staleSeriesSeconds)
     return { name, labels, baseline: computeBaseline(numbers), baselineSource: 'past', current: undefined, samples };
-  if (numbers.length < MIN_BASELINE_SAMPLES)
+  if (numbers.length < minBaselineSamples)
     return { name, labels, ...getDefaultBaseline(name), current: numbers.at(-1), samples };
   return {
     name,
@@ -150,16 +150,16 @@ function summarizeSingleSeries(
 function estimateBaseline(numbers: readonly number[]): Baseline | undefined {
   const half = computeBaseline(numbers.slice(0, Math.floor(numbers.length / 2)));
   const start = computeBaseline(numbers.slice(0, Math.floor(numbers.length / 8)));
-  if (half === undefined || start === undefined || numbers.length < 8 * MIN_SUSTAINED_SAMPLES) return half;
-  return Math.abs(half.median - start.median) > BASELINE_DRIFT_DEVIATIONS * half.spread ? start : half;
+  if (half === undefined || start === undefined || numbers.length < 8 * minSustainedSamples) return half;
+  return Math.abs(half.median - start.median) > baselineDriftDeviations * half.spread ? start : half;
 }
 
 /** Returns the median of the last fifth, clamped to the range of the latest samples to reflect a recent change. */
 function estimateCurrentValue(samples: Metric['samples'], numbers: readonly number[]): number | undefined {
   const recentMedian = computeBaseline(numbers.slice(-Math.max(2, Math.floor(numbers.length / 5))))?.median;
-  const since = (samples.at(-1)?.[0] ?? 0) - SUSTAINED_SECONDS;
+  const since = (samples.at(-1)?.[0] ?? 0) - sustainedSeconds;
   const last = samples.filter(([at]) => at >= since).map(([, value]) => value);
-  if (recentMedian === undefined || last.length < MIN_SUSTAINED_SAMPLES) return recentMedian;
+  if (recentMedian === undefined || last.length < minSustainedSamples) return recentMedian;
   return Math.min(Math.max(recentMedian, Math.min(...last)), Math.max(...last));
 }
 

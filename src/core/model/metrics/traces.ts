@@ -27,15 +27,15 @@ export function toCallEvidence({ from, to, namespace, p90Milliseconds, errorPerc
   return { from: `calls/${namespace ?? ''}/${to}`, message: `${summary}${errorRate}` };
 }
 
-/** A slow call takes at least this long, and `SLOW_CALL_FACTOR` times as long as other calls. */
-const SLOW_CALL_MS = 1000;
-const SLOW_CALL_FACTOR = 10;
+/** A slow call takes at least this long, and `slowCallFactor` times as long as other calls. */
+const slowCallMs = 1000;
+const slowCallFactor = 10;
 /** The fraction of the outer call's latency that the inner call must account for. */
-const MIN_LATENCY_SHARE = 0.5;
+const minLatencyShare = 0.5;
 
 /** Maps each slow call to the typical latency of the other calls. */
 type SlowCalls = ReadonlyMap<TraceEdge, Baseline>;
-const NO_SLOW_CALLS: SlowCalls = new Map();
+const noSlowCalls: SlowCalls = new Map();
 const slowCallCache = new WeakMap<readonly TraceEdge[], SlowCalls>();
 
 /**
@@ -46,12 +46,12 @@ const slowCallCache = new WeakMap<readonly TraceEdge[], SlowCalls>();
  */
 export function findSlowCalls(cluster: ClusterState, namespace: string | undefined): SlowCalls {
   const calls = cluster.signals('calls', namespace);
-  if (calls.is !== 'found' || calls.items.length === 0) return NO_SLOW_CALLS;
+  if (calls.is !== 'found' || calls.items.length === 0) return noSlowCalls;
   let slowCalls = slowCallCache.get(calls.items);
   if (slowCalls === undefined) {
     const metrics = cluster.signals('metrics', namespace);
     const hasLatencyMetrics = metrics.is === 'found' && metrics.items.some(({ name }) => /latency/.test(name));
-    slowCalls = hasLatencyMetrics ? NO_SLOW_CALLS : detectSlowChains(calls.items);
+    slowCalls = hasLatencyMetrics ? noSlowCalls : detectSlowChains(calls.items);
     slowCallCache.set(calls.items, slowCalls);
   }
   return slowCalls;
@@ -61,18 +61,18 @@ const getLatency = ({ p90Milliseconds }: TraceEdge): number => p90Milliseconds ?
 const isChained = (outer: TraceEdge, inner: TraceEdge): boolean => parseCallee(outer).name === getCallerName(inner);
 
 function detectSlowChains(calls: readonly TraceEdge[]): SlowCalls {
-  const slow = calls.filter((call) => getLatency(call) >= SLOW_CALL_MS);
+  const slow = calls.filter((call) => getLatency(call) >= slowCallMs);
   const inChain = slow.filter((call) =>
     slow.some((other) => {
       const [outer, inner] = isChained(other, call) ? [other, call] : [call, other];
-      return isChained(outer, inner) && getLatency(inner) >= MIN_LATENCY_SHARE * getLatency(outer);
+      return isChained(outer, inner) && getLatency(inner) >= minLatencyShare * getLatency(outer);
     }),
   );
   const others = computeBaseline(
     calls.filter((call) => getLatency(call) > 0 && !inChain.includes(call)).map(getLatency),
   );
-  const baseline = others ?? { median: SLOW_CALL_MS / SLOW_CALL_FACTOR, spread: 0 };
+  const baseline = others ?? { median: slowCallMs / slowCallFactor, spread: 0 };
   return new Map(
-    inChain.flatMap((call) => (getLatency(call) >= SLOW_CALL_FACTOR * baseline.median ? [[call, baseline]] : [])),
+    inChain.flatMap((call) => (getLatency(call) >= slowCallFactor * baseline.median ? [[call, baseline]] : [])),
   );
 }

@@ -12,7 +12,7 @@ import { createNamespaceLabelLookup, parseNetworkPolicies, resolveTargetPort } f
 import { type DestinationPort, findBlockingPolicies, hasExtendedPolicyApis, isolatesPod } from './evaluate.ts';
 
 /** An older policy with no visible impact is probably intentional. */
-const NEW_POLICY_SECONDS = 24 * 3600;
+const newPolicySeconds = 24 * 3600;
 
 interface BlockedWorkload {
   workload: KubeObject;
@@ -89,7 +89,7 @@ export function findDnsBlock(cluster: ClusterState, candidate: KubeObject) {
   const policy = parseNetworkPolicies([candidate]).valid[0];
   const blocked = policy === undefined ? [] : findBlockedWorkloads(cluster, policy);
   const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at);
-  const isNew = age !== undefined && age < NEW_POLICY_SECONDS;
+  const isNew = age !== undefined && age < newPolicySeconds;
   const strongest =
     blocked.find((entry) => entry.evidence !== undefined) ??
     (hasExtendedPolicyApis(cluster)

@@ -37,19 +37,19 @@ export interface Address {
   portSetting?: string;
 }
 
-const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
-const HOST = `${LABEL}(?:\\.${LABEL}){0,9}`;
+const label = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
+const hostPattern = `${label}(?:\\.${label}){0,9}`;
 
 /** Matches a scheme, an optional empty gRPC resolver authority, optional credentials, and one or more hosts. */
 const url = /([a-z][a-z0-9+.-]{1,30}):\/\/((?<=(?:dns|passthrough|xds):\/\/)\/)?([^\s/?#;"'`<>\\(){}|]{1,500})/gi;
 /** Matches `cart:8080` alone, in a list, after a flag or in `tcp(…)`, but not in a time, digest or version. */
-const hostPortPair = new RegExp(`(?<=^|[\\s"'\`=,;@([|]|//)(${HOST}):(\\d{2,5})(?![\\w.:-])`, 'gi');
+const hostPortPair = new RegExp(`(?<=^|[\\s"'\`=,;@([|]|//)(${hostPattern}):(\\d{2,5})(?![\\w.:-])`, 'gi');
 /** A fully qualified Service name is recognizable without a scheme or port. */
 const serviceFqdn = new RegExp(
-  `(?<![\\w.$-])(${LABEL}(?:\\.${LABEL}){1,3}\\.svc(?:\\.${LABEL}){0,6})(?::(\\d{2,5}))?(?![\\w-])`,
+  `(?<![\\w.$-])(${label}(?:\\.${label}){1,3}\\.svc(?:\\.${label}){0,6})(?::(\\d{2,5}))?(?![\\w-])`,
   'gi',
 );
-const hostPort = new RegExp(`^(${HOST})(?::(\\d{1,5}))?$`, 'i');
+const hostPort = new RegExp(`^(${hostPattern})(?::(\\d{1,5}))?$`, 'i');
 
 /** Schemes that identify a file, image or resource instead of a host. */
 const hostlessSchemes = new Set([
@@ -110,7 +110,7 @@ const isHost = (text: string): boolean => /[a-z]/i.test(text) || ipaddr.IPv4.isV
 
 /** Parses a value that consists of only a host. Returns it in lowercase, or undefined if it is invalid. */
 export function parseBareHost(value: string): string | undefined {
-  const host = new RegExp(`^${HOST}$`, 'i').exec(value.trim())?.[0];
+  const host = new RegExp(`^${hostPattern}$`, 'i').exec(value.trim())?.[0];
   return host !== undefined && isHost(host) ? host.toLowerCase() : undefined;
 }
 

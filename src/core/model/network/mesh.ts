@@ -28,9 +28,9 @@ const authorityPattern =
 const subsetPattern = /\boutbound\|\d{1,5}\|(?<subset>[^|\s]{1,63})\|/;
 
 /** Older errors are ignored because a rollout can cause a short burst of them. */
-const STALE_AFTER_SECONDS = 300;
+const staleAfterSeconds = 300;
 const isStale = (line: string, now: Instant): boolean =>
-  (ageSeconds(parseLogEntries(line, now)[0]?.at, now) ?? 0) > STALE_AFTER_SECONDS;
+  (ageSeconds(parseLogEntries(line, now)[0]?.at, now) ?? 0) > staleAfterSeconds;
 
 /** Lists recent routing errors in the collected logs of pods with an Istio or Envoy sidecar. */
 export const listMeshRoutingErrors = memoizeByState((cluster) =>

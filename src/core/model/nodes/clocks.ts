@@ -5,7 +5,7 @@ import type { ClusterState } from '../types.ts';
 
 const offsetCache = new WeakMap<readonly KubeObject[], Map<string, number>>();
 /** The minimum number of events needed to estimate a node's clock offset. */
-const MIN_EVENTS = 4;
+const minEvents = 4;
 
 /**
  * Estimates how many seconds each node's clock is ahead of the API server's. The kubelet sets an event's
@@ -35,7 +35,7 @@ function computeClockOffsets(events: readonly KubeObject[]): Map<string, number>
     else hostSamples.push(offset);
   }
   const offsets = new Map<string, number>();
-  for (const [host, samples] of byHost) if (samples.length >= MIN_EVENTS) offsets.set(host, estimateOffset(samples));
+  for (const [host, samples] of byHost) if (samples.length >= minEvents) offsets.set(host, estimateOffset(samples));
   return offsets;
 }
 
@@ -55,7 +55,7 @@ function estimateOffset(samples: readonly number[]): number {
 export const median = (numbers: readonly number[]): number =>
   [...numbers].sort((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? 0;
 
-export const NODE_LEASE_NAMESPACE = 'kube-node-lease';
+export const nodeLeaseNamespace = 'kube-node-lease';
 
 /** The most recent renewal of a Lease. */
 export interface LeaseRenewal {
@@ -88,7 +88,7 @@ export function getNodeHeartbeatTime(cluster: ClusterState): Instant | undefined
   const { objects } = listed;
   if (!heartbeatCache.has(objects)) {
     const times = parseLeases(objects)
-      .valid.filter(({ metadata }) => metadata.namespace === NODE_LEASE_NAMESPACE)
+      .valid.filter(({ metadata }) => metadata.namespace === nodeLeaseNamespace)
       .flatMap(({ spec }) => parseInstant(spec?.renewTime) ?? [])
       .sort();
     heartbeatCache.set(objects, times[Math.floor((times.length - 1) * 0.75)]);

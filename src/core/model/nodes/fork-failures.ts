@@ -9,7 +9,7 @@ import { getPodOwner, listPodsOnNode } from './node-pods.ts';
 /** Whether a resource exhaustion error is about threads or processes, which are shared node-wide, unlike open files. */
 export const isForkFailure = (line: string): boolean => /fork|thread|process|clone|spawn/i.test(line);
 /** A single workload is more likely to have reached its own limit. */
-const MIN_WORKLOADS = 2;
+const minWorkloads = 2;
 
 /**
  * Finds log evidence of PID exhaustion on a node.
@@ -25,7 +25,7 @@ export function findForkFailures(cluster: ClusterState, node: string): Evidence[
     const { kind, namespace, name } = getPodOwner(pod);
     if (line !== undefined) linesByOwner.set(`${kind}/${namespace ?? ''}/${name}`, line);
   }
-  return linesByOwner.size < MIN_WORKLOADS ? [] : [...linesByOwner.values()];
+  return linesByOwner.size < minWorkloads ? [] : [...linesByOwner.values()];
 }
 
 function findForkFailureLine(cluster: ClusterState, pod: Pod): Evidence | undefined {

@@ -15,7 +15,7 @@ interface NodePods {
   unready: readonly Pod[];
 }
 const indexCache = new WeakMap<readonly Pod[], Map<string | undefined, NodePods>>();
-const NO_PODS: NodePods = { is: 'found', pods: [], unready: [] };
+const noPods: NodePods = { is: 'found', pods: [], unready: [] };
 
 /** Lists the pods bound to a node. Returns an unknown result if pods cannot be listed cluster-wide. */
 export function listPodsOnNode(cluster: ClusterState, node: string): NodePods | UnknownResult {
@@ -29,14 +29,14 @@ export function listPodsOnNode(cluster: ClusterState, node: string): NodePods | 
       index.set(name, { is: 'found', pods, unready: pods.filter((pod) => !isReady(pod) || hasFailed(pod)) });
     indexCache.set(allPods, index);
   }
-  return index.get(node) ?? NO_PODS;
+  return index.get(node) ?? noPods;
 }
 
 /** Whether the pod is a DaemonSet pod or a static pod. These remain when a node is drained. */
 export const isDaemonOrStaticPod = (pod: Pod): boolean =>
   (pod.metadata.ownerReferences ?? []).some(({ kind }) => kind === 'DaemonSet' || kind === 'Node');
 
-const MAX_LISTED_OWNERS = 4;
+const maxListedOwners = 4;
 
 /** Returns an evidence line that lists the workloads on a node, excluding DaemonSets and static pods. */
 export function describeNodePods(cluster: ClusterState, node: string): Evidence[] {
@@ -45,11 +45,11 @@ export function describeNodePods(cluster: ClusterState, node: string): Evidence[
   const pods = nodePods.pods.filter((pod) => isActivePod(pod) && !isDaemonOrStaticPod(pod));
   if (pods.length === 0) return [];
   const owners = [...new Set(pods.map(formatOwner))].sort(compareStrings);
-  const more = owners.length > MAX_LISTED_OWNERS ? ` and ${owners.length - MAX_LISTED_OWNERS} more` : '';
+  const more = owners.length > maxListedOwners ? ` and ${owners.length - maxListedOwners} more` : '';
   return [
     {
       from: formatObjectRef({ kind: 'Node', metadata: { name: node } }),
-      message: `runs ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} of ${owners.slice(0, MAX_LISTED_OWNERS).join(', ')}${more}`,
+      message: `runs ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} of ${owners.slice(0, maxListedOwners).join(', ')}${more}`,
     },
   ];
 }

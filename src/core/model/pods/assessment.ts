@@ -10,13 +10,13 @@ import { findBlockingInit, findPodProblem, findSchedulingProblem, type PodProble
 import { ageSeconds, findCondition, isReady, listContainers } from './pod-state.ts';
 
 /** A new node gets its labels and loses its startup taints within this time. */
-const NODE_JOIN_SECONDS = 300;
+const nodeJoinSeconds = 300;
 /** Containers that exit this close together were stopped by the same event. */
-const SIMULTANEOUS_SECONDS = 5;
+const simultaneousSeconds = 5;
 /** The exit code that runtimes record for a container that was running when its node went down. */
-const NODE_RESTART_EXIT_CODE = 255;
+const nodeRestartExitCode = 255;
 /** Scheduling failures that end when another pod exits. */
-const CONTENTION: readonly SchedulerReasonType[] = [
+const contention: readonly SchedulerReasonType[] = [
   'resources',
   'pod-limit',
   'port',
@@ -25,11 +25,11 @@ const CONTENTION: readonly SchedulerReasonType[] = [
   'attachments',
 ];
 /** Errors in setting up a pod's volumes or sandbox that a retry does not resolve. */
-const PERMANENT_SETUP_ERROR =
+const permanentSetupError =
   /type check failed|(?:access|permission) ?denied|not authorized|wrong fs type|InvalidArgument/i;
-const MIN_SETUP_ATTEMPTS = 3;
+const minSetupAttempts = 3;
 /** Matches the images of node autoscalers, and the node labels of providers that run one in their control plane. */
-const NODE_AUTOSCALER = /karpenter|cluster-autoscaler|gke-nodepool|kubernetes\.azure\.com\/agentpool/;
+const nodeAutoscaler = /karpenter|cluster-autoscaler|gke-nodepool|kubernetes\.azure\.com\/agentpool/;
 
 /**
  * Returns a pod's current problem in the context of its cluster. A grace period applies only while waiting can help,
@@ -49,7 +49,7 @@ function findEarlyProblem(cluster: ClusterState, pod: Pod, siblings: readonly Po
   if (scheduled?.status === 'False')
     return mayBeScheduledSoon(cluster, pod, scheduled.message ?? '') ? undefined : findSchedulingProblem(pod);
   const latest = pod.status?.phase === 'Pending' ? listKnownEvents(cluster, pod).at(-1) : undefined;
-  if (latest?.type === 'Warning' && latest.count >= MIN_SETUP_ATTEMPTS && PERMANENT_SETUP_ERROR.test(latest.message))
+  if (latest?.type === 'Warning' && latest.count >= minSetupAttempts && permanentSetupError.test(latest.message))
     return { pod, symptom: 'pending', message: `${latest.reason} x${latest.count}` };
   return siblings.some(isReady) ? undefined : findBlockingInit(pod, cluster.at);
 }
@@ -62,7 +62,7 @@ function mayBeScheduledSoon(cluster: ClusterState, pod: Pod, message: string): b
   if (reasons.some((reason) => reason.startsWith('claim'))) return true;
   const activity = getClusterActivity(cluster, pod.metadata.namespace);
   if (activity === undefined || activity.hasJoiningNode) return true;
-  if (activity.hasExitingPod && reasons.some((reason) => CONTENTION.includes(reason)) && !exceedsAllNodes(cluster, pod))
+  if (activity.hasExitingPod && reasons.some((reason) => contention.includes(reason)) && !exceedsAllNodes(cluster, pod))
     return true;
   if (!activity.hasAutoscaler) return false;
   return !listKnownEvents(cluster, pod).some(({ reason }) => reason === 'NotTriggerScaleUp');
@@ -87,12 +87,12 @@ const getClusterActivity = memoizeByLists((cluster, namespace: string | undefine
   const pods = listVisiblePods(cluster, namespace);
   return {
     hasJoiningNode: nodes.some(
-      ({ creationTimestamp }) => (ageSeconds(creationTimestamp, cluster.at) ?? NODE_JOIN_SECONDS) < NODE_JOIN_SECONDS,
+      ({ creationTimestamp }) => (ageSeconds(creationTimestamp, cluster.at) ?? nodeJoinSeconds) < nodeJoinSeconds,
     ),
     hasExitingPod: pods.some(isExiting),
     hasAutoscaler:
-      nodes.some(({ labels }) => NODE_AUTOSCALER.test(Object.keys(labels ?? {}).join())) ||
-      pods.some(({ spec }) => spec.containers.some(({ image = '' }) => NODE_AUTOSCALER.test(image))),
+      nodes.some(({ labels }) => nodeAutoscaler.test(Object.keys(labels ?? {}).join())) ||
+      pods.some(({ spec }) => spec.containers.some(({ image = '' }) => nodeAutoscaler.test(image))),
   };
 });
 
@@ -118,12 +118,12 @@ function wasRestartedWithNode(cluster: ClusterState, pod: Pod): boolean {
     ({ reason }) => reason === 'Rebooted',
   );
   const delays = exits.map((exit) => getAge(exit) - getAge({ finishedAt: reboot?.last }));
-  if (delays.every((seconds) => seconds >= -SIMULTANEOUS_SECONDS && seconds <= NODE_JOIN_SECONDS)) return true;
+  if (delays.every((seconds) => seconds >= -simultaneousSeconds && seconds <= nodeJoinSeconds)) return true;
   const neighbors = listVisiblePods(cluster, pod.metadata.namespace)
     .filter((other) => other.spec.nodeName === pod.spec.nodeName && getOwner(other) !== getOwner(pod))
     .flatMap(listExits)
-    .filter(({ exitCode }) => exitCode === NODE_RESTART_EXIT_CODE);
+    .filter(({ exitCode }) => exitCode === nodeRestartExitCode);
   return exits.every((exit) =>
-    neighbors.some((other) => Math.abs(getAge(other) - getAge(exit)) <= SIMULTANEOUS_SECONDS),
+    neighbors.some((other) => Math.abs(getAge(other) - getAge(exit)) <= simultaneousSeconds),
   );
 }

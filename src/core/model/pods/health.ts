@@ -13,9 +13,9 @@ import {
 } from './pod-state.ts';
 
 /** A stuck replica that matters would be noticed within a day. */
-const MIN_STANDBY_SECONDS = 86_400;
+const minStandbySeconds = 86_400;
 /** A Ready transition this soon after pod start means that the pod was never ready. */
-const CONTAINER_CREATION_SECONDS = 120;
+const containerCreationSeconds = 120;
 
 /**
  * Whether a pod is an intentional standby. Some leader-elected applications report only the leader as ready. A standby
@@ -26,8 +26,8 @@ export function isStandby(pod: Pod, siblings: readonly Pod[], at: Instant): bool
   const unreadySeconds = ageSeconds(ready?.lastTransitionTime, at) ?? 0;
   const containers = listContainers(pod).filter(({ init }) => !init);
   return (
-    unreadySeconds > MIN_STANDBY_SECONDS &&
-    (ageSeconds(pod.status?.startTime, at) ?? Number.POSITIVE_INFINITY) - unreadySeconds < CONTAINER_CREATION_SECONDS &&
+    unreadySeconds > minStandbySeconds &&
+    (ageSeconds(pod.status?.startTime, at) ?? Number.POSITIVE_INFINITY) - unreadySeconds < containerCreationSeconds &&
     containers.length > 0 &&
     containers.every(({ status }) => status.state?.running !== undefined && status.restartCount === 0) &&
     siblings.some(isReady)
@@ -43,7 +43,7 @@ export interface PodProblem {
   message: string;
 }
 
-const IMAGE_REASONS = new Set([
+const imageReasons = new Set([
   'ErrImagePull',
   'ImagePullBackOff',
   'InvalidImageName',
@@ -52,24 +52,24 @@ const IMAGE_REASONS = new Set([
   'RegistryUnavailable',
   'SignatureValidationFailed',
 ]);
-const CONFIG_REASONS = new Set(['CreateContainerConfigError', 'CreateContainerError', 'PreCreateHookError']);
-const CRASH_REASONS = new Set(['CrashLoopBackOff', 'RunContainerError', 'PostStartHookError']);
+const configReasons = new Set(['CreateContainerConfigError', 'CreateContainerError', 'PreCreateHookError']);
+const crashReasons = new Set(['CrashLoopBackOff', 'RunContainerError', 'PostStartHookError']);
 
 /** Grace periods, so that pods starting during a normal rollout are not reported. */
-const NOT_READY_SECONDS = 60;
-const UNSCHEDULED_SECONDS = 60;
+const notReadySeconds = 60;
+const unscheduledSeconds = 60;
 /** A scheduling gate means that a controller is still preparing for the pod. */
-const GATED_SECONDS = 900;
-const CREATING_SECONDS = 300;
+const gatedSeconds = 900;
+const creatingSeconds = 300;
 /** Long enough for a slow database migration. */
-const INIT_SECONDS = 900;
+const initSeconds = 900;
 /** The kubelet's maximum restart backoff (300 s) plus an equal time running. */
-export const CRASH_LOOP_SECONDS = 600;
+export const crashLoopSeconds = 600;
 
 /** A restarted container must stay up this long to count as recovered. */
-const RECOVERY_SECONDS = 120;
+const recoverySeconds = 120;
 /** A container that ran this long before exiting, and is ready again, is not crash looping. */
-const STABLE_UPTIME_SECONDS = 6 * 3600;
+const stableUptimeSeconds = 6 * 3600;
 
 /** Returns a pod's most specific symptom, or undefined if it is healthy or still within a grace period. */
 export function findPodProblem(pod: Pod, at: Instant): PodProblem | undefined {
@@ -81,7 +81,7 @@ export function findBlockingInit(pod: Pod, at: Instant): PodProblem | undefined 
   const init = findRunningInitContainer(pod);
   if (init === undefined || (pod.spec.restartPolicy ?? 'Always') !== 'Always') return undefined;
   const age = ageSeconds(init.status.state?.running?.startedAt, at) ?? 0;
-  if (age < CREATING_SECONDS) return undefined;
+  if (age < creatingSeconds) return undefined;
   return {
     pod,
     symptom: 'pending',
@@ -101,9 +101,9 @@ function findContainerProblem(pod: Pod, at: Instant): PodProblem | undefined {
     const crashMessage = `container ${spec.name} ${reason || 'fails'}${exitSuffix}, ${status.restartCount} restarts`;
     // The kubelet is throttling its own pulls, which resolves within seconds.
     if (/\bQPS exceeded/.test(message)) continue;
-    if (IMAGE_REASONS.has(reason)) problems.push({ pod, symptom: 'image', message: waitingMessage });
-    else if (CONFIG_REASONS.has(reason)) problems.push({ pod, symptom: 'config', message: waitingMessage });
-    else if (CRASH_REASONS.has(reason) || keepsCompleting(podContainer, at))
+    if (imageReasons.has(reason)) problems.push({ pod, symptom: 'image', message: waitingMessage });
+    else if (configReasons.has(reason)) problems.push({ pod, symptom: 'config', message: waitingMessage });
+    else if (crashReasons.has(reason) || keepsCompleting(podContainer, at))
       problems.push({ pod, symptom: 'crash', message: crashMessage });
     else if (termination !== undefined && isCrashLooping(status, termination, at))
       problems.push({ pod, symptom: 'crash', message: crashMessage });
@@ -123,15 +123,11 @@ function isCrashLooping(
   // Runtimes report this after a node reboot, which is frequent on development clusters.
   if (reason === 'Unknown' && exitCode === 255) return false;
   const age = ageSeconds(finishedAt, at);
-  if (!status.ready && status.restartCount > 0) return age === undefined || age <= CRASH_LOOP_SECONDS;
+  if (!status.ready && status.restartCount > 0) return age === undefined || age <= crashLoopSeconds;
   // Some processes exit occasionally by design, such as controllers during an API server upgrade.
-  const wasStable = reason !== 'OOMKilled' && (ageSeconds(startedAt, finishedAt ?? at) ?? 0) > STABLE_UPTIME_SECONDS;
+  const wasStable = reason !== 'OOMKilled' && (ageSeconds(startedAt, finishedAt ?? at) ?? 0) > stableUptimeSeconds;
   return (
-    status.restartCount >= 2 &&
-    age !== undefined &&
-    age <= CRASH_LOOP_SECONDS &&
-    !wasStable &&
-    !hasRecovered(status, at)
+    status.restartCount >= 2 && age !== undefined && age <= crashLoopSeconds && !wasStable && !hasRecovered(status, at)
   );
 }
 
@@ -146,7 +142,7 @@ export function hasRecovered({ ready, state, lastState }: Status, at: Instant): 
     ageSeconds(state?.running?.startedAt, at) ?? 0,
     ageSeconds(lastState?.terminated?.finishedAt, at) ?? 0,
   );
-  return uptime > Math.max(RECOVERY_SECONDS, 3 * lastRun);
+  return uptime > Math.max(recoverySeconds, 3 * lastRun);
 }
 
 /** Whether a long-running container repeatedly exits with code 0. Its state is CrashLoopBackOff only part of the time. */
@@ -155,7 +151,7 @@ export function keepsCompleting({ pod, status, init }: PodContainer, at: Instant
   if (init || (pod.spec.restartPolicy ?? 'Always') !== 'Always') return false;
   if (last?.exitCode !== 0 || last.reason === 'OOMKilled') return false;
   if (status.state?.waiting !== undefined) return status.state.waiting.reason === 'CrashLoopBackOff';
-  const isBrief = (seconds = RECOVERY_SECONDS) => seconds < RECOVERY_SECONDS;
+  const isBrief = (seconds = recoverySeconds) => seconds < recoverySeconds;
   const isCurrent = status.state?.running === undefined || isBrief(ageSeconds(status.state.running.startedAt, at));
   return status.restartCount >= 2 && isBrief(getRunSeconds(last)) && isCurrent;
 }
@@ -171,7 +167,7 @@ function findUnreadyProblem(pod: Pod, at: Instant): PodProblem | undefined {
   const scheduled = findCondition(pod.status?.conditions, 'PodScheduled');
   if (scheduled?.status === 'False') {
     const age = ageSeconds(scheduled.lastTransitionTime ?? pod.metadata.creationTimestamp, at) ?? 0;
-    if (age < (scheduled.reason === 'SchedulingGated' ? GATED_SECONDS : UNSCHEDULED_SECONDS)) return undefined;
+    if (age < (scheduled.reason === 'SchedulingGated' ? gatedSeconds : unscheduledSeconds)) return undefined;
     return findSchedulingProblem(pod);
   }
   const ready = findCondition(pod.status?.conditions, 'Ready');
@@ -182,7 +178,7 @@ function findUnreadyProblem(pod: Pod, at: Instant): PodProblem | undefined {
   if (age === undefined) return undefined;
   if (pod.status?.phase === 'Running') {
     if (isPartiallyComplete(pod)) return undefined;
-    if (age < NOT_READY_SECONDS + getStartupAllowance(pod.spec.containers)) return undefined;
+    if (age < notReadySeconds + getStartupAllowance(pod.spec.containers)) return undefined;
     return { pod, symptom: 'not-ready', message: `running but not ready for ${Math.round(age)} s` };
   }
   const { phase, reason, message = '' } = pod.status ?? {};
@@ -193,7 +189,7 @@ function findUnreadyProblem(pod: Pod, at: Instant): PodProblem | undefined {
       message: `failed: ${[reason, message.slice(0, 300)].filter(Boolean).join(', ')}`,
     };
   const init = findRunningInitContainer(pod);
-  if (age < (init === undefined ? CREATING_SECONDS : INIT_SECONDS)) return undefined;
+  if (age < (init === undefined ? creatingSeconds : initSeconds)) return undefined;
   const stage = init === undefined ? (pod.status?.phase ?? 'without a phase') : `in init container ${init.spec.name}`;
   return { pod, symptom: 'pending', message: `still ${stage} after ${Math.round(age)} s` };
 }
@@ -224,7 +220,7 @@ function getStartupAllowance(containers: readonly Container[]): number {
         ? 0
         : numberOr(startupProbe.initialDelaySeconds, 0) +
           numberOr(startupProbe.periodSeconds, 10) * numberOr(startupProbe.failureThreshold, 3);
-    return startup + Math.min(numberOr(readinessProbe?.initialDelaySeconds, 0), INIT_SECONDS);
+    return startup + Math.min(numberOr(readinessProbe?.initialDelaySeconds, 0), initSeconds);
   });
   return Math.max(0, ...allowances);
 }

@@ -23,7 +23,7 @@ export type PullErrorKind =
   | 'unknown';
 
 /** Tried in order, because authorization and network errors often contain "not found" too. */
-const PULL_ERROR_PATTERNS: readonly { is: PullErrorKind; pattern: RegExp }[] = [
+const pullErrorPatterns: readonly { is: PullErrorKind; pattern: RegExp }[] = [
   { is: 'disk-full', pattern: /no space left on device|disk quota exceeded/i },
   { is: 'rate-limited', pattern: /toomanyrequests|too many requests|\b429\b|rate limit/i },
   { is: 'unauthorized', pattern: /is not authorized to perform/i },
@@ -55,7 +55,7 @@ const PULL_ERROR_PATTERNS: readonly { is: PullErrorKind; pattern: RegExp }[] = [
 export function classifyPullError(message: string): PullErrorKind | undefined {
   // Remove quoted text so that an image name cannot match a pattern.
   const text = message.slice(0, 8000).replace(/"[^"]{0,500}"/g, '"…"');
-  return PULL_ERROR_PATTERNS.find((rule) => rule.pattern.test(text))?.is;
+  return pullErrorPatterns.find((rule) => rule.pattern.test(text))?.is;
 }
 
 /** A container whose image pull failed. */
@@ -71,7 +71,7 @@ export interface FailedPull extends PodContainer {
   gap?: UnknownResult;
 }
 
-const ERROR_BY_WAITING_REASON: Readonly<Record<string, PullErrorKind | 'from-message'>> = {
+const errorByWaitingReason: Readonly<Record<string, PullErrorKind | 'from-message'>> = {
   ErrImagePull: 'from-message',
   ImagePullBackOff: 'from-message',
   ImageInspectError: 'from-message',
@@ -102,7 +102,7 @@ export function listFailedPulls(
 
 function findFailedPull(podContainer: PodContainer, cluster: ClusterState, view: WorkloadView): FailedPull | undefined {
   const { reason = '', message = '' } = podContainer.status.state?.waiting ?? {};
-  const known = Object.hasOwn(ERROR_BY_WAITING_REASON, reason) ? ERROR_BY_WAITING_REASON[reason] : undefined;
+  const known = Object.hasOwn(errorByWaitingReason, reason) ? errorByWaitingReason[reason] : undefined;
   if (known === undefined) return undefined;
   const image = podContainer.spec.image ?? '';
   const toFailedPull = (errorKind: PullErrorKind, evidence: Evidence[], fromStatus: boolean): FailedPull => {

@@ -12,7 +12,7 @@ import type { LoggedFailure } from './logged-failure.ts';
 import { buildLogQueries, getRecentTermination, listContainers, type PodContainer } from './pod-state.ts';
 
 /** A process exits within a few lines of logging its fatal error. */
-const TAIL_ENTRIES = 10;
+const tailEntries = 10;
 
 /**
  * Finds an error-level entry logged just before a crash that matches no known pattern, such as a product-specific or
@@ -24,7 +24,7 @@ export function findLastLoggedError(cluster: ClusterState, view: WorkloadView): 
     .filter(({ status }) => {
       const termination = getRecentTermination(status, cluster.at);
       return (
-        termination !== undefined && termination.reason !== 'OOMKilled' && !KILL_EXIT_CODES.has(termination.exitCode)
+        termination !== undefined && termination.reason !== 'OOMKilled' && !killExitCodes.has(termination.exitCode)
       );
     });
   // Recognized signals and differences from healthy pods are better evidence.
@@ -39,7 +39,7 @@ export function findLastLoggedError(cluster: ClusterState, view: WorkloadView): 
       const entries = parseLogEntries(log.text, cluster.at);
       const index = entries.findIndex(
         ({ level, request }, index) =>
-          level === 'error' && request === undefined && index >= entries.length - TAIL_ENTRIES,
+          level === 'error' && request === undefined && index >= entries.length - tailEntries,
       );
       const entry = entries[index];
       if (entry === undefined) continue;
@@ -58,11 +58,11 @@ export function findLastLoggedError(cluster: ClusterState, view: WorkloadView): 
   return undefined;
 }
 
-const KILL_EXIT_CODES: ReadonlySet<number> = new Set([137, 143]);
+const killExitCodes: ReadonlySet<number> = new Set([137, 143]);
 
-const TAIL_CHARACTERS = 3000;
+const tailCharacters = 3000;
 /** Shorter names can be ordinary words, so they count only for configured dependencies. */
-const MIN_NAME_LENGTH = 5;
+const minNameLength = 5;
 
 /**
  * Finds workloads that are mentioned at the end of a container's log. Many applications log the name of a dependency
@@ -83,7 +83,7 @@ export function findWorkloadsInLogTail(
   if (log.is !== 'found') return [];
   const words = new Set(
     log.text
-      .slice(-TAIL_CHARACTERS)
+      .slice(-tailCharacters)
       .toLowerCase()
       .match(/[a-z0-9][a-z0-9-]{0,62}/g) ?? [],
   );
@@ -101,7 +101,7 @@ export function findWorkloadsInLogTail(
     return listed.objects
       .filter(
         ({ metadata: { name } }) =>
-          (name.length >= MIN_NAME_LENGTH || dependencies.has(name)) &&
+          (name.length >= minNameLength || dependencies.has(name)) &&
           words.has(name) &&
           !pod.metadata.name.startsWith(name),
       )

@@ -15,7 +15,7 @@ export interface LoggedFailure {
 }
 
 /** Errors in the application or its environment, most specific first. */
-const APPLICATION_ERRORS: readonly LogSignalKind[] = [
+const applicationErrors: readonly LogSignalKind[] = [
   'command-missing',
   'library-missing',
   'flag-unknown',
@@ -34,9 +34,9 @@ const APPLICATION_ERRORS: readonly LogSignalKind[] = [
 ];
 /** Whether a kind of log signal concerns a dependency. Error responses to the application's own clients do not. */
 export const isDependencySignal = (kind: LogSignalKind): boolean =>
-  kind !== 'requests-failed' && !APPLICATION_ERRORS.includes(kind);
+  kind !== 'requests-failed' && !applicationErrors.includes(kind);
 /** Errors that can keep a running process from serving. A missing file that it survives is not one of them. */
-const NON_FATAL_ERRORS: ReadonlySet<LogSignalKind> = new Set([
+const nonFatalErrors: ReadonlySet<LogSignalKind> = new Set([
   'file-system-read-only',
   'disk-full',
   'too-many-files',
@@ -44,7 +44,7 @@ const NON_FATAL_ERRORS: ReadonlySet<LogSignalKind> = new Set([
   'permission-denied',
 ]);
 /** Errors that applications log on exit regardless of the underlying cause. */
-const GENERIC_ERRORS: ReadonlySet<LogSignalKind> = new Set(['configuration-invalid', 'crashed']);
+const genericErrors: ReadonlySet<LogSignalKind> = new Set(['configuration-invalid', 'crashed']);
 
 /** Whether a crash is a bug such as a null dereference, which earlier dependency warnings do not explain. */
 const isProgrammingError = ({ kind, line }: PodLogSignal): boolean =>
@@ -76,7 +76,7 @@ function searchLogs(cluster: ClusterState, view: WorkloadView): LoggedFailureRes
       ({ kind, pod, container }) =>
         pod === podContainer.pod.metadata.name &&
         container === podContainer.spec.name &&
-        (exited || isDependencySignal(kind) || NON_FATAL_ERRORS.has(kind)),
+        (exited || isDependencySignal(kind) || nonFatalErrors.has(kind)),
     );
     const signal = selectSignal(cluster, podContainer, matching);
     if (signal !== undefined)
@@ -100,9 +100,9 @@ function failedWithoutKill(cluster: ClusterState, podContainer: PodContainer): b
   const termination = getRecentTermination(status, cluster.at);
   return termination === undefined
     ? !status.ready && status.state?.running !== undefined
-    : termination.reason !== 'OOMKilled' && !KILL_EXIT_CODES.has(termination.exitCode);
+    : termination.reason !== 'OOMKilled' && !killExitCodes.has(termination.exitCode);
 }
-const KILL_EXIT_CODES: ReadonlySet<number> = new Set([137, 143]);
+const killExitCodes: ReadonlySet<number> = new Set([137, 143]);
 
 function selectSignal(
   cluster: ClusterState,
@@ -110,11 +110,11 @@ function selectSignal(
   signals: readonly PodLogSignal[],
 ): PodLogSignal | undefined {
   const best = signals
-    .filter((signal) => APPLICATION_ERRORS.includes(signal.kind))
-    .sort((a, b) => APPLICATION_ERRORS.indexOf(a.kind) - APPLICATION_ERRORS.indexOf(b.kind))[0];
+    .filter((signal) => applicationErrors.includes(signal.kind))
+    .sort((a, b) => applicationErrors.indexOf(a.kind) - applicationErrors.indexOf(b.kind))[0];
   const dependencyErrors = signals.filter((signal) => isDependencySignal(signal.kind));
   if (best === undefined || dependencyErrors.length === 0) return best;
-  if (GENERIC_ERRORS.has(best.kind))
+  if (genericErrors.has(best.kind))
     return isProgrammingError(best) && dependencyErrors.every(({ belowErrorLevel }) => belowErrorLevel)
       ? best
       : undefined;

@@ -4,7 +4,7 @@ import { asRecord } from '../cluster-state/parse.ts';
 import type { LogQuery } from '../types.ts';
 
 /** An older termination of a container that is running again is ignored. */
-const RECENT_SECONDS = 1800;
+const recentSeconds = 1800;
 
 /** An abnormal container exit. */
 export interface Termination {
@@ -96,7 +96,7 @@ export function getRecentTermination(status: ContainerStatus, at: Instant): Term
   const age = ageSeconds(last.finishedAt, at);
   // A termination without a timestamp counts only while the container is not ready.
   if (age === undefined) return status.ready ? undefined : toAbnormalTermination(last);
-  return age <= RECENT_SECONDS ? toAbnormalTermination(last) : undefined;
+  return age <= recentSeconds ? toAbnormalTermination(last) : undefined;
 }
 
 type TerminatedState = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
@@ -122,7 +122,7 @@ export const isSuspectContainer = ({ pod, status, init }: PodContainer): boolean
   !status.ready || (!init && status.restartCount > 0 && isReady(pod));
 
 /** Termination reasons of a container whose process never started. */
-export const START_TERMINATION_REASON = /^(?:StartError|ContainerCannotRun)$/;
+export const startTerminationReason = /^(?:StartError|ContainerCannotRun)$/;
 
 /**
  * Builds log queries for a pod's failing containers, including the previous log after a restart.

@@ -16,9 +16,9 @@ export interface RecurringOomKill {
   last: Instant;
 }
 
-const MIN_RESTARTS = 3;
+const minRestarts = 3;
 /** A shorter interval is reported as a crash loop. A longer one is not urgent. */
-const OOM_INTERVAL_SECONDS = { min: 1800, max: 12 * 3600 };
+const oomIntervalSeconds = { min: 1800, max: 12 * 3600 };
 
 /**
  * Finds the most restarted container that is OOM-killed every few hours. The pattern counts as ongoing until 1.5
@@ -29,12 +29,12 @@ export function findRecurringOomKill({ unstableContainers }: WorkloadView, at: I
     .flatMap((podContainer): RecurringOomKill[] => {
       const { restartCount: restarts, lastState } = podContainer.status;
       const last = parseInstant(lastState?.terminated?.finishedAt);
-      if (lastState?.terminated?.reason !== 'OOMKilled' || last === undefined || restarts < MIN_RESTARTS) return [];
+      if (lastState?.terminated?.reason !== 'OOMKilled' || last === undefined || restarts < minRestarts) return [];
       const intervalSeconds = (ageSeconds(podContainer.pod.status?.startTime, at) ?? 0) / restarts;
       const since = ageSeconds(last, at) ?? 0;
       const isOngoing =
-        intervalSeconds >= OOM_INTERVAL_SECONDS.min &&
-        intervalSeconds <= OOM_INTERVAL_SECONDS.max &&
+        intervalSeconds >= oomIntervalSeconds.min &&
+        intervalSeconds <= oomIntervalSeconds.max &&
         since <= 1.5 * intervalSeconds;
       return isOngoing ? [{ podContainer, restarts, intervalSeconds, last }] : [];
     })
@@ -42,12 +42,12 @@ export function findRecurringOomKill({ unstableContainers }: WorkloadView, at: I
 }
 
 /** 4 MiB. No runtime can start a process with less. */
-const MIN_MEMORY_LIMIT = 4n * 2n ** 20n * unitQuantity;
+const minMemoryLimit = 4n * 2n ** 20n * unitQuantity;
 
 /** Whether the memory limit is too low to start any process, usually from a unit mistake such as `512m`. */
 export function hasUnusableMemoryLimit({ resources }: Pick<Container, 'resources'>): boolean {
   const limit = parseQuantity(resources?.limits?.memory);
-  return limit !== undefined && limit > 0n && limit < MIN_MEMORY_LIMIT;
+  return limit !== undefined && limit > 0n && limit < minMemoryLimit;
 }
 
 const PodMetrics = z.looseObject({

@@ -3,7 +3,7 @@ import { type Evidence, formatPodRef } from '../finding.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
 import type { WorkloadView } from '../workloads/workload-view.ts';
 import { findLoggedFailure } from './logged-failure.ts';
-import { getRecentTermination, type PodContainer, START_TERMINATION_REASON } from './pod-state.ts';
+import { getRecentTermination, type PodContainer, startTerminationReason } from './pod-state.ts';
 
 /** An error that prevented a container's process from starting. */
 export interface ContainerStartError {
@@ -11,7 +11,7 @@ export interface ContainerStartError {
   line: Evidence;
 }
 
-const START_WAITING_REASON =
+const startWaitingReason =
   /^(?:CreateContainer(?:Config)?Error|RunContainerError|StartError|PreCreateHookError|PreStartHookError)$/;
 
 /** Finds the start error in a container's status or events. Returns undefined if none was reported. */
@@ -26,10 +26,10 @@ export function findStartError(
     text: text.slice(0, 8000),
     line: { from: formatPodRef(podContainer.pod), message: `container ${name} ${errorReason}: ${text.slice(0, 400)}` },
   });
-  if (START_WAITING_REASON.test(reason) && message !== '') return toStartError(reason, message);
-  if (termination !== undefined && START_TERMINATION_REASON.test(termination.reason) && termination.message !== '')
+  if (startWaitingReason.test(reason) && message !== '') return toStartError(reason, message);
+  if (termination !== undefined && startTerminationReason.test(termination.reason) && termination.message !== '')
     return toStartError(termination.reason, termination.message);
-  if (!START_WAITING_REASON.test(reason) && !START_TERMINATION_REASON.test(termination?.reason ?? '')) return undefined;
+  if (!startWaitingReason.test(reason) && !startTerminationReason.test(termination?.reason ?? '')) return undefined;
   const found = getObjectEvents(cluster, podContainer.pod);
   if (found.is === 'unknown') return found;
   const event = found.events.findLast(
@@ -40,7 +40,7 @@ export function findStartError(
   return { text: event.message, line };
 }
 
-const SHELL_EXIT_CODES: Readonly<Record<number, string>> = { 126: 'is not executable', 127: 'was not found' };
+const shellExitCodes: Readonly<Record<number, string>> = { 126: 'is not executable', 127: 'was not found' };
 
 /** Finds a command that the entrypoint shell could not run. The runtime reports no start error in this case. */
 export function findShellError(
@@ -59,7 +59,7 @@ export function findShellError(
     return { text: line, line: { from, message: line }, ...(name === undefined ? {} : { name }) };
   }
   const code = getRecentTermination(podContainer.status, cluster.at)?.exitCode ?? 0;
-  if (failure !== undefined || !Object.hasOwn(SHELL_EXIT_CODES, code)) return undefined;
-  const text = `container ${podContainer.spec.name}: exit ${code}, which means that a command ${SHELL_EXIT_CODES[code]}`;
+  if (failure !== undefined || !Object.hasOwn(shellExitCodes, code)) return undefined;
+  const text = `container ${podContainer.spec.name}: exit ${code}, which means that a command ${shellExitCodes[code]}`;
   return { text, line: { from: formatPodRef(podContainer.pod), message: text } };
 }

@@ -9,7 +9,7 @@ interface CheckIndex {
   byHost: Map<string, ExternalCheck[]>;
 }
 const indexes = new WeakMap<readonly ExternalCheck[], CheckIndex>();
-const NO_CHECKS: readonly ExternalCheck[] = [];
+const noChecks: readonly ExternalCheck[] = [];
 const toObjectKey = (kind: string, namespace: string | undefined, name: string | undefined): string =>
   `${kind.toLowerCase()}/${namespace ?? ''}/${name ?? ''}`;
 
@@ -19,7 +19,7 @@ export const listObjectChecks = (
   { kind, metadata }: Pick<KubeObject, 'kind' | 'metadata'>,
 ): readonly ExternalCheck[] =>
   getCheckIndex(cluster, metadata.namespace)?.byObject.get(toObjectKey(kind, metadata.namespace, metadata.name)) ??
-  NO_CHECKS;
+  noChecks;
 
 /** Lists the recorded checks of the given external hostnames. */
 export function listHostChecks(
@@ -28,7 +28,7 @@ export function listHostChecks(
   hosts: readonly string[],
 ): readonly ExternalCheck[] {
   const index = getCheckIndex(cluster, namespace);
-  return index === undefined ? NO_CHECKS : hosts.flatMap((host) => index.byHost.get(host) ?? NO_CHECKS);
+  return index === undefined ? noChecks : hosts.flatMap((host) => index.byHost.get(host) ?? noChecks);
 }
 
 function getCheckIndex(cluster: ClusterState, namespace: string | undefined): CheckIndex | undefined {

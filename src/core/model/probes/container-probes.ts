@@ -82,8 +82,8 @@ export interface ProbeFailure {
 }
 
 /** A probe without a failure in this window is considered to be passing. */
-const MAX_AGE_SECONDS = 600;
-const PROBE_BY_EVENT_PREFIX: Readonly<Record<string, ProbeName>> = {
+const maxAgeSeconds = 600;
+const probeByEventPrefix: Readonly<Record<string, ProbeName>> = {
   Readiness: 'readinessProbe',
   Liveness: 'livenessProbe',
   Startup: 'startupProbe',
@@ -103,7 +103,7 @@ export function listProbeFailures(cluster: ClusterState, podContainer: PodContai
     findCondition(podContainer.pod.status?.conditions, 'Ready')?.lastTransitionTime,
     cluster.at,
   );
-  const maxAge = Math.max(MAX_AGE_SECONDS, Math.min(uptime, unready ?? 0));
+  const maxAge = Math.max(maxAgeSeconds, Math.min(uptime, unready ?? 0));
   const found = getObjectEvents(cluster, podContainer.pod);
   if (found.is === 'unknown') return found;
   const failures = found.events.toReversed().flatMap((event) => {
@@ -111,7 +111,7 @@ export function listProbeFailures(cluster: ClusterState, podContainer: PodContai
     if ((ageSeconds(event.last, cluster.at) ?? 0) > maxAge) return [];
     const [, name = '', message = ''] =
       /^(\w{1,20}) probe (?:failed|errored[^:]{0,60}): ?(.{0,2000})/s.exec(event.message) ?? [];
-    const probe = Object.hasOwn(PROBE_BY_EVENT_PREFIX, name) ? PROBE_BY_EVENT_PREFIX[name] : undefined;
+    const probe = Object.hasOwn(probeByEventPrefix, name) ? probeByEventPrefix[name] : undefined;
     return probe !== undefined && affectsContainer(probe) ? [{ probe, message, event }] : [];
   });
   // A probe that is refused during startup and gets a response later did not fail because of its port or timing.

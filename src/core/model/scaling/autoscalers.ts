@@ -10,11 +10,11 @@ const parseAll = (objects: readonly KubeObject[]): readonly Autoscaler[] =>
 /** Parses a v1 or v2 HorizontalPodAutoscaler. Returns undefined if it is malformed. */
 export const readAutoscaler = (object: KubeObject): Autoscaler | undefined => parseAll([object])[0];
 
-const CONDITIONS_ANNOTATION = 'autoscaling.alpha.kubernetes.io/conditions';
+const conditionsAnnotation = 'autoscaling.alpha.kubernetes.io/conditions';
 const conversionCache = new WeakMap<KubeObject, KubeObject>();
 /** `autoscaling/v1` stores conditions as JSON in an annotation and supports only a CPU target. */
 function convertToV2(object: KubeObject): KubeObject {
-  const annotation = object.metadata.annotations?.[CONDITIONS_ANNOTATION];
+  const annotation = object.metadata.annotations?.[conditionsAnnotation];
   if (annotation === undefined) return object;
   let converted = conversionCache.get(object);
   if (converted === undefined) {

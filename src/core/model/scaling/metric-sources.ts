@@ -13,7 +13,7 @@ import type { ClusterState } from '../types.ts';
 const readApiServices = createListParser(APIService);
 
 /** Covers a chain from a metrics adapter through an operator to a broker or database. */
-const MAX_DEPENDENCY_DEPTH = 3;
+const maxDependencyDepth = 3;
 
 /** Lists the objects that supply an autoscaler's metrics: the APIService, its backends and their dependencies. */
 export function listMetricSources(cluster: ClusterState, api: string, scaleTarget: Target, message: string): Target[] {
@@ -23,7 +23,7 @@ export function listMetricSources(cluster: ClusterState, api: string, scaleTarge
   const backingService = getServicesByName(cluster, service?.namespace)?.get(service?.name ?? '');
   const found = new Set<KubeObject>(backingService === undefined ? [] : listBackendWorkloads(cluster, backingService));
   let frontier = [...found];
-  for (let hop = 0; hop < MAX_DEPENDENCY_DEPTH; hop += 1) {
+  for (let hop = 0; hop < maxDependencyDepth; hop += 1) {
     frontier = frontier
       .flatMap((workload) => listDependencies(cluster, workload))
       .filter((workload) => !found.has(workload));

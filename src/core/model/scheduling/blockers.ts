@@ -90,7 +90,7 @@ const findFailure = <K extends FilterFailure['is']>(
 ): FailureOfType<K> | undefined =>
   nodes.flatMap((node) => node.failures).find((failure): failure is FailureOfType<K> => failure.is === is);
 
-const LONG_STANDING_SECONDS = 86_400;
+const longStandingSeconds = 86_400;
 
 /** Some installers cordon the control plane instead of tainting it. That does not apply if it runs the pod's neighbors. */
 function isReservedControlPlane(pod: Pod, result: NodeFilterResult): boolean {
@@ -105,7 +105,7 @@ function wasUnavailableLongBefore(pod: Pod, result: NodeFilterResult): boolean {
   const createdAt = parseInstant(pod.metadata.creationTimestamp);
   if (createdAt === undefined || !(hasFailure(result, 'cordon') || hasFailure(result, 'taint'))) return false;
   return (result.nodeInfo.node.spec?.taints ?? []).some(
-    (taint) => isConditionTaint(taint) && (ageSeconds(taint.timeAdded, createdAt) ?? 0) > LONG_STANDING_SECONDS,
+    (taint) => isConditionTaint(taint) && (ageSeconds(taint.timeAdded, createdAt) ?? 0) > longStandingSeconds,
   );
 }
 

@@ -8,7 +8,7 @@ import { getPodConstraints, matchesNodeConstraints } from './constraints.ts';
 import { parseSchedulerMessage } from './scheduler-messages.ts';
 
 /** An upper bound on the time a cloud provider needs to start a node. */
-const SCALE_UP_SECONDS = 600;
+const scaleUpSeconds = 600;
 
 /** Whether Cluster Autoscaler or Karpenter is currently provisioning a node for the pod. */
 export function isAwaitingScaleUp(cluster: ClusterState, pod: Pick<Pod, 'metadata'>): boolean {
@@ -16,7 +16,7 @@ export function isAwaitingScaleUp(cluster: ClusterState, pod: Pick<Pod, 'metadat
   if (found.is === 'unknown') return false;
   const last = found.events.findLast(({ reason }) => /^(?:TriggeredScaleUp|NotTriggerScaleUp|Nominated)$/.test(reason));
   if (last === undefined || last.reason === 'NotTriggerScaleUp') return false;
-  return (ageSeconds(last.last, cluster.at) ?? SCALE_UP_SECONDS) < SCALE_UP_SECONDS;
+  return (ageSeconds(last.last, cluster.at) ?? scaleUpSeconds) < scaleUpSeconds;
 }
 
 /**

@@ -16,16 +16,16 @@ export function listHostPorts(pod: Pick<Pod, 'spec'>): HostPort[] {
     (ports ?? []).flatMap((declared) => {
       const port = typeof declared.hostPort === 'number' && declared.hostPort > 0 ? declared.hostPort : undefined;
       const hostPort = port ?? (usesHostNetwork ? declared.containerPort : undefined);
-      const address = typeof declared.hostIP === 'string' && declared.hostIP !== '' ? declared.hostIP : ANY_ADDRESS;
+      const address = typeof declared.hostIP === 'string' && declared.hostIP !== '' ? declared.hostIP : anyAddress;
       return hostPort === undefined ? [] : [{ port: hostPort, protocol: declared.protocol ?? 'TCP', address }];
     }),
   );
 }
-const ANY_ADDRESS = '0.0.0.0';
+const anyAddress = '0.0.0.0';
 const isConflict = (a: HostPort, b: HostPort): boolean =>
   a.port === b.port &&
   a.protocol === b.protocol &&
-  (a.address === b.address || a.address === ANY_ADDRESS || b.address === ANY_ADDRESS);
+  (a.address === b.address || a.address === anyAddress || b.address === anyAddress);
 
 /** Finds a pod on the node that already uses one of the requested host ports. */
 export function findHostPortConflict(

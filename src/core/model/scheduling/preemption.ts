@@ -9,9 +9,9 @@ import type { ClusterState } from '../types.ts';
 import type { WorkloadView } from '../workloads/workload-view.ts';
 
 /** A preempting pod stays pending for about the termination grace period of the preempted pods. */
-const PREEMPTOR_WAIT_SECONDS = { min: 2, max: 300 };
+const preemptorWaitSeconds = { min: 2, max: 300 };
 /** Pods created this close to a rollout or scaling event are not attributed to preemption. */
-const SCALING_WINDOW_SECONDS = 60;
+const scalingWindowSeconds = 60;
 
 const getPriority = ({ spec }: Pod): number => (typeof spec.priority === 'number' ? spec.priority : 0);
 const getScheduledTime = ({ status }: Pod): Instant | undefined =>
@@ -53,15 +53,15 @@ function wasPendingAt(preemptor: Pod, recreatedAt: Instant): boolean {
   return (
     createdAt <= recreatedAt &&
     recreatedAt <= scheduledAt &&
-    waited >= PREEMPTOR_WAIT_SECONDS.min &&
-    waited <= PREEMPTOR_WAIT_SECONDS.max
+    waited >= preemptorWaitSeconds.min &&
+    waited <= preemptorWaitSeconds.max
   );
 }
 
 /** Whether the workload was created, updated or scaled at about the given time. */
 function wasScaledOrUpdatedAt(cluster: ClusterState, { object, current }: WorkloadView, recreatedAt: Instant): boolean {
   const isNear = (time: Instant | undefined) =>
-    time !== undefined && Math.abs(secondsBetween(time, recreatedAt)) <= SCALING_WINDOW_SECONDS;
+    time !== undefined && Math.abs(secondsBetween(time, recreatedAt)) <= scalingWindowSeconds;
   const events = getObjectEvents(cluster, object);
   return (
     isNear(current?.createdAt) ||

@@ -2,7 +2,7 @@ import type { PodSchedulingSpec } from '../../../contracts/kubernetes/scheduling
 import { isControlPlaneTaint, type Taint } from './taints.ts';
 
 /** The categories of FailedScheduling reasons, in the order in which the scheduler's filters reject a node. */
-const FILTER_ORDER = [
+const filterOrder = [
   'cordon',
   'taint',
   'node-affinity',
@@ -20,7 +20,7 @@ const FILTER_ORDER = [
   'claim-missing',
 ] as const;
 /** The category of a FailedScheduling reason. `cordon` includes nodes that are unhealthy or terminating. */
-export type SchedulerReasonType = (typeof FILTER_ORDER)[number];
+export type SchedulerReasonType = (typeof filterOrder)[number];
 
 /** One reason in a FailedScheduling message. */
 export interface SchedulerReason {
@@ -61,14 +61,14 @@ const reasonPatterns: readonly { is: SchedulerReasonType; pattern: RegExp }[] = 
   { is: 'resources', pattern: /insufficient ([\w./-]{0,200}\w)|cannot allocate all claims|resource fit failed/i },
 ];
 
-const MAX_MESSAGE_LENGTH = 4000;
+const maxMessageLength = 4000;
 
 /**
  * Parses a message such as "0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu. preemption: …".
  * The scheduler reports only the first failing filter of each node.
  */
 export function parseSchedulerMessage(message: string): SchedulerReason[] {
-  const [summary = ''] = message.slice(0, MAX_MESSAGE_LENGTH).split(/\bpreemption:/i);
+  const [summary = ''] = message.slice(0, maxMessageLength).split(/\bpreemption:/i);
   const total = Number(/\b0\/(\d{1,6}) nodes/.exec(summary)?.[1] ?? 0);
   const list = summary.replace(/^.{0,200}?(?:nodes are (?:un)?available|predicates:?):/s, '');
   // A taint can contain a comma, so split only at commas next to a node count.
@@ -106,10 +106,10 @@ export function selectMainReason(
     if (reason.is === 'node-affinity' && selection.includes('"metadata.name"')) return -1;
     const taint = getReportedTaint(reason);
     // The pod selects the tainted nodes, so the remaining nodes are expected not to match.
-    if (taint && selection.includes(`"${taint.key}"`)) return FILTER_ORDER.indexOf('port');
+    if (taint && selection.includes(`"${taint.key}"`)) return filterOrder.indexOf('port');
     if (taint && isControlPlaneTaint(taint)) return -2;
     // An unnamed taint may be that of the control plane, so the node count decides between it and a cordon.
-    return FILTER_ORDER.indexOf(reason.is === 'taint' && !taint ? 'cordon' : reason.is);
+    return filterOrder.indexOf(reason.is === 'taint' && !taint ? 'cordon' : reason.is);
   };
   const isTaint = ({ is }: SchedulerReason) => Number(is === 'taint');
   return reasons.toSorted((a, b) => getDepth(b) - getDepth(a) || b.nodes - a.nodes || isTaint(a) - isTaint(b))[0];

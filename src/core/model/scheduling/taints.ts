@@ -29,12 +29,12 @@ export const listUntoleratedTaints = (node: Node, constraints: PodSchedulingSpec
   (node.spec?.taints ?? []).filter(
     (taint) =>
       blocksScheduling(taint) &&
-      taint.key !== CORDON_TAINT_KEY &&
+      taint.key !== cordonTaintKey &&
       !(constraints?.tolerations ?? []).some((toleration) => tolerates(toleration, taint)),
   );
 
-const CORDON_TAINT_KEY = 'node.kubernetes.io/unschedulable';
-const cordonTaint: Taint = { key: CORDON_TAINT_KEY, effect: 'NoSchedule' };
+const cordonTaintKey = 'node.kubernetes.io/unschedulable';
+const cordonTaint: Taint = { key: cordonTaintKey, effect: 'NoSchedule' };
 
 /** Whether the node is cordoned and the pod does not tolerate that. DaemonSet pods do. */
 export const isCordoned = (node: Node, constraints: PodSchedulingSpec | undefined): boolean =>

@@ -68,7 +68,7 @@ function findRejectedPod(cluster: ClusterState, problems: readonly (PodProblem |
 }
 
 /** Simulated from the other pods, which a snapshot may not include in full. */
-const NEEDS_ALL_PODS: readonly string[] = ['pod-affinity', 'topology-spread'];
+const needsAllPods: readonly string[] = ['pod-affinity', 'topology-spread'];
 
 function inspectPod(cluster: ClusterState, pod: Pod): UnschedulablePod {
   const event = findSchedulerEvent(cluster, pod);
@@ -79,7 +79,7 @@ function inspectPod(cluster: ClusterState, pod: Pod): UnschedulablePod {
   const blocker = findPvcBlocker(cluster, pod) ?? simulateBlocker(cluster, pod);
   if (blocker && isConfirmedBy(blocker, reasons)) return { pod, blocker, basis: 'both', schedulerEvidence };
   const reason = selectMainReason(reasons, getPodConstraints(pod));
-  const prefersMessage = !blocker || NEEDS_ALL_PODS.includes(blocker.is) || reason?.is.startsWith('claim');
+  const prefersMessage = !blocker || needsAllPods.includes(blocker.is) || reason?.is.startsWith('claim');
   if (reason === undefined || !prefersMessage) return { pod, blocker, basis: 'objects', schedulerEvidence };
   return { pod, blocker: toReportedBlocker(cluster, pod, reason), basis: 'message', schedulerEvidence };
 }
@@ -92,12 +92,12 @@ function simulateBlocker(cluster: ClusterState, pod: Pod): SchedulingBlocker | u
   return findSchedulingBlocker(pod, constraints, results, hasRecentTaintEviction(cluster, pod));
 }
 
-const RECENT_EVICTION_SECONDS = 3600;
+const recentEvictionSeconds = 3600;
 /** Whether taints evicted pods in this namespace within the past hour. */
 const hasRecentTaintEviction = (cluster: ClusterState, { metadata }: Pod): boolean =>
   parseEvents(listEventsByReason(cluster, metadata.namespace, 'TaintManagerEviction') ?? []).valid.some((event) => {
     const age = ageSeconds(event.lastTimestamp ?? event.eventTime ?? event.metadata.creationTimestamp, cluster.at);
-    return age !== undefined && age < RECENT_EVICTION_SECONDS;
+    return age !== undefined && age < recentEvictionSeconds;
   });
 
 /** Karpenter uses the same event reason, but describes the nodes that it could add. */

@@ -7,8 +7,8 @@ import { getVolumeIndex } from '../storage/volumes.ts';
 import type { ClusterState } from '../types.ts';
 import { matchesNodeTerm } from './constraints.ts';
 
-const ZONE_LABELS = ['topology.kubernetes.io/zone', 'failure-domain.beta.kubernetes.io/zone'] as const;
-const REGION_LABELS = ['topology.kubernetes.io/region', 'failure-domain.beta.kubernetes.io/region'] as const;
+const zoneLabels = ['topology.kubernetes.io/zone', 'failure-domain.beta.kubernetes.io/zone'] as const;
+const regionLabels = ['topology.kubernetes.io/region', 'failure-domain.beta.kubernetes.io/region'] as const;
 
 /** Lists, for each PVC of the pod, the bound volume or the volumes that it could bind to. */
 function listCandidateVolumes(cluster: ClusterState, pod: Pod): (readonly PersistentVolume[])[] {
@@ -39,7 +39,7 @@ export function createVolumeTopologyFilter(
 function isAccessibleFromNode(volume: PersistentVolume, node: Node): boolean {
   const terms = volume.spec.nodeAffinity?.required?.nodeSelectorTerms;
   if (terms !== undefined && !terms.some((term) => matchesNodeTerm(term, node))) return false;
-  return [ZONE_LABELS, REGION_LABELS].every((keys) => {
+  return [zoneLabels, regionLabels].every((keys) => {
     const nodeLocation = getFirstLabel(node.metadata.labels, keys);
     const volumeLocation = getFirstLabel(volume.metadata.labels, keys);
     // An unlabeled node implies a single-zone cluster. Multi-zone volumes separate their zones with `__`.

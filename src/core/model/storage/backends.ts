@@ -10,7 +10,7 @@ import { listPvcReferences } from './pvcs.ts';
 import { getVolumeIndex } from './volumes.ts';
 
 /** The recommended label that is shared by all components of an application. */
-const APP_NAME_LABEL = 'app.kubernetes.io/name';
+const appNameLabel = 'app.kubernetes.io/name';
 
 /**
  * Finds the workloads whose spec mentions a provisioner. Some drivers are named only in their DaemonSet, so workloads
@@ -43,7 +43,7 @@ const getCsiNamePrefix = (workload: KubeObject): string | undefined =>
     : undefined;
 
 function getApplicationKey({ metadata }: KubeObject): string | undefined {
-  const name = metadata.labels?.[APP_NAME_LABEL];
+  const name = metadata.labels?.[appNameLabel];
   return name === undefined ? undefined : `${metadata.namespace ?? ''}/${name}`;
 }
 

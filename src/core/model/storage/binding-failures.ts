@@ -20,12 +20,12 @@ export type BindingFailure =
   | { is: 'lost'; volume: string | undefined };
 
 /** Provisioning normally takes about a minute. A provisioner that has not reported an error gets longer. */
-const GRACE_SECONDS = 60;
-const PROVISIONER_TIMEOUT_SECONDS = 300;
+const graceSeconds = 60;
+const provisionerTimeoutSeconds = 300;
 /** A pending PVC that no pod uses after a day is considered abandoned. */
-const ABANDONED_SECONDS = 86_400;
-const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
-const DEFAULT_CLASS_ANNOTATION = /^storageclass(?:\.beta)?\.kubernetes\.io\/is-default-class$/;
+const abandonedSeconds = 86_400;
+const noProvisioner = 'kubernetes.io/no-provisioner';
+const defaultClassAnnotation = /^storageclass(?:\.beta)?\.kubernetes\.io\/is-default-class$/;
 
 /**
  * Determines why a PVC is not bound.
@@ -39,9 +39,9 @@ export function findBindingFailure(
   const { status, metadata, spec } = pvc;
   if (status?.phase === 'Lost') return { is: 'lost', volume: spec.volumeName };
   if (status?.phase !== 'Pending' || metadata.deletionTimestamp) return undefined;
-  const isNew = (ageSeconds(metadata.creationTimestamp, cluster.at) ?? GRACE_SECONDS) < GRACE_SECONDS;
+  const isNew = (ageSeconds(metadata.creationTimestamp, cluster.at) ?? graceSeconds) < graceSeconds;
   if (isNew && !hasPendingConsumer(cluster, pvc)) return undefined;
-  if ((ageSeconds(metadata.creationTimestamp, cluster.at) ?? 0) > ABANDONED_SECONDS && !isPvcInUse(cluster, pvc))
+  if ((ageSeconds(metadata.creationTimestamp, cluster.at) ?? 0) > abandonedSeconds && !isPvcInUse(cluster, pvc))
     return undefined;
   const failureEvent = findLatestEvent(cluster, pvc, 'ProvisioningFailed');
   const volumes = getVolumeIndex(cluster);
@@ -64,7 +64,7 @@ export function findBindingFailure(
   const storageClass = classes.classes.find((candidate) =>
     className === undefined ? isDefault(candidate) : candidate.metadata.name === className,
   );
-  if (storageClass !== undefined && storageClass.provisioner !== NO_PROVISIONER)
+  if (storageClass !== undefined && storageClass.provisioner !== noProvisioner)
     return isNew ? undefined : checkProvisioning(cluster, pvc, storageClass, failureEvent);
   if (storageClass?.volumeBindingMode === 'WaitForFirstConsumer' && !hasPendingConsumer(cluster, pvc)) return undefined;
   // Statically provisioned volumes can use a class name that has no StorageClass object.
@@ -80,7 +80,7 @@ export function findBindingFailure(
 
 const isDefault = ({ metadata }: StorageClass): boolean =>
   Object.entries(metadata.annotations ?? {}).some(
-    ([key, value]) => DEFAULT_CLASS_ANNOTATION.test(key) && value === 'true',
+    ([key, value]) => defaultClassAnnotation.test(key) && value === 'true',
   );
 
 function checkNamedVolume(
@@ -108,7 +108,7 @@ function checkProvisioning(
   const requestEvent = findLatestEvent(cluster, pvc, 'ExternalProvisioning');
   if (requestEvent === undefined && volumeBindingMode === 'WaitForFirstConsumer') return undefined;
   const waitSeconds = ageSeconds(requestEvent?.first ?? pvc.metadata.creationTimestamp, cluster.at) ?? 0;
-  return waitSeconds < PROVISIONER_TIMEOUT_SECONDS
+  return waitSeconds < provisionerTimeoutSeconds
     ? undefined
     : { is: 'provisioner-unresponsive', provisioner, event: requestEvent };
 }

@@ -20,13 +20,13 @@ export interface VolumeIndex {
   all: readonly PersistentVolume[];
 }
 
-const LEGACY_CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
+const legacyClassAnnotation = 'volume.beta.kubernetes.io/storage-class';
 /**
  * Returns the StorageClass name: empty for no class, undefined for the default class. The legacy annotation takes
  * precedence over `spec.storageClassName`.
  */
 export const getStorageClassName = (object: PersistentVolumeClaim | PersistentVolume): string | undefined =>
-  object.metadata.annotations?.[LEGACY_CLASS_ANNOTATION] ?? object.spec.storageClassName;
+  object.metadata.annotations?.[legacyClassAnnotation] ?? object.spec.storageClassName;
 
 const indexCache = new WeakMap<readonly KubeObject[], VolumeIndex>();
 /** Indexes all PersistentVolumes. Returns an unknown result if they cannot be listed. */

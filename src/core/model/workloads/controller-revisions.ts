@@ -7,9 +7,9 @@ import { isOwner } from './ownership.ts';
 import type { Revision } from './revisions.ts';
 
 /** Contains the name of the pod's ControllerRevision (StatefulSet) or its hash suffix (DaemonSet). */
-const REVISION_HASH_LABEL = 'controller-revision-hash';
+const revisionHashLabel = 'controller-revision-hash';
 /** A revision that stayed current for this long is assumed to have been healthy. */
-const ASSUME_HEALTHY_SECONDS = 3600;
+const assumeHealthySeconds = 3600;
 
 /**
  * Returns the revisions of a StatefulSet or DaemonSet, newest first. Empty unless a follow-up query listed
@@ -46,7 +46,7 @@ export function getControllerRevisions(
 }
 
 const belongsToRevision = (pod: Pod, revision: KubeObject, { metadata: { name } }: KubeObject): boolean => {
-  const hash = pod.metadata.labels?.[REVISION_HASH_LABEL];
+  const hash = pod.metadata.labels?.[revisionHashLabel];
   return hash === revision.metadata.name || `${name}-${hash}` === revision.metadata.name;
 };
 
@@ -67,7 +67,7 @@ function toRevision(object: KubeObject, pods: readonly Pod[]): Revision | undefi
 }
 
 const inferAvailability = ({ createdAt }: Revision, next: Instant | undefined): Revision['availability'] =>
-  createdAt !== undefined && next !== undefined && secondsBetween(createdAt, next) >= ASSUME_HEALTHY_SECONDS
+  createdAt !== undefined && next !== undefined && secondsBetween(createdAt, next) >= assumeHealthySeconds
     ? 'before'
     : 'unknown';
 
@@ -77,7 +77,7 @@ const inferAvailability = ({ createdAt }: Revision, next: Instant | undefined): 
  */
 export function isAwaitingUpdate(candidate: KubeObject, pod: Pod): boolean {
   const { updateRevision } = (candidate.status ?? {}) as { updateRevision?: unknown };
-  const hash = pod.metadata.labels?.[REVISION_HASH_LABEL];
+  const hash = pod.metadata.labels?.[revisionHashLabel];
   if (typeof updateRevision !== 'string' || hash === undefined || hash === updateRevision) return false;
   const { updateStrategy } = (candidate.spec ?? {}) as {
     updateStrategy?: { type?: unknown; rollingUpdate?: { partition?: unknown } | null } | null;

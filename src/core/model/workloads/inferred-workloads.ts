@@ -13,9 +13,9 @@ const apiVersions: Partial<Record<Kind, string>> = {
   Job: 'batch/v1',
 };
 /** A controller's maximum retry back-off, plus a margin. */
-const RECENT_SECONDS = 1200;
+const recentSeconds = 1200;
 /** Failed pods older than this are only awaiting cleanup. */
-const STALE_SECONDS = 86_400;
+const staleSeconds = 86_400;
 
 const cache = new WeakMap<ClusterState['listCacheKey'], Map<string, readonly KubeObject[]>>();
 
@@ -93,7 +93,7 @@ const isJobFinished = (cluster: ClusterState, pods: readonly Pod[]): boolean =>
   pods.some((pod) => pod.status?.phase === 'Succeeded') ||
   pods.every(
     (pod) =>
-      (ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? 0) > STALE_SECONDS && pod.status?.phase === 'Failed',
+      (ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? 0) > staleSeconds && pod.status?.phase === 'Failed',
   );
 
 /** Lists recent FailedCreate events, each with the name of its workload. */
@@ -105,7 +105,7 @@ function listCreateFailures(
   return (listEventsByReason(cluster, namespace, 'FailedCreate') ?? []).flatMap((event) => {
     const subject = (event.involvedObject ?? {}) as { kind?: unknown; name?: unknown };
     const age = ageSeconds(event.lastTimestamp ?? event.eventTime ?? event.metadata.creationTimestamp, cluster.at) ?? 0;
-    return subject.kind === kind && typeof subject.name === 'string' && age <= RECENT_SECONDS
+    return subject.kind === kind && typeof subject.name === 'string' && age <= recentSeconds
       ? [{ ...event, name: subject.name }]
       : [];
   });

@@ -1,7 +1,7 @@
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { compareStrings } from '../cluster-state/cluster-state.ts';
-import { CRASH_LOOP_SECONDS } from '../pods/health.ts';
+import { crashLoopSeconds } from '../pods/health.ts';
 import { ageSeconds, isReady, listContainers } from '../pods/pod-state.ts';
 
 /** Returns the condition of this type if its status is `True`. */
@@ -19,10 +19,10 @@ export const isCompleteOrSuspended = (job: KubeObject): boolean =>
   findTrueCondition(job, 'Complete') !== undefined || findTrueCondition(job, 'Suspended') !== undefined;
 
 /** The age after which a failed Job or pod is no longer reported. */
-export const STALE_FAILURE_SECONDS = 86_400;
+export const staleFailureSeconds = 86_400;
 /** Whether a Job failed more than a day ago and is only awaiting cleanup. */
 export const isStaleFailedJob = (job: KubeObject, at: Instant): boolean =>
-  (ageSeconds(findTrueCondition(job, 'Failed')?.lastTransitionTime, at) ?? 0) > STALE_FAILURE_SECONDS;
+  (ageSeconds(findTrueCondition(job, 'Failed')?.lastTransitionTime, at) ?? 0) > staleFailureSeconds;
 
 /**
  * Whether a ready pod has replaced a Job's failed pods. Repeated failures that include a recent one count as a crash
@@ -32,7 +32,7 @@ export const isRetryHealthy = (active: readonly Pod[], failed: readonly Pod[], a
   active.some(isReady) && (failed.length < 2 || failed.every((pod) => isOutsideCrashLoopWindow(pod, at)));
 const isOutsideCrashLoopWindow = (pod: Pod, at: Instant): boolean =>
   listContainers(pod).every(
-    ({ status }) => (ageSeconds(status.state?.terminated?.finishedAt, at) ?? 0) > CRASH_LOOP_SECONDS,
+    ({ status }) => (ageSeconds(status.state?.terminated?.finishedAt, at) ?? 0) > crashLoopSeconds,
   );
 
 /** Lists the Jobs owned by a CronJob, newest first. */

@@ -34,7 +34,7 @@ function toDeploymentShape(object: KubeObject): KubeObject {
 }
 
 /** Labels that controllers add to pods and that are not part of a workload's selector. */
-const CONTROLLER_LABELS =
+const controllerLabels =
   /^(?:pod-template-(?:hash|generation)|controller-(?:revision-hash|uid)|job-name|(?:statefulset|apps|batch)\.kubernetes\.io\/.{1,63})$/;
 
 /** Reconstructs a workload's template and selector from its newest pod. */
@@ -43,7 +43,7 @@ export function inferWorkloadSpec(pods: readonly Pod[], replicas: number): Recor
     (a.metadata.creationTimestamp ?? '') < (b.metadata.creationTimestamp ?? '') ? 1 : -1,
   )[0];
   const labels = Object.fromEntries(
-    Object.entries(newest?.metadata.labels ?? {}).filter(([key]) => !CONTROLLER_LABELS.test(key)),
+    Object.entries(newest?.metadata.labels ?? {}).filter(([key]) => !controllerLabels.test(key)),
   );
   return {
     replicas: Math.max(1, replicas),

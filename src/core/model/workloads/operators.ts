@@ -6,16 +6,15 @@ import { normalizeWorkload } from './normalize.ts';
 import { getWorkloadView, listHealthyPods } from './workload-view.ts';
 
 /** Name patterns of well-known operators, by the resource they provision. */
-const OPERATOR_PATTERNS = {
+const operatorPatterns = {
   nodes: /(?:^|[/-])(?:karpenter|cluster-autoscaler|machine-(?:api|controller)|capi-controller)/,
   secrets:
     /external-?secrets?|sealed-?secrets|secrets-(?:operator|store)|secret-(?:generator|manager)|(?:^|\/)cert-manager(?:-controller)?(?:$|:|@)|replicator|reflector/,
 } as const;
 
 /** Finds the operators that provision nodes or Secrets, regardless of their health. */
-export const findOperators = memoizeByLists(
-  (cluster, resource: keyof typeof OPERATOR_PATTERNS): readonly KubeObject[] =>
-    findWorkloadsMatching(cluster, OPERATOR_PATTERNS[resource]),
+export const findOperators = memoizeByLists((cluster, resource: keyof typeof operatorPatterns): readonly KubeObject[] =>
+  findWorkloadsMatching(cluster, operatorPatterns[resource]),
 );
 
 /** Whether a workload has no healthy pod. An operator needs only one; other replicas are on standby. */

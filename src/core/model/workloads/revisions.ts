@@ -18,16 +18,16 @@ export interface Revision {
   availability: 'now' | 'before' | 'unknown';
 }
 
-const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision';
+const revisionAnnotation = 'deployment.kubernetes.io/revision';
 /** With the Recreate strategy, old pods terminate before the new ReplicaSet is created. */
-const RECREATE_SECONDS = 120;
+const recreateSeconds = 120;
 
 /** Returns the revision number that the controller gave a workload or its ReplicaSet. */
 export const getRevisionNumber = (object: {
   metadata: { annotations?: Record<string, string> | null | undefined };
 }) => {
   const { annotations } = object.metadata;
-  const text = annotations?.[REVISION_ANNOTATION] ?? annotations?.['rollout.argoproj.io/revision'];
+  const text = annotations?.[revisionAnnotation] ?? annotations?.['rollout.argoproj.io/revision'];
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 };
 
@@ -79,7 +79,7 @@ function wasAvailableUntil(deployment: Deployment, createdAt: Instant | undefine
   const transitionedAt = parseInstant(condition?.lastTransitionTime);
   if (condition === undefined || transitionedAt === undefined || createdAt === undefined) return false;
   const offsetSeconds = secondsBetween(createdAt, transitionedAt);
-  return condition.status === 'True' ? offsetSeconds < 0 : offsetSeconds >= -RECREATE_SECONDS;
+  return condition.status === 'True' ? offsetSeconds < 0 : offsetSeconds >= -recreateSeconds;
 }
 
 /** Returns the latest revision known to have been available. `earlier` must be sorted newest first. */

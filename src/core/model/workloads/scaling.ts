@@ -4,10 +4,10 @@ import { asRecord } from '../cluster-state/parse.ts';
 import type { ClusterState } from '../types.ts';
 
 /** Scheduled downscalers record the value to restore in an annotation. */
-const DOWNSCALER_ANNOTATION = /\b(?:original|previous)-(?:replicas|scale|suspend)\b/;
+const downscalerAnnotation = /\b(?:original|previous)-(?:replicas|scale|suspend)\b/;
 /** Whether a scheduled downscaler has stopped or suspended the object. */
 export const isScaledDownOnSchedule = ({ metadata }: KubeObject): boolean =>
-  Object.keys(metadata.annotations ?? {}).some((key) => DOWNSCALER_ANNOTATION.test(key));
+  Object.keys(metadata.annotations ?? {}).some((key) => downscalerAnnotation.test(key));
 
 /** Finds the latest event that scaled a Deployment to zero. Events expire after about an hour, so a match is recent. */
 export function findScaleToZeroEvent(cluster: ClusterState, candidate: KubeObject): NormalizedEvent | undefined {
@@ -17,12 +17,12 @@ export function findScaleToZeroEvent(cluster: ClusterState, candidate: KubeObjec
 }
 
 /** StatefulSet pods each have their own data, DaemonSets run one pod per node, and the rest have no replica count. */
-const NON_SCALABLE_KINDS: ReadonlySet<string> = new Set(['StatefulSet', 'DaemonSet', 'CronJob', 'Job', 'Pod', 'Node']);
+const nonScalableKinds: ReadonlySet<string> = new Set(['StatefulSet', 'DaemonSet', 'CronJob', 'Job', 'Pod', 'Node']);
 
 /**
  * Whether adding a replica reduces the load on the others. A second replica of a single-instance database would either
  * start empty or wait indefinitely for the first one's volume.
  */
 export const isHorizontallyScalable = (kind: string, { volumes }: PodTemplate['spec']): boolean =>
-  !NON_SCALABLE_KINDS.has(kind) &&
+  !nonScalableKinds.has(kind) &&
   !(Array.isArray(volumes) && volumes.some((volume) => asRecord(volume).persistentVolumeClaim !== undefined));

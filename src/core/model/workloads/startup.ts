@@ -7,11 +7,11 @@ import { isAwaitingScaleUp, isDaemonPodForVirtualNode } from '../scheduling/expe
 import type { ClusterState } from '../types.ts';
 
 /** The default `progressDeadlineSeconds` of a Deployment. */
-const MAX_STARTUP_SECONDS = 600;
+const maxStartupSeconds = 600;
 /** Images that contain drivers or models can be tens of gigabytes. */
-const MAX_PULL_SECONDS = 1800;
+const maxPullSeconds = 1800;
 /** Load balancers require several successful health checks before they mark a new pod healthy. */
-const READINESS_GATE_SECONDS = 300;
+const readinessGateSeconds = 300;
 
 /**
  * Whether an unready pod is still starting normally: its node is being provisioned, its image is being pulled, or its
@@ -29,23 +29,21 @@ export function isStartingNormally(
   if (symptom !== 'not-ready' || listContainers(pod).some(({ status }) => status.restartCount > 0)) return false;
   const age = ageSeconds(pod.status?.startTime, cluster.at);
   const fastestStartup = Math.min(...siblings.flatMap((sibling) => getStartupSeconds(sibling, cluster.at) ?? []));
-  return (
-    age !== undefined && Number.isFinite(fastestStartup) && age < Math.min(2 * fastestStartup, MAX_STARTUP_SECONDS)
-  );
+  return age !== undefined && Number.isFinite(fastestStartup) && age < Math.min(2 * fastestStartup, maxStartupSeconds);
 }
 
 /** Whether the containers became ready recently and only readiness gates are pending. */
 function isAwaitingReadinessGates({ status }: Pod, at: Instant): boolean {
   const containersReady = findCondition(status?.conditions, 'ContainersReady');
   const since = containersReady?.status === 'True' ? ageSeconds(containersReady.lastTransitionTime, at) : undefined;
-  return since !== undefined && since < READINESS_GATE_SECONDS;
+  return since !== undefined && since < readinessGateSeconds;
 }
 
 /** Whether the pod's latest event is a recent first attempt to pull an image. */
 function isPulling(cluster: ClusterState, pod: Pod): boolean {
   const latest = listKnownEvents(cluster, pod).at(-1);
   if (latest?.reason !== 'Pulling' || latest.count > 1) return false;
-  return (ageSeconds(latest.last, cluster.at) ?? MAX_PULL_SECONDS) < MAX_PULL_SECONDS;
+  return (ageSeconds(latest.last, cluster.at) ?? maxPullSeconds) < maxPullSeconds;
 }
 
 /** Returns the seconds from start to ready, or undefined if the pod is unready or has restarted. */

@@ -11,7 +11,7 @@ import {
   isRetryHealthy,
   isStaleFailedJob,
   listCronJobRuns,
-  STALE_FAILURE_SECONDS,
+  staleFailureSeconds,
 } from './jobs.ts';
 import {
   hasFailed,
@@ -102,7 +102,7 @@ function isStaleFailedPod(pod: Pod, at: Instant): boolean {
     ({ status }) => ageSeconds(status.state?.terminated?.finishedAt, at) ?? [],
   );
   const known = exitAges.length > 0 ? exitAges : ages;
-  return known.length > 0 && Math.min(...known) > STALE_FAILURE_SECONDS;
+  return known.length > 0 && Math.min(...known) > staleFailureSeconds;
 }
 
 /** Custom controllers own their pods either directly or through ReplicaSets. */

@@ -40,9 +40,9 @@ export interface WorkloadView {
 type ViewResult = { is: 'found'; view: WorkloadView } | { is: 'idle' } | UnknownResult;
 
 /** Grace period for a controller to create the first pod. */
-const NO_PODS_SECONDS = 60;
+const noPodsSeconds = 60;
 /** Grace period for additional pods, which may have just been requested. */
-const FEW_PODS_SECONDS = 300;
+const fewPodsSeconds = 300;
 
 /** A view depends only on lists, so it is built once for all collection rounds. */
 const viewsByLists = new WeakMap<ClusterState['listCacheKey'], Map<KubeObject, ViewResult>>();
@@ -135,14 +135,14 @@ function describeShortfall(object: Deployment, { pods, older = [] }: WorkloadPod
     return `pod creation failed: ${(failure.message ?? failure.reason ?? '').slice(0, 300)}`;
   const available = findCondition(object.status?.conditions, 'Available');
   const age = ageSeconds(available?.lastTransitionTime, at) ?? 0;
-  if (available?.status !== 'False' || age < NO_PODS_SECONDS) return undefined;
+  if (available?.status !== 'False' || age < noPodsSeconds) return undefined;
   if (pods.length === 0) return `no pods for ${Math.round(age)} s`;
   const desired = object.spec.replicas ?? 1;
   const isWaiting = [...pods, ...older].some((pod) => !isReady(pod));
   // Require the controller's count to agree, because a snapshot may omit pods.
   const created = object.status?.replicas ?? 0;
   const isShort = created < desired && pods.length + older.length < desired;
-  if (isWaiting || !isShort || age < FEW_PODS_SECONDS) return undefined;
+  if (isWaiting || !isShort || age < fewPodsSeconds) return undefined;
   return `${pods.length + older.length} of ${desired} pods for ${Math.round(age)} s, and none are pending`;
 }
 

@@ -6,7 +6,7 @@ import { isJsonEqual } from '../../common/json.ts';
 import { diagnose } from '../../diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
 import { attachPullRequests } from '../../gitops/plan-pull-requests.ts';
-import { reviseCandidates, selectBestPlan } from '../../learning/select.ts';
+import { reviseActionCalls, selectBestPlan } from '../../learning/select.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
 import type { Choice, SelectOptions } from '../../planning/select-plan.ts';
 import { suggestRemediations, toPlanningFields } from '../../planning/suggestions.ts';
@@ -65,7 +65,7 @@ export async function rebuildFromFinding(
   const evidence = { analysis: current.analysis, cluster: createClusterState(record), guardrails };
   const finding: FindingRecord = {
     ...current,
-    ...(failure && { actions: reviseCandidates(current.actions, failure, evidence) }),
+    ...(failure && { actions: reviseActionCalls(current.actions, failure, evidence) }),
     id: deriveId(remediation, 'finding', attempt, ...(chosen ? [alternative] : [])),
   };
   const draft = await draftFindingProposal(ports, {

@@ -2,7 +2,7 @@ import { cpSync, createWriteStream, existsSync, mkdtempSync, readdirSync, rename
 import { dirname, join, sep } from 'node:path';
 import { loadEncryptionKey } from '../../../adapters/filesystem/data-directory.ts';
 import { getDataLayout, mapDirectoryError } from '../../../adapters/filesystem/layout.ts';
-import { syncDirectory, TEMP_SUFFIX } from '../../../adapters/filesystem/private-file.ts';
+import { syncDirectory, tempSuffix } from '../../../adapters/filesystem/private-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { openDatabase } from '../../../adapters/sqlite/database.ts';
 import { checkKnowledgeIndex } from '../../../adapters/sqlite/knowledge-index.ts';
@@ -48,7 +48,7 @@ async function copyState(data: string, staging: string): Promise<string[]> {
   await copyDatabases(find(databaseNames));
   // Secrets are copied later than the records that refer to them.
   for (const { from, to } of find(fileNames))
-    cpSync(from, to, { recursive: true, dereference: true, filter: (path) => !path.endsWith(TEMP_SUFFIX) });
+    cpSync(from, to, { recursive: true, dereference: true, filter: (path) => !path.endsWith(tempSuffix) });
   checkCopy(staging);
   return readdirSync(staging, { recursive: true, encoding: 'utf8' })
     .filter((path) => statSync(join(staging, path)).isFile())

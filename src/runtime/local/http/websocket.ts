@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { ServerType } from '@hono/node-server';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { HEARTBEAT_SECONDS, type SocketRegistry } from '../../../adapters/websocket/connections.ts';
+import { heartbeatSeconds, type SocketRegistry } from '../../../adapters/websocket/connections.ts';
 import { MendgateError, toMendgateError, toProblem } from '../../../contracts/common/errors.ts';
 import { webSocketLimits } from '../../../contracts/incidents/event-stream.ts';
 import type { Ports } from '../../../core/ports.ts';
@@ -41,7 +41,7 @@ export function serveEventStream(server: ServerType, options: EventStreamOptions
   const pendingDisconnects = new Set<Promise<void>>();
   let pendingUpgrades = 0;
   let stopping = false;
-  const heartbeatTimer = setInterval(() => sockets.heartbeat(), HEARTBEAT_SECONDS * 1000);
+  const heartbeatTimer = setInterval(() => sockets.heartbeat(), heartbeatSeconds * 1000);
   heartbeatTimer.unref();
 
   /** Unregisters a connection, even if its handshake did not complete. */

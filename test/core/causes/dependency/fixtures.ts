@@ -2,7 +2,7 @@ import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Cause } from '../../../../src/core/causes/cause.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
-import type { Verdict } from '../../../../src/core/model/types.ts';
+import type { CauseResult } from '../../../../src/core/model/types.ts';
 import {
   ago,
   clusterRecord,
@@ -86,7 +86,7 @@ export function analyzeDeployment(
   analyzer: Cause,
   record: ReturnType<typeof buildDatabaseScenario>,
   name: string,
-): Verdict {
+): CauseResult {
   const state = createClusterState(record);
   const listResult = state.list('Deployment', 'shop');
   const candidate =

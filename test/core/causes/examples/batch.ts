@@ -1,8 +1,8 @@
 import { object } from '../../diagnosis/builders/network.ts';
 import { condition } from '../../diagnosis/builders/nodes.ts';
 import {
-  AT,
   ago,
+  collectedAt,
   container,
   owner,
   type PodOptions,
@@ -18,7 +18,7 @@ const podTemplate = template('report', [container({ readinessProbe: undefined, p
   restartPolicy: 'Never',
 });
 
-const toRunName = (age: number) => `report-${Math.floor((Date.parse(AT) / 1000 - age) / 60)}`;
+const toRunName = (age: number) => `report-${Math.floor((Date.parse(collectedAt) / 1000 - age) / 60)}`;
 
 /** A CronJob that runs every ten minutes and last succeeded two hours ago. */
 const cronJob = (concurrencyPolicy: string, lastScheduled: number) =>

@@ -49,14 +49,14 @@ interface CartOptions extends TemplateFields {
 }
 
 /** The age in seconds of the current revision and its pods. It exceeds every grace period. */
-const AGE = 1200;
+const rolloutAge = 1200;
 
 const condition = (type: string, status: string, reason?: string, message?: string) => ({
   type,
   status,
   reason,
   message,
-  lastTransitionTime: ago(AGE - 10),
+  lastTransitionTime: ago(rolloutAge - 10),
 });
 
 /** The Deployment `shop/cart`, whose newest pod is in the given state on node-1. */
@@ -70,13 +70,13 @@ export function cart(state: PodState, options: CartOptions = {}): Fixture[] {
     });
   const createPod = (revision: number, suffix: string, nodeName?: string, status?: UnknownRecord): KubeObject => {
     const set = replicaSetName('cart', revision);
-    const age = change && revision === 1 ? 86_400 : AGE;
+    const age = change && revision === 1 ? 86_400 : rolloutAge;
     const spec = createTemplate(revision === 2 ? change : {}).spec as UnknownRecord;
     return {
       ...pod(`${set}-${suffix}`, {
         set,
         ready: !status,
-        readySince: AGE - 10,
+        readySince: rolloutAge - 10,
         metadata: { creationTimestamp: ago(age) },
         status: { startTime: ago(age), ...status },
       }),
@@ -101,7 +101,7 @@ export function cart(state: PodState, options: CartOptions = {}): Fixture[] {
     {
       number,
       template: createTemplate(change),
-      age: AGE,
+      age: rolloutAge,
       replicas,
       available: state.isReady ? replicas : replicas - 1,
     },
@@ -118,7 +118,7 @@ export function cart(state: PodState, options: CartOptions = {}): Fixture[] {
     readyReplicas: readyPods.length + (state.isReady ? 1 : 0),
     conditions,
   };
-  const metadata = { creationTimestamp: ago(change ? 86_400 : AGE) };
+  const metadata = { creationTimestamp: ago(change ? 86_400 : rolloutAge) };
   const objects = [...deployment('cart', revisions, { metadata, spec: { replicas }, status }), ...readyPods];
   if (state.rejection) return objects;
   return [
@@ -131,7 +131,7 @@ export function cart(state: PodState, options: CartOptions = {}): Fixture[] {
 
 /** A Deployment whose rollout completed 20 minutes ago. `before` has the container fields that it replaced. */
 export const released = (name: string, before: UnknownRecord, options: WorkloadOptions): Fixture[] =>
-  workloadFixtures(`shop/${name}`, { releaseAge: AGE, ...options }).map((item) => {
+  workloadFixtures(`shop/${name}`, { releaseAge: rolloutAge, ...options }).map((item) => {
     if (!isObject(item) || item.metadata.name !== replicaSetName(name, 1)) return item;
     const spec = structuredClone(item.spec) as { template: { spec: { containers: object[] } } };
     spec.template.spec.containers = spec.template.spec.containers.map((current) => ({ ...current, ...before }));

@@ -16,7 +16,7 @@ import type { Cluster } from '../../../../src/core/ports.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { incidentsFolder } from '../../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../../tools/incidents/replay.ts';
-import { AT } from '../../diagnosis/builders/objects.ts';
+import { collectedAt } from '../../diagnosis/builders/objects.ts';
 import { type ClusterContents, createFakeCluster } from '../../diagnosis/scenarios/fake-cluster.ts';
 import type { Fixture } from '../../diagnosis/scenarios/fixtures.ts';
 
@@ -50,7 +50,7 @@ async function collect(cluster: Cluster, at: string, scope: Scope = {}): ReturnT
 export const fromCluster =
   (contents: ClusterContents): Evidence =>
   () =>
-    collect(createFakeCluster(contents) as Cluster, AT);
+    collect(createFakeCluster(contents) as Cluster, collectedAt);
 
 /** A diagnosis by a reader that may list only the namespace `shop` and these cluster-scoped kinds. */
 export const fromNamespace =
@@ -59,7 +59,7 @@ export const fromNamespace =
     const [restricted, unrestricted] = [createFakeCluster({ fixtures }, 'shop'), createFakeCluster({ fixtures })];
     const list: Cluster['list'] = (kind, namespace) =>
       (clusterKinds.includes(kind) ? unrestricted : restricted).list(kind, namespace);
-    return collect({ ...restricted, list } as Cluster, AT, { namespace: 'shop' });
+    return collect({ ...restricted, list } as Cluster, collectedAt, { namespace: 'shop' });
   };
 
 /** An incident in test/incidents. */

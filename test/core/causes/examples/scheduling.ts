@@ -11,7 +11,7 @@ const noNode = (reason: string) =>
   unscheduled(
     `0/3 nodes are available: 3 ${reason}. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.`,
   );
-const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
 const nearCache = { labelSelector: { matchLabels: { app: 'cache' } }, topologyKey: 'kubernetes.io/hostname' };
 const spreadByRack = { maxSkew: 1, topologyKey: 'example.com/rack', labelSelector: { matchLabels: { app: 'cart' } } };
 const onPort80 = { ports: [{ name: 'http', containerPort: 8080, hostPort: 80, protocol: 'TCP' }] };
@@ -42,7 +42,7 @@ export const schedulingExamples: Example[] = [
   {
     cause: 'pod.affinity-matches-no-pod',
     evidence: cart(noNode("node(s) didn't match pod affinity rules"), {
-      spec: { affinity: { podAffinity: { [REQUIRED]: [nearCache] } } },
+      spec: { affinity: { podAffinity: { [requiredField]: [nearCache] } } },
     }),
     ...reschedule({
       affinity: {

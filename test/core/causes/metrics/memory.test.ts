@@ -6,18 +6,18 @@ import { ago, running, terminatedState } from '../../diagnosis/builders/objects.
 import { analyzeFixture, verdictEvidence } from '../../diagnosis/builders/verdicts.ts';
 import { buildApps, metricPair, stateWithTelemetry, stepSeries, timeSeries } from '../../model/metrics/fixtures.ts';
 
-const MIB = 2 ** 20;
+const mib = 2 ** 20;
 const limits = { memory: '512Mi' };
 const linearGrowth = (perMinute: number) =>
   timeSeries(
     'memory_bytes',
     { workload: 'cart' },
-    Array.from({ length: 90 }, (_, minute) => (200 + minute * perMinute) * MIB),
+    Array.from({ length: 90 }, (_, minute) => (200 + minute * perMinute) * mib),
   );
 const sawtooth = timeSeries(
   'memory_bytes',
   { workload: 'cart' },
-  Array.from({ length: 160 }, (_, minute) => (100 + (minute % 45) * 9) * MIB),
+  Array.from({ length: 160 }, (_, minute) => (100 + (minute % 45) * 9) * mib),
 );
 const killed = [running('app', { restartCount: 1, lastState: terminatedState(137, 'OOMKilled', 9000) })];
 /** Builds a workload whose pods started `age` seconds ago. */
@@ -74,7 +74,7 @@ test.each([
 test.each([
   [
     'steady',
-    stateWithTelemetry(cart(), { metrics: [stepSeries('memory_bytes', { workload: 'cart' }, 200 * MIB, 200 * MIB)] }),
+    stateWithTelemetry(cart(), { metrics: [stepSeries('memory_bytes', { workload: 'cart' }, 200 * mib, 200 * mib)] }),
   ],
   [
     'a sawtooth pattern without restarts',
@@ -106,7 +106,7 @@ test('returns unknown if the metrics query fails', () => {
 });
 
 describe('sudden memory increase', () => {
-  const jump = (now: number) => metricPair('memory_bytes', { workload: 'cart' }, 100 * MIB, now * MIB);
+  const jump = (now: number) => metricPair('memory_bytes', { workload: 'cart' }, 100 * mib, now * mib);
   // Fixture pods are ten minutes old by default.
   const withLongUptime = (objects: KubeObject[]) =>
     objects.map((object) =>

@@ -10,7 +10,7 @@ import { serviceWithoutWorkload } from '../../../../src/core/causes/network/serv
 import { targetPortNotServed } from '../../../../src/core/causes/network/target-port-not-served.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { app, appLog, cluster, namespace, object } from '../../diagnosis/builders/network.ts';
-import { AT, ago, container, event, pod, service } from '../../diagnosis/builders/objects.ts';
+import { ago, collectedAt, container, event, pod, service } from '../../diagnosis/builders/objects.ts';
 import { analyzeFixture, verdictFacts } from '../../diagnosis/builders/verdicts.ts';
 
 type Row = [string, KubeObject[], unknown, RecordedQuery[]?];
@@ -166,7 +166,7 @@ table(targetPortNotServed, [
           is: 'changes',
           items: [
             {
-              at: AT,
+              at: collectedAt,
               by: 'kubectl-edit',
               object: { kind: 'Service', namespace: 'shop', name: 'cart' },
               message: 'changed',

@@ -4,13 +4,13 @@ import { volumeUsageCauses } from '../../../../src/core/causes/storage/filling-u
 import { defaultStorageClass, persistentVolumeClaim, storageCluster } from '../../diagnosis/builders/storage.ts';
 import { analyzeFixture } from '../../diagnosis/builders/verdicts.ts';
 
-const DAY = 86_400;
+const day = 86_400;
 /** Builds one day of linearly increasing samples. */
 const series = (from: number, to: number, name = 'volume_used_percent'): MetricSeries => ({
   name,
   labels: { namespace: 'shop', persistentvolumeclaim: 'cart' },
   values: Array.from({ length: 25 }, (_, hour) => [
-    1_772_500_000 + (hour * DAY) / 24,
+    1_772_500_000 + (hour * day) / 24,
     from + ((to - from) * hour) / 24,
   ]),
 });

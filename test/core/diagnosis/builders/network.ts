@@ -1,6 +1,6 @@
 import { ClusterStateRecord, type RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { type Kind, type KubeObject, kinds } from '../../../../src/contracts/kubernetes/core.ts';
-import { AT, container, deployment, log, pod, replicaSetName, running, template } from './objects.ts';
+import { collectedAt, container, deployment, log, pod, replicaSetName, running, template } from './objects.ts';
 
 type UnknownRecord = Record<string, unknown>;
 const allKinds = Object.keys(kinds) as Kind[];
@@ -22,7 +22,7 @@ export function cluster(
   const record = {
     schema: 'mendgate.cluster-state/1',
     source: 'test',
-    at: AT,
+    at: collectedAt,
     reads: [...lists, ...(options.reads ?? [])],
   };
   // Round-trip through JSON to drop undefined fields, as storage does.

@@ -1,10 +1,10 @@
 import type { ClusterStateRecord, RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { Kind, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { AT, ago } from './objects.ts';
+import { ago, collectedAt } from './objects.ts';
 
 type UnknownRecord = Record<string, unknown>;
 
-/** A node condition. `since` is in seconds before `AT`. */
+/** A node condition. `since` is in seconds before `collectedAt`. */
 export const condition = (type: string, status: string, reason = '', message = '', since = 1200): UnknownRecord => ({
   type,
   status,
@@ -88,5 +88,10 @@ export function cluster(
         : { is: 'objects', objects: objects.filter((item) => item.kind === kind) },
     }),
   );
-  return { schema: 'mendgate.cluster-state/1', source: 'test', at: AT, reads: [...reads, ...(options.reads ?? [])] };
+  return {
+    schema: 'mendgate.cluster-state/1',
+    source: 'test',
+    at: collectedAt,
+    reads: [...reads, ...(options.reads ?? [])],
+  };
 }

@@ -7,11 +7,11 @@ import { type Kind, type KubeObject, kinds } from '../../../../src/contracts/kub
 
 /**
  * The collection time of all fixtures. The builders produce Kubernetes 1.36 objects and take times in seconds before
- * `AT`.
+ * `collectedAt`.
  */
-export const AT = '2026-03-03T10:00:00.000Z';
+export const collectedAt = '2026-03-03T10:00:00.000Z';
 export const ago = (seconds: number): string =>
-  `${new Date(Date.parse(AT) - seconds * 1000).toISOString().slice(0, 19)}Z`;
+  `${new Date(Date.parse(collectedAt) - seconds * 1000).toISOString().slice(0, 19)}Z`;
 
 type UnknownRecord = Record<string, unknown>;
 
@@ -328,5 +328,10 @@ export function clusterRecord(
       return { query, result: reason === undefined ? { is: 'objects', objects: matching } : { is: 'unknown', reason } };
     },
   );
-  return { schema: 'mendgate.cluster-state/1', source: 'test', at: AT, reads: [...lists, ...(options.reads ?? [])] };
+  return {
+    schema: 'mendgate.cluster-state/1',
+    source: 'test',
+    at: collectedAt,
+    reads: [...lists, ...(options.reads ?? [])],
+  };
 }

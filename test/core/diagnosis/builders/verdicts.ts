@@ -1,11 +1,11 @@
 import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { Cause } from '../../../../src/core/causes/cause.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
-import type { Verdict } from '../../../../src/core/model/types.ts';
+import type { CauseResult } from '../../../../src/core/model/types.ts';
 import { deployment, type RevisionOptions, template } from './objects.ts';
 
 /** Runs the analyzer on the object named `cart`, or else on the first object of the kind. */
-export function analyzeFixture(analyzer: Cause, record: ClusterStateRecord, kind = 'Deployment'): Verdict {
+export function analyzeFixture(analyzer: Cause, record: ClusterStateRecord, kind = 'Deployment'): CauseResult {
   const cluster = createClusterState(record);
   for (const read of record.reads) {
     if (read.query.verb !== 'list' || read.query.kind !== kind || read.result.is !== 'objects') continue;
@@ -15,8 +15,8 @@ export function analyzeFixture(analyzer: Cause, record: ClusterStateRecord, kind
   throw new Error(`no ${kind} to analyze`);
 }
 
-export const verdictFacts = (verdict: Verdict) => (verdict.is === 'finding' ? verdict.analysis.facts : verdict.is);
-export const verdictEvidence = (verdict: Verdict): string =>
+export const verdictFacts = (verdict: CauseResult) => (verdict.is === 'finding' ? verdict.analysis.facts : verdict.is);
+export const verdictEvidence = (verdict: CauseResult): string =>
   verdict.is === 'finding' ? verdict.analysis.evidence.map((item) => item.message).join('\n') : '';
 
 /** The `cart` Deployment with a healthy first revision and a second one that has these containers. */

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ObservedChange } from '../../../../src/contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { extractChanges } from '../../../../src/core/diagnosis/collect/changes.ts';
-import { AT, ago } from '../builders/objects.ts';
+import { ago, collectedAt } from '../builders/objects.ts';
 
 const edited = {
   'f:spec': { 'f:template': { 'f:spec': { 'f:containers': { 'k:{"name":"app"}': { '.': {}, 'f:image': {} } } } } },
@@ -23,7 +23,7 @@ const entry = {
 
 describe('extractChanges', () => {
   test('reports the manager, time and changed fields', () => {
-    expect(extractChanges(deployment([entry]), AT)).toEqual([
+    expect(extractChanges(deployment([entry]), collectedAt)).toEqual([
       {
         at: '2026-03-03T09:50:00.000Z',
         by: 'kubectl-edit',
@@ -39,9 +39,11 @@ describe('extractChanges', () => {
       ...deployment([entry]),
       metadata: { ...deployment([entry]).metadata, creationTimestamp: ago(600) },
     };
-    expect(extractChanges(recent, AT)).toMatchObject([{ message: 'created' }]);
+    expect(extractChanges(recent, collectedAt)).toMatchObject([{ message: 'created' }]);
     const many = { 'f:data': Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`f:key-${index}`, {}])) };
-    expect(extractChanges(deployment([{ ...entry, fieldsV1: many }], 'ConfigMap'), AT)[0]).not.toHaveProperty('fields');
+    expect(extractChanges(deployment([{ ...entry, fieldsV1: many }], 'ConfigMap'), collectedAt)[0]).not.toHaveProperty(
+      'fields',
+    );
   });
 
   test.each([
@@ -50,7 +52,7 @@ describe('extractChanges', () => {
     ['a week-old change', deployment([{ ...entry, time: ago(700000) }])],
     ['a controller-managed kind', deployment([entry], 'ReplicaSet')],
     ['an object without managed fields', deployment(undefined)],
-  ])('ignores %s', (_, object) => expect(extractChanges(object, AT)).toEqual([]));
+  ])('ignores %s', (_, object) => expect(extractChanges(object, collectedAt)).toEqual([]));
 
   test('returns valid changes for arbitrary managed fields', () => {
     const arbitraryEntries = fc.array(
@@ -58,7 +60,7 @@ describe('extractChanges', () => {
     );
     fc.assert(
       fc.property(arbitraryEntries, (fields) => {
-        const found = extractChanges(deployment(fields), AT);
+        const found = extractChanges(deployment(fields), collectedAt);
         expect(ObservedChange.array().parse(found)).toEqual(found);
       }),
     );

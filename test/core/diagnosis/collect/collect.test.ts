@@ -10,8 +10,8 @@ import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import type { SignalQuery, SignalSource } from '../../../../src/core/ports.ts';
 import {
-  AT,
   ago,
+  collectedAt,
   container,
   crashLoopStatus,
   event,
@@ -79,7 +79,14 @@ const collect = (
   fake: ReturnType<typeof fakeCluster>,
   scope: Scope = { namespace: 'shop' },
   overrides: Partial<DiagnosisSettings> = {},
-) => collectClusterState({ cluster: fake, source: 'test', at: AT, scope, settings: { ...settings, ...overrides } });
+) =>
+  collectClusterState({
+    cluster: fake,
+    source: 'test',
+    at: collectedAt,
+    scope,
+    settings: { ...settings, ...overrides },
+  });
 const findResult = (record: ClusterStateRecord, source: string) =>
   record.reads.find((read) => formatQuery(read.query) === source)?.result;
 
@@ -107,12 +114,15 @@ describe('collectClusterState', () => {
       metadata: { creationTimestamp: ago(22) },
       status: { startTime: ago(21) },
     });
-    const fake = { ...fakeCluster([...cartWithNewRevision([container()]), startingPod]), toClusterTime: () => AT };
+    const fake = {
+      ...fakeCluster([...cartWithNewRevision([container()]), startingPod]),
+      toClusterTime: () => collectedAt,
+    };
     const at = '2026-03-03T10:15:00.000Z';
     const collectWith = (options: object) =>
       collectClusterState({ cluster: fake, source: 'test', at, scope: { namespace: 'shop' }, settings, ...options });
     const corrected = await collectWith({ useClusterClock: true });
-    expect([corrected.at, diagnose(corrected, {}, () => []).diagnosis.findings]).toEqual([AT, []]);
+    expect([corrected.at, diagnose(corrected, {}, () => []).diagnosis.findings]).toEqual([collectedAt, []]);
     expect((await collectWith({})).at).toBe(at);
   });
 
@@ -280,12 +290,12 @@ describe('collectClusterState', () => {
     const record = await collectClusterState({
       cluster: { ...fakeCluster(objects), signals },
       source: 'test',
-      at: AT,
+      at: collectedAt,
       scope: { namespace: 'shop' },
       settings: { ...settings, signals: { calls: 7, bytes: 1, seconds: 1 } },
     });
     expect(requests).toHaveLength(4);
-    expect(requests).toContain(`metrics of shop at ${AT} for 7`);
+    expect(requests).toContain(`metrics of shop at ${collectedAt} for 7`);
     expect(findResult(record, 'metrics of shop')).toEqual({ is: 'metrics', items: [item] });
     expect(findResult(record, 'calls of shop')).toEqual({ is: 'unknown', reason: 'unavailable: no answer' });
     expect((await collect(fakeCluster(objects))).reads.some(({ query }) => query.verb === 'signals')).toBe(false);
@@ -312,7 +322,7 @@ describe('collectClusterState', () => {
     const record = await collectClusterState({
       cluster,
       source: 'test',
-      at: AT,
+      at: collectedAt,
       scope: { namespace: 'shop' },
       settings,
     });

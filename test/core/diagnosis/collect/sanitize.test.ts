@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { createEvidenceRedactor } from '../../../../src/core/common/evidence-redactor.ts';
 import { sanitizeLog, sanitizeObject } from '../../../../src/core/diagnosis/collect/sanitize.ts';
 
-const ESC = String.fromCharCode(27);
+const esc = String.fromCharCode(27);
 const annotations = {
   'fault.sim/needs-memory': '128Mi',
   'kubectl.kubernetes.io/last-applied-configuration': '{"spec":{"password":"x"}}',
@@ -83,8 +83,8 @@ describe('sanitizeObject', () => {
       apiVersion: 'v1',
       kind: 'Event',
       metadata: { name: 'e' },
-      reason: `Back${ESC}[8mOff`,
-      message: `${ESC}[2J${C1}1;1Hone\rtwo\u0007${RLO}\tthree\r\nfour password=hun${ESC}[0mter2`,
+      reason: `Back${esc}[8mOff`,
+      message: `${esc}[2J${C1}1;1Hone\rtwo\u0007${RLO}\tthree\r\nfour password=hun${esc}[0mter2`,
     };
     const result = sanitizeObject(event as unknown as KubeObject, []) as unknown as typeof event;
     expect(result.reason).toBe('BackOff');
@@ -127,23 +127,23 @@ test('keeps ConfigMap addresses, redacts secrets and drops bulk data', () => {
 
 describe('sanitizeLog', () => {
   test('keeps the last lines, strips colors and redacts credentials', () => {
-    expect(sanitizeLog(`one\ntwo\n${ESC}[31mthree${ESC}[0m\n`, 2)).toBe('two\nthree\n');
+    expect(sanitizeLog(`one\ntwo\n${esc}[31mthree${esc}[0m\n`, 2)).toBe('two\nthree\n');
     expect(sanitizeLog(`a\r\nb`, 5)).toBe('a\nb');
-    expect(sanitizeLog(`${ESC}]0;title${String.fromCharCode(7)}x`, 5)).toBe('x');
+    expect(sanitizeLog(`${esc}]0;title${String.fromCharCode(7)}x`, 5)).toBe('x');
     expect(sanitizeLog('password=hunter2', 5)).toMatch(/^password=secret:[0-9a-f]{8}$/);
     expect(sanitizeLog('', 5)).toBe('');
   });
 
   test('removes all control characters except tabs and line feeds', () => {
     const characters = Array.from({ length: 0xa0 }, (_, code) => String.fromCharCode(code)).filter(
-      (character) => character !== ESC,
+      (character) => character !== esc,
     );
     const remaining = sanitizeLog(`${characters.map((character) => `${character}~`).join('')}`, 500);
     expect(remaining.replaceAll(/[ -~]/g, '')).toBe('\t\n');
   });
 
   test('redacts a secret that contains a color code', () => {
-    expect(sanitizeLog(`password=${ESC}[1mhunter2${ESC}[0m`, 5)).not.toContain('hunter2');
+    expect(sanitizeLog(`password=${esc}[1mhunter2${esc}[0m`, 5)).not.toContain('hunter2');
   });
 
   test('truncates long lines', () => {

@@ -7,7 +7,7 @@ import { testHealthyScenarios } from './fixtures.ts';
 
 const shop = [namespace('shop'), node('node-1')];
 const ports = [{ port: 80, targetPort: 'http' }];
-const HASH = 'rollouts-pod-template-hash';
+const hashLabel = 'rollouts-pod-template-hash';
 const ingress = (name: string, host: string): KubeObject =>
   object('Ingress', name, {
     metadata: { creationTimestamp: ago(900_000) },
@@ -31,8 +31,8 @@ const revision = (hash: string, replicas: number): KubeObject =>
     },
     spec: {
       replicas,
-      selector: { matchLabels: { app: 'cart', [HASH]: hash } },
-      template: { ...template('cart'), metadata: { labels: { app: 'cart', [HASH]: hash } } },
+      selector: { matchLabels: { app: 'cart', [hashLabel]: hash } },
+      template: { ...template('cart'), metadata: { labels: { app: 'cart', [hashLabel]: hash } } },
     },
     status: { replicas, readyReplicas: replicas, availableReplicas: replicas },
   });
@@ -77,9 +77,9 @@ testHealthyScenarios({
       ...shop,
       revision('6b8f', 0),
       revision('7d9c', 1),
-      pod('cart-7d9c-x2k8p', { set: 'cart-7d9c', ready: true, labels: { [HASH]: '7d9c' } }),
-      clusterIpService('shop', 'cart-active', { selector: { app: 'cart', [HASH]: '7d9c' }, ports }),
-      clusterIpService('shop', 'cart-preview', { selector: { app: 'cart', [HASH]: '6b8f' }, ports }),
+      pod('cart-7d9c-x2k8p', { set: 'cart-7d9c', ready: true, labels: { [hashLabel]: '7d9c' } }),
+      clusterIpService('shop', 'cart-active', { selector: { app: 'cart', [hashLabel]: '7d9c' }, ports }),
+      clusterIpService('shop', 'cart-preview', { selector: { app: 'cart', [hashLabel]: '6b8f' }, ports }),
       ingress('cart-active', 'a.example'),
       ingress('cart-preview', 'preview.example'),
     ],

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import type { Scope } from '../../../../src/core/diagnosis/scope.ts';
-import { AT } from '../builders/objects.ts';
+import { collectedAt } from '../builders/objects.ts';
 import { type ClusterContents, createFakeCluster } from './fake-cluster.ts';
 
 export interface Scenario extends ClusterContents {
@@ -25,7 +25,7 @@ export const describeScenarios = (title: string, rows: Readonly<Record<string, S
       const record = await collectClusterState({
         cluster: createFakeCluster(scenario, allowedNamespace),
         source: 'test',
-        at: AT,
+        at: collectedAt,
         scope,
         settings,
       });

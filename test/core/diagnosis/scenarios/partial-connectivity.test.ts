@@ -6,8 +6,8 @@ const payments = [
   ...workloadFixtures('billing/payments'),
   serviceFixture('billing/payments', 8443),
 ];
-const PAYMENTS = 'http://payments.billing.svc.cluster.local:8443';
-const timeout = repeatEveryMinute(`WARN refund failed: Post "${PAYMENTS}/refunds": context deadline exceeded`);
+const paymentsUrl = 'http://payments.billing.svc.cluster.local:8443';
+const timeout = repeatEveryMinute(`WARN refund failed: Post "${paymentsUrl}/refunds": context deadline exceeded`);
 const charged = repeatEveryMinute('INFO charged order 881 in 41 ms');
 const allowNamespaces = (...values: string[]) =>
   policy('billing/payments', {
@@ -30,8 +30,8 @@ describeScenarios('Service is reachable by only some clients', {
     expected: ['NetworkPolicy/payments network-policy.blocks-client'],
     fixtures: [
       ...payments,
-      ...workloadFixtures('checkout/basket', { env: { PAYMENTS }, logs: charged }),
-      ...workloadFixtures('support/refunds', { env: { PAYMENTS }, logs: timeout }),
+      ...workloadFixtures('checkout/basket', { env: { PAYMENTS: paymentsUrl }, logs: charged }),
+      ...workloadFixtures('support/refunds', { env: { PAYMENTS: paymentsUrl }, logs: timeout }),
       allowNamespaces('checkout'),
     ],
   },
@@ -39,8 +39,8 @@ describeScenarios('Service is reachable by only some clients', {
     expected: [],
     fixtures: [
       ...payments,
-      ...workloadFixtures('checkout/basket', { env: { PAYMENTS }, logs: charged }),
-      ...workloadFixtures('support/refunds', { env: { PAYMENTS }, logs: charged }),
+      ...workloadFixtures('checkout/basket', { env: { PAYMENTS: paymentsUrl }, logs: charged }),
+      ...workloadFixtures('support/refunds', { env: { PAYMENTS: paymentsUrl }, logs: charged }),
       allowNamespaces('checkout', 'support'),
     ],
   },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { isTransientCronFailure } from '../../../../src/core/model/batch/runs.ts';
-import { AT, ago } from '../../diagnosis/builders/objects.ts';
+import { ago, collectedAt } from '../../diagnosis/builders/objects.ts';
 import { cron } from '../../diagnosis/healthy/fixtures.ts';
 
 test.each([
@@ -11,5 +11,5 @@ test.each([
   ['a failure with no prior success is not transient', '*/5 * * * *', undefined, false],
 ])('%s', (_, schedule, lastSuccessAge, expected) => {
   const cronJob = cron({ schedule }, lastSuccessAge === undefined ? {} : { lastSuccessfulTime: ago(lastSuccessAge) });
-  expect(isTransientCronFailure(cronJob, AT)).toBe(expected);
+  expect(isTransientCronFailure(cronJob, collectedAt)).toBe(expected);
 });

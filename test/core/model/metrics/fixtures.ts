@@ -2,8 +2,8 @@ import type { ClusterStateRecord, RecordedQuery } from '../../../../src/contract
 import type { ExternalCheck, MetricSeries, TraceEdge } from '../../../../src/contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import {
-  AT,
   clusterRecord,
+  collectedAt,
   container,
   deployment,
   pod,
@@ -13,7 +13,7 @@ import {
   template,
 } from '../../diagnosis/builders/objects.ts';
 
-const nowSeconds = Date.parse(AT) / 1000;
+const nowSeconds = Date.parse(collectedAt) / 1000;
 
 /** Builds a baseline and a current value without timestamps. */
 export const metricPair = (

@@ -3,7 +3,7 @@ import { buildManifest, createComponentBuilder } from '../../manifests.ts';
 import type { Application } from '../../scenario.ts';
 import { systemComponents } from '../system-components.ts';
 import { fleet, stores, ticketing } from './components.ts';
-import { baselineCalls, baselineMetrics, OBSERVED_AT } from './traffic.ts';
+import { baselineCalls, baselineMetrics, observedAt } from './traffic.ts';
 
 /** Builds the status of a HorizontalPodAutoscaler that is within its limits. */
 export function healthyHpaStatus(replicas: number, averageUtilization: number) {
@@ -58,7 +58,7 @@ http {
 /** A railway's ticketing and fleet systems, with one namespace per team and Prometheus metrics. */
 export const railway: Application = {
   name: 'railway',
-  at: OBSERVED_AT,
+  at: observedAt,
   nodes: [
     {
       name: 'master-0',

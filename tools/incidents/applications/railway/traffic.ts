@@ -1,7 +1,7 @@
 import type { MetricSeries, TraceEdge } from '../../../../src/contracts/diagnosis/signals.ts';
 
 /** The observation time: a Wednesday morning rush hour. */
-export const OBSERVED_AT = '2026-05-20T07:40:00Z';
+export const observedAt = '2026-05-20T07:40:00Z';
 
 interface WorkloadMetrics {
   /** Milliseconds. */
@@ -68,8 +68,8 @@ const calls: readonly (readonly [from: string, to: string, callsPerSecond: numbe
   ['boards', 'fleet/timetable', 25, 18],
 ];
 
-const STEP_SECONDS = 120;
-const SAMPLES = 60;
+const stepSeconds = 120;
+const samples = 60;
 /**
  * Builds a two-hour series with deterministic jitter that steps from `before` to `current` for the last `minutes`. If
  * `current` is null, the samples stop instead.
@@ -81,10 +81,10 @@ export function timeSeries(
   current: number | null = before,
   minutes = 18,
 ): MetricSeries {
-  const end = Date.parse(OBSERVED_AT) / 1000;
+  const end = Date.parse(observedAt) / 1000;
   const seed = [...`${name}${Object.values(labels).join()}`].reduce((sum, char) => sum + char.charCodeAt(0), 0);
-  const values = Array.from({ length: SAMPLES }, (_, index): [number, number][] => {
-    const time = end - (SAMPLES - 1 - index) * STEP_SECONDS;
+  const values = Array.from({ length: samples }, (_, index): [number, number][] => {
+    const time = end - (samples - 1 - index) * stepSeconds;
     const level = time > end - minutes * 60 ? current : before;
     if (level === null) return [];
     const varied = level * (1 + 0.05 * Math.sin(index * 1.7 + seed) + 0.03 * Math.sin(index * 0.6 + 2 * seed));

@@ -16,8 +16,8 @@ export const newPodLogs = (target: ObjectRefString, ...log: string[]): PodRule =
 });
 
 const end = Date.parse(huddle.at) / 1000;
-const STEP_MINUTES = 5;
-const STEPS = 24;
+const stepMinutes = 5;
+const steps = 24;
 
 /**
  * Builds a two-hour series that steps from `before` to `after` for the last `minutes`.
@@ -26,8 +26,8 @@ const STEPS = 24;
  */
 export function timeSeries(name: string, owner: string, before: number, after = before, minutes = 18): MetricSeries {
   const [namespace = '', workload] = owner.split('/');
-  const values = Array.from({ length: STEPS + 1 }, (_, index): [number, number] => {
-    const ago = (STEPS - index) * STEP_MINUTES;
+  const values = Array.from({ length: steps + 1 }, (_, index): [number, number] => {
+    const ago = (steps - index) * stepMinutes;
     // Deterministic jitter keeps recordings reproducible.
     const jitter = 1 + 0.04 * Math.sin(index * 2.3 + name.length + owner.length);
     const value = (ago < minutes ? after : before) * jitter;

@@ -4,7 +4,7 @@ import type { Scenario } from '../../scenario.ts';
 import { restart } from '../helpers.ts';
 
 const deployment = (ref: string): string => `Deployment ${ref}`;
-const UPTIME_MINUTES = 9 * 1440;
+const uptimeMinutes = 9 * 1440;
 const hikari = 'ERROR 1 --- [booking] [nio-8080-exec-7] o.h.engine.jdbc.spi.SqlExceptionHelper   :';
 
 /** Databases, brokers and caches that fail while their pods are ready. */
@@ -16,7 +16,7 @@ export const railwayDatabases: readonly Scenario[] = [
       {
         target: 'StatefulSet stores/ticket-db',
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20 07:22:03.417 UTC [1] LOG:  received SIGHUP, reloading configuration files',
             '2026-05-20 07:22:03.418 UTC [1] LOG:  parameter "default_transaction_read_only" changed to "on"',
@@ -28,7 +28,7 @@ export const railwayDatabases: readonly Scenario[] = [
       {
         target: deployment('ticketing/booking'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             `2026-05-20T07:39:31.950Z  WARN 1 --- [booking] [nio-8080-exec-7] o.h.engine.jdbc.spi.SqlExceptionHelper   : SQL Error: 0, SQLState: 25006`,
             `2026-05-20T07:39:31.950Z ${hikari} ERROR: cannot execute INSERT in a read-only transaction`,
@@ -38,7 +38,7 @@ export const railwayDatabases: readonly Scenario[] = [
       {
         target: deployment('ticketing/seats'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '{"time":"2026-05-20T07:39:31.946Z","level":"ERROR","msg":"hold seat","train":"IC-712","err":"ERROR: cannot execute UPDATE in a read-only transaction (SQLSTATE 25006)"}',
           ],
@@ -107,7 +107,7 @@ default_pool_size = 40
       {
         target: deployment('ticketing/booking'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20T07:39:44.512Z  WARN 1 --- [booking] [nio-8080-exec-7] o.h.engine.jdbc.spi.SqlExceptionHelper   : SQL Error: 0, SQLState: 08P01',
             `2026-05-20T07:39:44.512Z ${hikari} HikariPool-1 - Connection is not available, request timed out after 30001ms (total=4, active=4, idle=0, waiting=57)`,
@@ -118,7 +118,7 @@ default_pool_size = 40
       {
         target: deployment('ticketing/seats'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '{"time":"2026-05-20T07:39:43.101Z","level":"ERROR","msg":"free seats","train":"IR-2119","err":"failed to connect to `user=seats database=tickets`: 10.96.139.177:6432 (pooler.stores.svc): server error: FATAL: no more connections allowed (max_client_conn) (SQLSTATE 08P01)"}',
           ],
@@ -157,7 +157,7 @@ default_pool_size = 40
       {
         target: 'Pod stores/broker-0',
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20 07:05:12.904512+00:00 [info] <0.297.0> Free disk space is insufficient. Free bytes: 48193536. Limit: 50000000',
             "2026-05-20 07:05:12.904730+00:00 [warning] <0.293.0> disk resource limit alarm set on node 'rabbit@broker-0'.",
@@ -171,7 +171,7 @@ default_pool_size = 40
       {
         target: deployment('ticketing/booking'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20T07:38:02.664Z ERROR 1 --- [booking] [   ticket-mail-1] ch.rail.booking.events.Outbox           : 4127 events wait; publisher confirm for trip.paid not received within 10000 ms',
           ],
@@ -203,7 +203,7 @@ default_pool_size = 40
       {
         target: deployment('ticketing/fares'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20T07:39:40.118223Z  WARN quote{from=8503000 to=8507000}: fares::cache: computing without cache error=failed to lookup address information: Name or service not known',
           ],
@@ -212,7 +212,7 @@ default_pool_size = 40
       {
         target: deployment('fleet/timetable'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20 07:39:38,402 WARN  [io.lettuce.core.protocol.ConnectionWatchdog] (lettuce-eventExecutorLoop-1-1) Cannot reconnect to [cache.stores.svc/<unresolved>:6379]: java.net.UnknownHostException: cache.stores.svc: Name or service not known',
           ],

@@ -4,7 +4,7 @@ import type { Scenario } from '../../scenario.ts';
 import { patchPodSpec, restart, setEnv } from '../helpers.ts';
 
 const deployment = (ref: string): string => `Deployment ${ref}`;
-const UPTIME_MINUTES = 9 * 1440;
+const uptimeMinutes = 9 * 1440;
 
 /** Client errors that appear in logs while all pods are ready. */
 export const railwayDependencies: readonly Scenario[] = [
@@ -73,7 +73,7 @@ export const railwayDependencies: readonly Scenario[] = [
       {
         target: deployment('ticketing/booking'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20T07:39:17.611Z  WARN 1 --- [booking] [   ticket-mail-2] ch.rail.booking.documents.PrintTicket   : 81Q4-77 not printed, trying again in PT2M: 500 INTERNAL SERVER ERROR from POST http://documents.ticketing.svc/v1/tickets/81Q4-77/pdf',
           ],
@@ -96,7 +96,7 @@ export const railwayDependencies: readonly Scenario[] = [
       {
         target: deployment('ticketing/refunds'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '[2026-05-20 07:38:41,090: INFO/MainProcess] Task refunds.tasks.pay_back[5d2c7a0e-1f0b-4c11-8b7c-2c0f8f3c9c51] received',
             '[2026-05-20 07:38:41,127: ERROR/ForkPoolWorker-1] Task refunds.tasks.pay_back[5d2c7a0e-1f0b-4c11-8b7c-2c0f8f3c9c51] raised unexpected: OperationalError(\'connection to server at "pooler.stores.svc" (10.96.139.177), port 6432 failed: FATAL:  SASL authentication failed\\n\')',
@@ -111,7 +111,7 @@ export const railwayDependencies: readonly Scenario[] = [
         target: deployment('stores/pooler'),
         limit: 1,
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20 07:38:10.018 UTC [1] LOG stats: 151 xacts/s, 402 queries/s, 0 client parses/s, 0 server parses/s, 0 binds/s, in 90112 B/s, out 611204 B/s, xact 2204 us, query 803 us, wait 11 us',
             '2026-05-20 07:38:41.126 UTC [1] LOG C-0x55d0c1a3f1b0: tickets/refunds@10.72.61.40:47012 closing because: SASL authentication failed (age=0s)',
@@ -259,7 +259,7 @@ http {
       {
         target: deployment('ticketing/payment'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             'fail: Rail.Payment.Acquirer.AuthoriseHandler[0]',
             '      Authorisation of 81Q4-77 failed',

@@ -12,7 +12,7 @@ const condition = (type: string, status: string, reason: string, message: string
   lastHeartbeatTime: '2026-05-20T07:39:51Z',
   lastTransitionTime: since,
 });
-const INSTALLED_AT = '2026-05-11T07:40:00Z';
+const installedAt = '2026-05-11T07:40:00Z';
 const runtimeDownMessage =
   'container runtime is down, PLEG is not healthy: pleg was last seen active 4m2.118s ago; threshold is 3m0s';
 const job = 'Job ticketing/settlement-29654535';
@@ -105,21 +105,21 @@ export const railwayInfrastructure: readonly Scenario[] = [
                 'False',
                 'KubeletHasSufficientMemory',
                 'kubelet has sufficient memory available',
-                INSTALLED_AT,
+                installedAt,
               ),
               condition(
                 'DiskPressure',
                 'False',
                 'KubeletHasNoDiskPressure',
                 'kubelet has no disk pressure',
-                INSTALLED_AT,
+                installedAt,
               ),
               condition(
                 'PIDPressure',
                 'False',
                 'KubeletHasSufficientPID',
                 'kubelet has sufficient PID available',
-                INSTALLED_AT,
+                installedAt,
               ),
               condition('Ready', 'False', 'KubeletNotReady', runtimeDownMessage, '2026-05-20T07:36:04Z'),
             ],

@@ -5,7 +5,7 @@ import type { Scenario } from '../../scenario.ts';
 import { scale } from '../helpers.ts';
 
 const deployment = (ref: string): string => `Deployment ${ref}`;
-const UPTIME_MINUTES = 9 * 1440;
+const uptimeMinutes = 9 * 1440;
 
 /** Connection failures caused by NetworkPolicies, ports, selectors or scaling to zero. */
 export const railwayNetwork: readonly Scenario[] = [
@@ -36,7 +36,7 @@ export const railwayNetwork: readonly Scenario[] = [
       {
         target: deployment('ticketing/seats'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '{"time":"2026-05-20T07:39:50.770Z","level":"ERROR","msg":"free seats","train":"IC-712","err":"failed to connect to `user=seats database=tickets`: 10.96.139.177:6432 (pooler.stores.svc): dial error: timeout: context deadline exceeded"}',
           ],
@@ -45,7 +45,7 @@ export const railwayNetwork: readonly Scenario[] = [
       {
         target: deployment('ticketing/booking'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20T07:39:50.781Z  WARN 1 --- [booking] [nio-8080-exec-2] ch.rail.booking.seats.SeatClient         : GET http://seats.ticketing.svc/v1/trains/IC-712/free: 500 Internal Server Error',
           ],
@@ -97,7 +97,7 @@ export const railwayNetwork: readonly Scenario[] = [
       {
         target: deployment('fleet/boards'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '{"level":50,"time":1779262771204,"pid":1,"hostname":"{pod}","err":{"type":"TypeError","message":"fetch failed: getaddrinfo EAI_AGAIN positions","stack":"TypeError: fetch failed\\n    at node:internal/deps/undici/undici:13510:13\\ncaused by: Error: getaddrinfo EAI_AGAIN positions\\n    at GetAddrInfoReqWrap.onlookupall [as oncomplete] (node:dns:122:26)"},"msg":"no positions for 8503000"}',
           ],
@@ -106,7 +106,7 @@ export const railwayNetwork: readonly Scenario[] = [
       {
         target: deployment('fleet/announcer'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20 07:39:20,611 ERROR announcer.plan: next departures of 8503000 not known',
             "requests.exceptions.ConnectionError: HTTPConnectionPool(host='timetable', port=80): Max retries exceeded with url: /v1/stations/8503000/next (Caused by NameResolutionError(\"<urllib3.connection.HTTPConnection object at 0x7f2a9c1d3e10>: Failed to resolve 'timetable' ([Errno -3] Temporary failure in name resolution)\"))",
@@ -148,7 +148,7 @@ export const railwayNetwork: readonly Scenario[] = [
       {
         target: deployment('ticketing/booking'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026-05-20T07:39:12.006Z ERROR 1 --- [booking] [nio-8080-exec-1] ch.rail.booking.pay.PaymentClient        : 81Q4-77 not paid: I/O error on POST request for "http://payment.ticketing.svc/v1/authorise": Connect to http://payment.ticketing.svc:80 [payment.ticketing.svc/10.96.112.112] failed: Connection refused',
           ],
@@ -186,7 +186,7 @@ export const railwayNetwork: readonly Scenario[] = [
       {
         target: deployment('front/gateway'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '2026/05/20 07:39:41 [error] 29#29: *1190277 connect() failed (111: Connection refused) while connecting to upstream, client: 10.72.0.14, server: , request: "GET /boards/8503000 HTTP/1.1", upstream: "http://10.96.126.11:80/boards/8503000", host: "tickets.rail.example"',
           ],
@@ -214,7 +214,7 @@ export const railwayNetwork: readonly Scenario[] = [
       {
         target: deployment('front/portal'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '{"level":50,"time":1779262712004,"pid":1,"hostname":"{pod}","req":{"method":"GET","url":"/trips?from=8503000&to=8507000"},"err":{"type":"TypeError","message":"fetch failed: connect ECONNREFUSED 10.96.243.25:80","stack":"TypeError: fetch failed\\n    at node:internal/deps/undici/undici:13510:13\\ncaused by: Error: connect ECONNREFUSED 10.96.243.25:80\\n    at TCPConnectWrap.afterConnect [as oncomplete] (node:net:1637:16)"},"msg":"request errored"}',
           ],
@@ -223,7 +223,7 @@ export const railwayNetwork: readonly Scenario[] = [
       {
         target: deployment('fleet/boards'),
         behavior: runningPod({
-          since: UPTIME_MINUTES,
+          since: uptimeMinutes,
           log: [
             '{"level":40,"time":1779262730811,"pid":1,"hostname":"{pod}","msg":"showing the departures of 06:59, timetable does not answer"}',
           ],

@@ -1,7 +1,7 @@
 import { defineLocalPatterns, type LogPattern } from '../signal.ts';
 
 /** Anchored to the start of a word so that matching does not restart at every slash. */
-const PATH = '(?<![^\\s"\'`:=([])(?<path>/[^\\s"\'`:,;()]{1,300})';
+const pathPattern = '(?<![^\\s"\'`:=([])(?<path>/[^\\s"\'`:,;()]{1,300})';
 const joinPattern = (...parts: string[]) => new RegExp(parts.join(''), 'i');
 
 /** Errors local to the container: memory, files, modules and configuration. */
@@ -20,8 +20,8 @@ export const applicationPatterns: readonly LogPattern[] = [
   ),
   ...defineLocalPatterns(
     'file-system-read-only',
-    joinPattern('read-only file ?system:? {0,2}["\'`]?', PATH),
-    joinPattern(PATH, '["\'`]?: read-only file ?system'),
+    joinPattern('read-only file ?system:? {0,2}["\'`]?', pathPattern),
+    joinPattern(pathPattern, '["\'`]?: read-only file ?system'),
     // Python reports this when no candidate directory is writable.
     /no usable temporary directory found/i,
     joinPattern('read-only file ?system|\\bEROFS\\b|\\(os error 30\\)|errno 30\\b'),
@@ -73,12 +73,12 @@ export const applicationPatterns: readonly LogPattern[] = [
   ...defineLocalPatterns(
     'permission-denied',
     joinPattern(
-      PATH,
+      pathPattern,
       '["\'`]?(?:: |.{0,20}\\()(?:\\(?\\d{1,3}: )?(?:permission denied|EACCES|operation not permitted)',
     ),
     joinPattern(
       '(?:permission denied|EACCES|operation not permitted|AccessDeniedException|access to the path|cannot (?:create|open|write|access)|not writable)\\b.{0,60}?["\'` :(]',
-      PATH,
+      pathPattern,
       '(?=.{0,60})',
     ),
     // SQLite databases are local files.
@@ -99,12 +99,12 @@ export const applicationPatterns: readonly LogPattern[] = [
   ...defineLocalPatterns(
     'file-missing',
     joinPattern(
-      PATH,
+      pathPattern,
       '["\'`]?:? .{0,20}(?:no such file or directory|does not exist|not found|cannot be found|is missing)\\b',
     ),
     joinPattern(
       '(?:no such file or directory|\\bENOENT\\b|FileNotFound\\w{0,12}|could not find file|cannot stat|cannot (?:access|find|open|read)|unable to (?:open|read|find|load|access jarfile)|failed to (?:open|read|load|find)|not found|file does not exist)\\b.{0,60}?["\'` :(]',
-      PATH,
+      pathPattern,
       '(?=.{0,80}(?:no such|not found|exist|missing|cannot find|$))',
     ),
     /\b(?:open|stat|lstat|read) (?<path>[\w./-]{1,200}): no such file/i,

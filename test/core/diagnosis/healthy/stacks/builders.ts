@@ -2,7 +2,7 @@ import type { ClusterStateRecord, RecordedQuery } from '../../../../../src/contr
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { cluster, namespace } from '../../builders/network.ts';
 import { node } from '../../builders/nodes.ts';
-import { AT, log, running } from '../../builders/objects.ts';
+import { collectedAt, log, running } from '../../builders/objects.ts';
 import { clusterIpService, runningWorkload } from '../../builders/platform.ts';
 
 /** A healthy workload and its typical log output. */
@@ -41,7 +41,7 @@ function renderLog(lines: readonly string[]): string {
   const step = 3500 / lines.length;
   return lines
     .map((line, index) => {
-      const date = new Date(Date.parse(AT) - Math.round(((lines.length - 1 - index) * step + 4.2) * 1000));
+      const date = new Date(Date.parse(collectedAt) - Math.round(((lines.length - 1 - index) * step + 4.2) * 1000));
       return line.replace(/<([a-z]{3,6})>/g, (tag, name) => timestampFormats[name]?.(date.toISOString(), date) ?? tag);
     })
     .join('\n');
