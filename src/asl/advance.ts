@@ -1,6 +1,6 @@
 import { handlerError, runtimeError, type StateError } from './errors.ts';
 import {
-  computeDeadlines,
+  computeDeadline,
   type EvaluationEnvironment,
   evaluate,
   handleStateError,
@@ -8,7 +8,7 @@ import {
   isOverdue,
   serializeResult,
 } from './evaluate.ts';
-import { type Execution, markCalling, markFailed, markReady, markWaiting, setDeadlines } from './execution.ts';
+import { type Execution, markCalling, markFailed, markReady, markWaiting, setDeadline } from './execution.ts';
 import { type Json, parseJson } from './json.ts';
 import type { EngineOptions } from './options.ts';
 import type { State } from './state.ts';
@@ -16,7 +16,7 @@ import type { State } from './state.ts';
 /** Stops infinite loops. AWS limits an execution to 25,000 history events. */
 const maxTransitions = 25_000;
 
-/** Identifies a task attempt by its token, which is stable across heartbeats, or otherwise by the row revision. */
+/** Identifies a task attempt by its token, or otherwise by the row revision. */
 export const getAttemptId = (row: Execution): string => `${row.id}#${row.token ?? row.revision}`;
 
 /** IDs of the attempts whose handlers are running in this process. */
@@ -82,15 +82,15 @@ export function createAdvance(
       executions.save(step);
       return;
     }
-    const attemptDeadlines = computeDeadlines(step, env.now);
+    const attemptDeadline = computeDeadline(step, env.now);
     if (token === undefined) {
       // Keep the original deadline after a crash.
       const called =
-        attemptDeadlines.wakeAt === undefined || row.wakeAt !== undefined ? row : setDeadlines(row, attemptDeadlines);
+        attemptDeadline.wakeAt === undefined || row.wakeAt !== undefined ? row : setDeadline(row, attemptDeadline);
       if (called === row || executions.save(called)) await callPlain(called, state, step.payload);
       return;
     }
-    const called = row.phase === 'calling' ? row : markCalling(row, token, attemptDeadlines);
+    const called = row.phase === 'calling' ? row : markCalling(row, token, attemptDeadline);
     if (called === row || executions.save(called)) await callWithToken(called, state, step.payload);
   }
 
@@ -103,7 +103,7 @@ export function createAdvance(
 
   async function callWithToken(row: Execution, state: State, payload: Json): Promise<void> {
     const outcome = await invokeHandler(row, state, payload);
-    // Reload the row: a callback or heartbeat may have arrived while the handler ran.
+    // Reload the row: a callback may have arrived while the handler ran.
     const current = executions.get(row.id);
     if (current?.phase !== 'calling' || current.token !== row.token) return;
     const env = getEnvironment();

@@ -1,20 +1,18 @@
 import { applyTaskOutcome } from './advance.ts';
 import { stateError } from './errors.ts';
-import { type EvaluationEnvironment, earlierTimestamp, evaluate, handleStateError, isOverdue } from './evaluate.ts';
-import { type Execution, extendDeadline } from './execution.ts';
+import { type EvaluationEnvironment, handleStateError, isOverdue } from './evaluate.ts';
+import type { Execution } from './execution.ts';
 import { stringifyJson } from './json.ts';
 import type { EngineOptions } from './options.ts';
 import type { State } from './state.ts';
-import { formatTimestamp } from './timestamp.ts';
 
 /** The result of a callback. `gone` means that the token is unknown, used or expired. */
 export type CallbackResult = 'accepted' | 'gone';
 
-/** Equivalents of SendTaskSuccess, SendTaskFailure and SendTaskHeartbeat. */
+/** Equivalents of SendTaskSuccess and SendTaskFailure. */
 export interface TaskCallbacks {
   succeed(token: string, output: unknown): CallbackResult;
   fail(token: string, error: string, cause: string): CallbackResult;
-  heartbeat(token: string): CallbackResult;
 }
 
 /**
@@ -29,7 +27,7 @@ export function createTaskCallbacks(
 
   function applyCallback(
     token: string,
-    next: (row: Execution, state: State, env: EvaluationEnvironment) => Execution | undefined,
+    next: (row: Execution, state: State, env: EvaluationEnvironment) => Execution,
   ): CallbackResult {
     for (;;) {
       const row = executions.byToken(token);
@@ -37,9 +35,8 @@ export function createTaskCallbacks(
       const env = getEnvironment();
       const state = machines[row.machine]?.states.get(row.state);
       if (state === undefined || isOverdue(row, env.now)) return 'gone';
-      const updated = next(row, state, env);
       // Retry on a write conflict. Each conflict means that another writer made progress.
-      if (updated === undefined || executions.save(updated)) return 'accepted';
+      if (executions.save(next(row, state, env))) return 'accepted';
     }
   }
 
@@ -51,15 +48,5 @@ export function createTaskCallbacks(
     },
     fail: (token, error, cause) =>
       applyCallback(token, (row, state, env) => handleStateError(row, state, env, stateError(error, cause))),
-    heartbeat: (token) => applyCallback(token, (row, state, env) => applyHeartbeat(row, state, env)),
   };
-}
-
-/** Extends the heartbeat deadline. Returns undefined if there is none or it is unchanged. */
-function applyHeartbeat(row: Execution, state: State, env: EvaluationEnvironment): Execution | undefined {
-  if (row.timeoutAt === undefined) return undefined;
-  const step = evaluate(row, state, env, state.enter);
-  if (!('kind' in step) || step.heartbeatSeconds === undefined) return undefined;
-  const wakeAt = earlierTimestamp(formatTimestamp(Date.parse(env.now) + step.heartbeatSeconds * 1000), row.timeoutAt);
-  return wakeAt === row.wakeAt ? undefined : extendDeadline(row, wakeAt);
 }

@@ -9,7 +9,6 @@ const reservedErrors = [
   'States.BranchFailed',
   'States.DataLimitExceeded',
   'States.ExceedToleratedFailureThreshold',
-  'States.HeartbeatTimeout',
   'States.Http.Socket',
   'States.IntrinsicFailure',
   'States.ItemReaderFailed',
@@ -59,14 +58,12 @@ function loadErrorEquals(raw: Json | undefined, index: number, count: number, lo
  *
  * - States.ALL matches everything except States.DataLimitExceeded and States.Runtime.
  * - States.TaskFailed matches everything except States.Timeout and States.Runtime.
- * - States.Timeout also matches States.HeartbeatTimeout.
  */
 export function matchesError(errorEquals: readonly string[], error: string): boolean {
   return errorEquals.some((name) => {
     if (name === error) return true;
     if (name === 'States.ALL') return error !== 'States.DataLimitExceeded' && error !== 'States.Runtime';
-    if (name === 'States.TaskFailed') return error !== 'States.Timeout' && error !== 'States.Runtime';
-    return name === 'States.Timeout' && error === 'States.HeartbeatTimeout';
+    return name === 'States.TaskFailed' && error !== 'States.Timeout' && error !== 'States.Runtime';
   });
 }
 

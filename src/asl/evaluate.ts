@@ -1,7 +1,7 @@
 import { buildContextObject } from './context-object.ts';
 import { applyCatch, applyRetry } from './error-handling.ts';
 import { runtimeError, StateError, stateError } from './errors.ts';
-import { type Deadlines, type Execution, enterState, markFailed, markSleeping, markSucceeded } from './execution.ts';
+import { type Deadline, type Execution, enterState, markFailed, markSleeping, markSucceeded } from './execution.ts';
 import { isTooLarge, maxPayloadBytes, parseJson, stringifyJson } from './json.ts';
 import type { State, StateCommand, StateFrame } from './state.ts';
 import { formatTimestamp } from './timestamp.ts';
@@ -98,27 +98,12 @@ export function isOverdue(row: Execution, now: string): boolean {
 }
 
 /** Fails the current attempt with a timeout error. The cause is empty, as on AWS. */
-export function handleTimeout(row: Execution, state: State, env: EvaluationEnvironment): Execution {
-  const missedHeartbeat = row.timeoutAt !== undefined && row.wakeAt !== undefined && row.wakeAt < row.timeoutAt;
-  return handleStateError(
-    row,
-    state,
-    env,
-    stateError(missedHeartbeat ? 'States.HeartbeatTimeout' : 'States.Timeout', ''),
-  );
-}
+export const handleTimeout = (row: Execution, state: State, env: EvaluationEnvironment): Execution =>
+  handleStateError(row, state, env, stateError('States.Timeout', ''));
 
-/** Computes the deadlines of an attempt that starts now. A heartbeat deadline always precedes the timeout. */
-export function computeDeadlines(call: TaskCall, now: string): Deadlines {
-  const after = (seconds: number) => formatTimestamp(Date.parse(now) + seconds * 1000);
-  if (call.timeoutSeconds === undefined) return {};
-  const timeoutAt = after(call.timeoutSeconds);
-  if (call.heartbeatSeconds === undefined) return { wakeAt: timeoutAt };
-  return { wakeAt: after(call.heartbeatSeconds), timeoutAt };
-}
-
-/** Returns the earlier of two ISO timestamps. */
-export const earlierTimestamp = (a: string, b: string): string => (a < b ? a : b);
+/** Computes the deadline of an attempt that starts now. */
+export const computeDeadline = ({ timeoutSeconds }: TaskCall, now: string): Deadline =>
+  timeoutSeconds === undefined ? {} : { wakeAt: formatTimestamp(Date.parse(now) + timeoutSeconds * 1000) };
 
 // Other errors, such as a stack overflow on deeply nested data, become States.Runtime.
 function asStateError(error: unknown): StateError {

@@ -27,10 +27,8 @@ export interface Execution {
    * - `ended`: has finished.
    */
   phase: 'ready' | 'calling' | 'waiting' | 'sleeping' | 'ended';
-  /** When to resume if sleeping. Otherwise, the next deadline of the running task. */
+  /** When to resume if sleeping. Otherwise, the deadline of the running task. */
   wakeAt?: string;
-  /** Overall deadline of the attempt. Set only if `wakeAt` is a heartbeat deadline. */
-  timeoutAt?: string;
   token?: string;
   /** Retry counts of the current state, by retrier index. A missing count is 0. */
   retries: number[];
@@ -60,7 +58,7 @@ export interface ExecutionStore {
   nextWake(): string | undefined;
 }
 
-/** Returns the next revision of a row, without the token and deadlines of the current attempt. */
+/** Returns the next revision of a row, without the token and deadline of the current attempt. */
 function nextRevision(row: Execution): Execution {
   return {
     id: row.id,
@@ -78,11 +76,8 @@ function nextRevision(row: Execution): Execution {
   };
 }
 
-/** The deadline fields of a task attempt. */
-export interface Deadlines {
-  wakeAt?: string;
-  timeoutAt?: string;
-}
+/** The deadline of a task attempt, if it has one. */
+export type Deadline = Pick<Execution, 'wakeAt'>;
 
 /** Moves an execution to another state and resets its retry counts. */
 export const enterState = (row: Execution, state: string, input: string, now: string): Execution => ({
@@ -96,29 +91,22 @@ export const enterState = (row: Execution, state: string, input: string, now: st
 /** Makes the current state runnable again after a retry delay. */
 export const markReady = (row: Execution): Execution => nextRevision(row);
 
-/** Records the deadlines of a request-response task before it is called. */
-export const setDeadlines = (row: Execution, deadlines: Deadlines): Execution => ({
+/** Records the deadline of a request-response task before it is called. */
+export const setDeadline = (row: Execution, deadline: Deadline): Execution => ({
   ...nextRevision(row),
-  ...deadlines,
+  ...deadline,
 });
 
-/** Records the token and deadlines of a callback task before it is called. */
-export const markCalling = (row: Execution, token: string, deadlines: Deadlines): Execution => ({
+/** Records the token and deadline of a callback task before it is called. */
+export const markCalling = (row: Execution, token: string, deadline: Deadline): Execution => ({
   ...nextRevision(row),
   phase: 'calling',
   token,
-  ...deadlines,
+  ...deadline,
 });
 
-/** Starts waiting for a callback, keeping the token and deadlines. */
+/** Starts waiting for a callback, keeping the token and deadline. */
 export const markWaiting = (row: Execution): Execution => ({ ...row, revision: row.revision + 1, phase: 'waiting' });
-
-/** Moves the heartbeat deadline. */
-export const extendDeadline = (row: Execution, wakeAt: string): Execution => ({
-  ...row,
-  revision: row.revision + 1,
-  wakeAt,
-});
 
 /** Suspends an execution until a time in epoch milliseconds. */
 export const markSleeping = (row: Execution, until: number, retries = row.retries): Execution => ({

@@ -3,5 +3,4 @@ export { createEngine, type Engine } from './engine.ts';
 export { InvalidDefinitionError } from './errors.ts';
 export type { Execution, ExecutionStore } from './execution.ts';
 export { loadMachine, type StateMachine } from './load-machine.ts';
-export { createMemoryExecutionStore } from './memory-execution-store.ts';
 export type { EngineOptions } from './options.ts';

@@ -18,7 +18,7 @@ export type StateCommand =
   | { kind: 'succeed'; output: Json }
   | { kind: 'fail'; error: string; cause: string }
   | { kind: 'sleep'; until: number }
-  | { kind: 'call'; payload: Json; timeoutSeconds?: number; heartbeatSeconds?: number };
+  | { kind: 'call'; payload: Json; timeoutSeconds?: number };
 
 /** A state that another state can transition to. */
 export interface TransitionTarget {

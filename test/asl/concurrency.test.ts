@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { createMemoryExecutionStore, type ExecutionStore } from '../../src/asl/index.ts';
+import type { ExecutionStore } from '../../src/asl/index.ts';
 import { callbackTask, createHarness, type Tasks, task, virtualClock } from './harness.ts';
+import { createMemoryExecutionStore } from './memory-execution-store.ts';
 
 const next = (name: string) => ({ End: undefined, Next: name });
 const definition = JSON.parse(

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createMemoryExecutionStore, type Execution, type ExecutionStore } from '../../src/asl/index.ts';
+import type { Execution, ExecutionStore } from '../../src/asl/index.ts';
 import { callbackTask, createHarness, type Tasks, task, virtualClock } from './harness.ts';
+import { createMemoryExecutionStore } from './memory-execution-store.ts';
 
 /** Covers every kind of transition: timeout, retry, Wait, failed and successful callbacks, Choice, Catch and Pass. */
 const states = {
@@ -16,7 +17,6 @@ const states = {
   Pause: { Type: 'Wait', Seconds: 5, Next: 'Approval' },
   Approval: callbackTask('notify', {
     Parameters: { FunctionName: 'notify', Payload: { 'token.$': '$$.Task.Token', 'try.$': '$$.State.RetryCount' } },
-    HeartbeatSeconds: 30,
     Retry: [{ ErrorEquals: ['Again'] }],
     ResultPath: '$.answer',
     End: undefined,

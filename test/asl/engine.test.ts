@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createEngine, createMemoryExecutionStore, InvalidDefinitionError, loadMachine } from '../../src/asl/index.ts';
+import { createEngine, InvalidDefinitionError, loadMachine } from '../../src/asl/index.ts';
 import { atSecond, callbackTask, createHarness, task } from './harness.ts';
+import { createMemoryExecutionStore } from './memory-execution-store.ts';
 
 const done = { S: { Type: 'Succeed' } };
 

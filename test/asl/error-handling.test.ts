@@ -212,10 +212,7 @@ describe('matching', () => {
     ['States.ALL', 'States.Runtime', false],
     ['States.TaskFailed', 'E', true],
     ['States.TaskFailed', 'States.Timeout', false],
-    ['States.TaskFailed', 'States.HeartbeatTimeout', true],
     ['States.TaskFailed', 'States.Runtime', false],
-    ['States.Timeout', 'States.HeartbeatTimeout', true],
-    ['States.HeartbeatTimeout', 'States.Timeout', false],
     ['States.DataLimitExceeded', 'States.DataLimitExceeded', true],
   ])('%s against %s: %s', (name, error, matches) => {
     expect(matchesError([name], error)).toBe(matches);

@@ -34,7 +34,6 @@ const full: Execution = row({
   name: 'full',
   phase: 'waiting',
   wakeAt: atSecond(5),
-  timeoutAt: atSecond(9),
   token: 'token-full',
   retries: [0, 2, 1],
   output: '"snow ☃ \\u0000 \'quoted\'"',

@@ -1,12 +1,12 @@
 import {
   createEngine,
-  createMemoryExecutionStore,
   type Engine,
   type EngineOptions,
   type Execution,
   type ExecutionStore,
   loadMachine,
 } from '../../src/asl/index.ts';
+import { createMemoryExecutionStore } from './memory-execution-store.ts';
 
 export const invoke = 'arn:aws:states:::lambda:invoke';
 export const invokeWithToken = `${invoke}.waitForTaskToken`;

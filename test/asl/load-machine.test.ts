@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createEngine, createMemoryExecutionStore, InvalidDefinitionError, loadMachine } from '../../src/asl/index.ts';
+import { createEngine, InvalidDefinitionError, loadMachine } from '../../src/asl/index.ts';
 import { callbackTask, invoke, invokeWithToken, type States, task } from './harness.ts';
+import { createMemoryExecutionStore } from './memory-execution-store.ts';
 
 function findProblems(
   definition: unknown,
@@ -229,24 +230,7 @@ describe('invalid definitions', () => {
       '/States/X/TimeoutSecondsPath',
       'TimeoutSeconds and TimeoutSecondsPath are mutually exclusive',
     ],
-    [
-      'both heartbeats',
-      withCallback({ HeartbeatSeconds: 1, HeartbeatSecondsPath: '$.t' }),
-      '/States/X/HeartbeatSecondsPath',
-      'HeartbeatSecondsPath are mutually exclusive',
-    ],
-    [
-      'heartbeat too long',
-      withCallback({ HeartbeatSeconds: 60 }),
-      '/States/X/HeartbeatSeconds',
-      'must be shorter than TimeoutSeconds',
-    ],
-    [
-      'heartbeat of a plain task',
-      withTask({ HeartbeatSeconds: 1 }),
-      '/States/X/HeartbeatSeconds',
-      'heartbeats require .waitForTaskToken',
-    ],
+    ['a heartbeat', withCallback({ HeartbeatSeconds: 1 }), '/States/X/HeartbeatSeconds', 'HeartbeatSeconds'],
     ['callback without timeout', withCallback({ TimeoutSeconds: undefined }), '/States/X', 'requires TimeoutSeconds'],
     [
       'callback without token',
@@ -447,11 +431,9 @@ describe('invalid definitions', () => {
         Retry: [matchError, { ErrorEquals: ['States.ALL'], MaxAttempts: 0, Comment: 'c' }],
       }),
       withCatch({ ...matchError, Next: 'S', ResultPath: null, Comment: 'c' }),
-      withCallback({ HeartbeatSeconds: 59 }),
       withCallback({
         TimeoutSeconds: undefined,
         TimeoutSecondsPath: '$.t',
-        HeartbeatSecondsPath: '$$.Execution.Input.h',
       }),
       withWait({ Timestamp: '2024-02-29T23:59:59.123+05:30' }),
       withRule({ Variable: '$', IsNull: true, Comment: 'c' }),

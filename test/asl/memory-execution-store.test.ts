@@ -1,4 +1,4 @@
-import { createMemoryExecutionStore } from '../../src/asl/index.ts';
 import { executionStoreContract } from './execution-store-contract.ts';
+import { createMemoryExecutionStore } from './memory-execution-store.ts';
 
 executionStoreContract('memory', () => ({ store: createMemoryExecutionStore() }));

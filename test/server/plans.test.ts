@@ -5,9 +5,10 @@ import { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { MendgateError } from '../../src/contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../src/contracts/remediation/remediation.ts';
 import { buildPatchStep } from '../../src/core/actions/kubernetes-steps.ts';
-import { formatApprovalName, listPendingApprovals } from '../../src/core/approvals/requests.ts';
+import { formatApprovalName } from '../../src/core/approvals/requests.ts';
 import type { Cluster } from '../../src/core/ports.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from './support/http.ts';
+import { listPendingApprovals } from './support/pending-approvals.ts';
 import { addPreparation, allowPreparation, type StepEditor, withExecutor, withSteps } from './support/plans.ts';
 import { findEndedIncident, findPendingApproval, tenant } from './support/test-server.ts';
 

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import type { CreatedTenant } from '../../src/contracts/api/tenancy.ts';
-import { formatApprovalName, listPendingApprovals } from '../../src/core/approvals/requests.ts';
+import { formatApprovalName } from '../../src/core/approvals/requests.ts';
 import { incidentPartition, prefixes } from '../../src/core/store/keys.ts';
 import { buildAlertmanagerPayload, expectProblem, startTestServer } from './support/http.ts';
+import { listPendingApprovals } from './support/pending-approvals.ts';
 import { openLink } from './support/sign-in.ts';
 import { addClient, administer, shop } from './support/tenancy.ts';
 import { findEndedIncident } from './support/test-server.ts';

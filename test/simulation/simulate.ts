@@ -9,7 +9,7 @@ import { addSeconds, toInstant, toMillis } from '../../src/contracts/common/time
 import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { buildWebhookHeaders } from '../../src/core/access/auth/webhooks.ts';
-import { formatApprovalName, listPendingApprovals } from '../../src/core/approvals/requests.ts';
+import { formatApprovalName } from '../../src/core/approvals/requests.ts';
 import { loadEpisodes, loadStrategies } from '../../src/core/learning/memory.ts';
 import type { EmailMessage, Ports, Secrets, Store } from '../../src/core/ports.ts';
 import type { ApiRequest, ApiResponse } from '../../src/core/routes/handler.ts';
@@ -21,6 +21,7 @@ import { loadItems } from '../../src/core/store/read.ts';
 import { createItem, parseItem, schemas } from '../../src/core/store/schemas.ts';
 import { defaultTenant, getDefaultWebhooks, upsertWebhook } from '../../src/runtime/local/bootstrap.ts';
 import { composeServer, type ServerComponents } from '../../src/runtime/local/compose.ts';
+import { listPendingApprovals } from '../server/support/pending-approvals.ts';
 import { allowPreparation } from '../server/support/plans.ts';
 import { type CrashInjector, createCrashInjector } from './crash-injector.ts';
 import { formatWrite, type LastStep, listExpectedWrites, withMultiStepPlan } from './multi-step.ts';

@@ -23,7 +23,6 @@ export interface ExecutionRow extends IndexedFields {
   input: string;
   executionInput: string;
   phase: 'ready' | 'calling' | 'waiting' | 'sleeping' | 'ended';
-  timeoutAt?: Instant;
   retries: number[];
   output?: string;
   error?: string;

@@ -21,8 +21,6 @@ const fields = [
   'Catch',
   'TimeoutSeconds',
   'TimeoutSecondsPath',
-  'HeartbeatSeconds',
-  'HeartbeatSecondsPath',
   'Next',
   'End',
 ];
@@ -37,9 +35,9 @@ export const loadTask: StateLoader = (raw, location) => {
   const flow = loadDataFlow(raw, location, waitsForToken);
   const transition = loadTransition(raw, location);
   const functionName = loadFunctionName(raw.Parameters, location.child('Parameters'));
-  const timeout = loadSeconds(raw, 'TimeoutSeconds', location);
-  const heartbeat = loadSeconds(raw, 'HeartbeatSeconds', location);
-  validateTimeouts(raw, waitsForToken, location);
+  const timeout = loadTimeout(raw, location);
+  if (waitsForToken && raw.TimeoutSeconds === undefined && raw.TimeoutSecondsPath === undefined)
+    location.report('a task that waits for a token requires TimeoutSeconds or TimeoutSecondsPath');
   if (waitsForToken && !flow.readsTaskToken) {
     location
       .child('Parameters')
@@ -62,16 +60,11 @@ export const loadTask: StateLoader = (raw, location) => {
     enter: (frame) => {
       const parameters = flow.payload(frame) as JsonObject;
       const timeoutSeconds = timeout(frame, flow.effectiveInput(frame));
-      const heartbeatSeconds = heartbeat(frame, flow.effectiveInput(frame));
-      if (timeoutSeconds !== undefined && heartbeatSeconds !== undefined && heartbeatSeconds >= timeoutSeconds) {
-        throw runtimeError('The heartbeat must be shorter than the timeout');
-      }
       return {
         kind: 'call',
         // Lambda defaults the payload to an empty object.
         payload: parameters.Payload ?? {},
         ...(timeoutSeconds === undefined ? {} : { timeoutSeconds }),
-        ...(heartbeatSeconds === undefined ? {} : { heartbeatSeconds }),
       };
     },
     // Wrap a direct result like a Lambda Invoke response. SendTaskSuccess output is used as is.
@@ -96,14 +89,11 @@ function loadFunctionName(parameters: Json | undefined, location: DefinitionLoca
   return '';
 }
 
-type SecondsResolver = (frame: StateFrame, input: Json) => number | undefined;
-
-function loadSeconds(
+function loadTimeout(
   raw: JsonObject,
-  key: 'TimeoutSeconds' | 'HeartbeatSeconds',
   location: DefinitionLocation,
-): SecondsResolver {
-  const field = `${key}Path`;
+): (frame: StateFrame, input: Json) => number | undefined {
+  const [key, field] = ['TimeoutSeconds', 'TimeoutSecondsPath'];
   checkMutuallyExclusive(raw, key, field, location);
   const fixed = readNumber(raw, key, location, { min: 1, max: maxSeconds, integer: true });
   const path = loadSourcePath(raw[field], location.child(field));
@@ -113,19 +103,4 @@ function loadSeconds(
     if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= maxSeconds) return value;
     throw runtimeError(`${field} must resolve to an integer from 1 to ${maxSeconds}`);
   };
-}
-
-function validateTimeouts(raw: JsonObject, waitsForToken: boolean, location: DefinitionLocation): void {
-  const { TimeoutSeconds: timeout, HeartbeatSeconds: heartbeat } = raw;
-  if (typeof timeout === 'number' && typeof heartbeat === 'number' && heartbeat >= timeout) {
-    location.child('HeartbeatSeconds').report('the heartbeat must be shorter than TimeoutSeconds');
-  }
-  if (waitsForToken && timeout === undefined && raw.TimeoutSecondsPath === undefined) {
-    location.report('a task that waits for a token requires TimeoutSeconds or TimeoutSecondsPath');
-  }
-  for (const key of ['HeartbeatSeconds', 'HeartbeatSecondsPath']) {
-    if (!waitsForToken && raw[key] !== undefined) {
-      location.child(key).report('heartbeats require .waitForTaskToken; use TimeoutSeconds instead');
-    }
-  }
 }

@@ -4,9 +4,9 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { Store } from '../ports.ts';
 import { deriveId } from '../store/hash.ts';
-import { indexes, keys } from '../store/keys.ts';
-import { iterateIndex, requireItem } from '../store/read.ts';
-import { parseItem, type Stored, schemas } from '../store/schemas.ts';
+import { keys } from '../store/keys.ts';
+import { requireItem } from '../store/read.ts';
+import { type Stored, schemas } from '../store/schemas.ts';
 
 /** Excludes vowels and similar-looking characters, so codes are easy to read and do not spell words. */
 const alphabet = 'bcdfghjkmnpqrstvwxz23456789';
@@ -14,17 +14,6 @@ const alphabet = 'bcdfghjkmnpqrstvwxz23456789';
 /** Derives a five-character code for referring to an approval request. It is not a credential. */
 export function deriveShortCode(id: string): string {
   return [...sha256(utf8ToBytes(id)).slice(0, 5)].map((byte) => alphabet[byte % alphabet.length]).join('');
-}
-
-/**
- * Lists a tenant's open approval requests. Uses an eventually consistent index, so reload a request before deciding on
- * it.
- */
-export async function listPendingApprovals(store: Store, tenant: string): Promise<ApprovalRequest[]> {
-  const approvalRequests: ApprovalRequest[] = [];
-  for await (const item of iterateIndex(store, { list: indexes.approvalRequests(tenant), limit: 200 }))
-    approvalRequests.push(parseItem(schemas.approvalRequest, item).value);
-  return approvalRequests;
 }
 
 /** Returns the public name of an approval request. It includes the incident id, so a lookup needs no index. */

@@ -55,8 +55,8 @@ export interface CauseDefinition<S extends FactSchemas> extends RankingHints, Wi
   /** `<subject>.<problem>`. Stored preconditions refer to it, so its meaning must not change. */
   readonly id: string;
   readonly title: string;
-  /** Increment when the same evidence may produce different facts. This invalidates older preconditions. */
-  readonly version: number;
+  /** Defaults to 1. Increment it when the same evidence may produce other facts, to invalidate older preconditions. */
+  readonly version?: number;
   readonly kinds: readonly Kind[];
   /** Kinds to list in every diagnosis. Each costs a request, so prefer `followUpQueries` for rarely needed kinds. */
   readonly requiredKinds: readonly Kind[];
@@ -70,6 +70,7 @@ export interface CauseDefinition<S extends FactSchemas> extends RankingHints, Wi
 
 /** A cause as diagnosis and planning use it. */
 export interface Cause extends Omit<CauseDefinition<FactSchemas>, 'detect' | 'fixes'> {
+  readonly version: number;
   readonly fixes: readonly Fix<AnalysisResult['facts']>[];
   analyze(cluster: ClusterState, candidate: KubeObject): CauseResult;
 }
@@ -78,10 +79,16 @@ export interface Cause extends Omit<CauseDefinition<FactSchemas>, 'detect' | 'fi
 const maxConfidence = 0.98;
 
 /** Defines a cause. The compiler checks the facts that it reports, and those that its fixes read, against `facts`. */
-export function defineCause<S extends FactSchemas>({ detect, fixes, ...cause }: CauseDefinition<S>): Cause {
-  const { id, title, version } = cause;
+export function defineCause<S extends FactSchemas>({
+  version = 1,
+  detect,
+  fixes,
+  ...cause
+}: CauseDefinition<S>): Cause {
+  const { id, title } = cause;
   return {
     ...cause,
+    version,
     fixes: bindFacts(cause.facts, fixes),
     analyze(cluster, candidate) {
       const detection = detect(cluster, candidate);

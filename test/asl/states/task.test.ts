@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createMemoryExecutionStore, type ExecutionStore } from '../../../src/asl/index.ts';
+import type { ExecutionStore } from '../../../src/asl/index.ts';
 import { atSecond, callbackTask, createHarness, run, task } from '../harness.ts';
+import { createMemoryExecutionStore } from '../memory-execution-store.ts';
 
 class Throttled extends Error {
   override name = 'Throttled';
@@ -235,7 +236,6 @@ describe('Task: waitForTaskToken', () => {
     expect(harness.engine.succeed('token-1', 1)).toBe('accepted');
     expect(harness.engine.succeed('token-1', 2)).toBe('gone');
     expect(harness.engine.fail('token-1', 'E', 'c')).toBe('gone');
-    expect(harness.engine.heartbeat('token-1')).toBe('gone');
     expect(harness.engine.succeed('unknown', 1)).toBe('gone');
     expect(JSON.parse(harness.row().output ?? '')).toBe(1);
   });
@@ -330,13 +330,13 @@ describe('Task: waitForTaskToken', () => {
         return store.save(row);
       },
     };
-    const states = { H: callbackTask('notify', { HeartbeatSeconds: 30 }) };
+    const states = { H: callbackTask('notify') };
     const harness = createHarness(states, { store: racingStore, tasks: { notify: async () => null } });
     const other = createHarness(states, { store, clock: harness.clock, tasks: { notify: async () => null } });
     harness.engine.start('m', 'e', {});
     await harness.drain();
     harness.clock.ms += 1_000;
-    concurrentWrite = () => other.engine.heartbeat('token-1');
+    concurrentWrite = () => store.save({ ...harness.row(), revision: harness.row().revision + 1 });
     expect(harness.engine.succeed('token-1', 'mine')).toBe('accepted');
     expect(harness.row().output).toBe('"mine"');
 
@@ -376,83 +376,5 @@ describe('Task: waitForTaskToken', () => {
     await harness.drain();
     expect(() => harness.engine.succeed('token-1', 1n)).toThrow(TypeError);
     expect(harness.row().phase).toBe('waiting');
-  });
-});
-
-describe('heartbeats', () => {
-  const states = (overrides: Record<string, unknown> = {}) => ({
-    H: callbackTask('notify', { TimeoutSeconds: 25, HeartbeatSeconds: 10, ...overrides }),
-  });
-  const tasks = { notify: async () => null };
-
-  test('extend the deadline up to the task timeout', async () => {
-    const harness = createHarness(states(), { tasks });
-    harness.engine.start('m', 'e', {});
-    await harness.drain();
-    expect(harness.row().wakeAt).toBe(atSecond(10));
-    harness.clock.ms += 9_000;
-    expect(harness.engine.heartbeat('token-1')).toBe('accepted');
-    expect(harness.row()).toMatchObject({ wakeAt: atSecond(19), phase: 'waiting', token: 'token-1' });
-    harness.clock.ms += 9_000;
-    expect(harness.engine.heartbeat('token-1')).toBe('accepted');
-    expect(harness.row().wakeAt).toBe(atSecond(25));
-    harness.clock.ms += 7_000;
-    await harness.drain();
-    expect(harness.row()).toMatchObject({ status: 'failed', error: 'States.Timeout' });
-  });
-
-  test.each<[string, Record<string, unknown>]>([
-    ['HeartbeatSeconds', {}],
-    ['HeartbeatSecondsPath', { HeartbeatSeconds: undefined, HeartbeatSecondsPath: '$.beat' }],
-  ])('a missed heartbeat fails with States.HeartbeatTimeout: %s', async (_, overrides) => {
-    const fields = JSON.parse(JSON.stringify(states(overrides)));
-    const harness = createHarness(fields, { tasks });
-    harness.engine.start('m', 'e', { beat: 10 });
-    await harness.drain(9);
-    expect(harness.row().status).toBe('running');
-    await harness.drain(10);
-    expect(harness.row()).toMatchObject({ status: 'failed', error: 'States.HeartbeatTimeout', endedAt: atSecond(10) });
-  });
-
-  test.each(['States.Timeout', 'States.HeartbeatTimeout', 'States.ALL'])(
-    '%s catches a missed heartbeat',
-    async (name) => {
-      const result = await run(
-        { ...states({ Catch: [{ ErrorEquals: [name], Next: 'C' }] }), C: { Type: 'Succeed' } },
-        {},
-        { tasks },
-      );
-      expect(result).toMatchObject({ state: 'C', output: { Error: 'States.HeartbeatTimeout', Cause: '' } });
-    },
-  );
-
-  test('are accepted while the handler is running', async () => {
-    const harness = createHarness(states(), {
-      tasks: {
-        notify: async () => {
-          harness.clock.ms += 5_000;
-          expect(harness.engine.heartbeat('token-1')).toBe('accepted');
-        },
-      },
-    });
-    harness.engine.start('m', 'e', {});
-    await harness.drain();
-    expect(harness.row()).toMatchObject({ phase: 'waiting', wakeAt: atSecond(15), token: 'token-1' });
-  });
-
-  test('have no effect without HeartbeatSeconds', async () => {
-    const harness = createHarness({ H: callbackTask('notify') }, { tasks });
-    harness.engine.start('m', 'e', {});
-    await harness.drain();
-    harness.clock.ms += 5_000;
-    expect(harness.engine.heartbeat('token-1')).toBe('accepted');
-    expect(harness.row().wakeAt).toBe(atSecond(60));
-  });
-
-  test('HeartbeatSecondsPath equal to the timeout fails with States.Runtime', async () => {
-    const overrides = JSON.parse(
-      JSON.stringify(states({ HeartbeatSeconds: undefined, HeartbeatSecondsPath: '$.beat' })),
-    );
-    expect(await run(overrides, { beat: 25 }, { tasks })).toMatchObject({ status: 'failed', error: 'States.Runtime' });
   });
 });

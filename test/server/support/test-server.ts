@@ -12,7 +12,6 @@ import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
-import { listPendingApprovals } from '../../../src/core/approvals/requests.ts';
 import type { EmailMessage, EmailSender, Ports } from '../../../src/core/ports.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../../../src/core/store/keys.ts';
 import { loadItems } from '../../../src/core/store/read.ts';
@@ -22,6 +21,7 @@ import { createLocalClusters, describeClusters } from '../../../src/runtime/loca
 import { composeServer, type ServerComponents } from '../../../src/runtime/local/compose.ts';
 import type { ServerTelemetry } from '../../../src/runtime/local/telemetry/prometheus.ts';
 import type { Worker } from '../../../src/runtime/local/worker.ts';
+import { listPendingApprovals } from './pending-approvals.ts';
 
 export const tenant = defaultTenant;
 export const webhookSecret = 'a-secret-of-these-tests';

@@ -10,7 +10,6 @@ import { scaleUp } from '../fixes/rollouts.ts';
 export const apiBackendScaledToZero = defineCause({
   id: 'workload.api-backend-scaled-to-zero',
   title: 'Admission webhook or aggregated API backend is scaled to zero',
-  version: 1,
   kinds: ['Deployment', 'StatefulSet'],
   requiredKinds: ['Service', 'ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration', 'APIService'],
   facts: { service: z.string() },

@@ -24,7 +24,6 @@ const unknownResource =
 export const apiMissing = defineCause({
   id: 'workload.api-missing',
   title: 'Required Kubernetes API or CRD is not available',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
   facts: { kind: z.string(), api: z.string() },

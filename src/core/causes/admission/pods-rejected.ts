@@ -15,7 +15,6 @@ import { onWorkload } from '../fixes/workloads.ts';
 export const deniedByPolicy = defineCause({
   id: 'workload.denied-by-policy',
   title: 'FailedCreate: denied by an admission policy',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { policy: z.string() },
@@ -43,7 +42,6 @@ export const deniedByPolicy = defineCause({
 export const podsRejected = defineCause({
   id: 'workload.pods-rejected',
   title: 'FailedCreate: the API server rejects the pods',
-  version: 1,
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Event'],
@@ -69,7 +67,6 @@ export const podsRejected = defineCause({
 export const podSecurityViolation = defineCause({
   id: 'workload.pod-security-violation',
   title: 'FailedCreate: security context not allowed in this namespace',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { rule: z.string() },

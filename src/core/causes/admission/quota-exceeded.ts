@@ -27,7 +27,6 @@ import { onWorkload } from '../fixes/workloads.ts';
 export const quotaExceeded = defineCause({
   id: 'workload.quota-exceeded',
   title: 'FailedCreate: ResourceQuota exceeded',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { quota: z.string().nullable(), resources: z.array(z.string()) },

@@ -19,7 +19,6 @@ import { getLargestPodUsage, raiseToFit } from '../fixes/limits.ts';
 export const quotaNearlyFull = defineCause({
   id: 'quota.nearly-full',
   title: 'ResourceQuota is nearly full and will block the next rollout',
-  version: 1,
   category: 'symptom',
   kinds: ['ResourceQuota'],
   requiredKinds: ['Event', 'Pod'],

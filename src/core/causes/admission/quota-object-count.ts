@@ -33,7 +33,6 @@ function defineRuleCause(id: string, title: string, isExhausted: (usage: QuotaUs
   return defineCause({
     id,
     title,
-    version: 1,
     kinds: ['ResourceQuota'],
     requiredKinds: ['Pod', 'Service'],
     facts: { resource: z.string(), missing: z.array(z.string()) },

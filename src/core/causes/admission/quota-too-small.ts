@@ -16,7 +16,6 @@ import { admitRejectedPods } from '../fixes/limits.ts';
 export const quotaTooSmall = defineCause({
   id: 'quota.too-small',
   title: 'ResourceQuota is too small for the namespace',
-  version: 1,
   kinds: ['ResourceQuota'],
   requiredKinds: ['Event'],
   facts: { resources: z.array(z.string()) },

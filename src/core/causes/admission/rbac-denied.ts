@@ -18,7 +18,6 @@ const serviceAccountPrefix = 'system:serviceaccount:';
 export const rbacDenied = defineCause({
   id: 'workload.rbac-denied',
   title: 'Forbidden: ServiceAccount lacks an RBAC permission',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
   facts: { account: z.string(), verb: z.string(), resource: z.string() },

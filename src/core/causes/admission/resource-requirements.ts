@@ -24,7 +24,6 @@ const limitRangeViolation =
 export const outsideLimitRange = defineCause({
   id: 'workload.outside-limit-range',
   title: 'FailedCreate: requests or limits violate a LimitRange',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { bounds: z.array(z.string()) },
@@ -122,7 +121,6 @@ const computeResource = /\b(?:(?:requests|limits)\.)?(?:cpu|memory|ephemeral-sto
 export const resourcesRequired = defineCause({
   id: 'workload.resources-required',
   title: 'FailedCreate: ResourceQuota requires requests or limits',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { quota: z.string(), resources: z.array(z.string()) },

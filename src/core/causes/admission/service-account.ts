@@ -15,7 +15,6 @@ import { listNames, listReadyNeighbors, onWorkload } from '../fixes/workloads.ts
 export const serviceAccountMissing = defineCause({
   id: 'workload.service-account-missing',
   title: 'FailedCreate: ServiceAccount not found',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { account: z.string() },
@@ -106,7 +105,6 @@ const tokenFileMissing =
 export const tokenNotMounted = defineCause({
   id: 'workload.token-not-mounted',
   title: 'ServiceAccount token is not mounted',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
   facts: { account: z.string() },

@@ -20,7 +20,6 @@ const configurationKinds = ['ValidatingWebhookConfiguration', 'MutatingWebhookCo
 export const webhookCallFailed = defineCause({
   id: 'workload.webhook-call-failed',
   title: 'FailedCreate: admission webhook call failed',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { webhook: z.string() },
@@ -71,7 +70,6 @@ const findCaInjectors = (cluster: ClusterState, { metadata }: KubeObject): Targe
 export const webhookUnreachable = defineCause({
   id: 'webhook.unreachable',
   title: 'Unreachable admission webhook blocks API requests',
-  version: 1,
   kinds: ['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'],
   requiredKinds: ['Pod', 'Service', 'Event'],
   facts: { webhook: z.string() },

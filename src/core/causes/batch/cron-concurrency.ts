@@ -15,7 +15,6 @@ import { findSubject } from '../fixes/objects.ts';
 export const runHangs = defineCause({
   id: 'cron.run-hangs',
   title: 'Hung Job blocks subsequent CronJob runs',
-  version: 1,
   category: 'symptom',
   kinds: ['CronJob'],
   requiredKinds: ['Job'],
@@ -88,7 +87,6 @@ const minConcurrentRuns = 5;
 export const runsPileUp = defineCause({
   id: 'cron.runs-pile-up',
   title: 'CronJob runs start faster than they complete',
-  version: 1,
   kinds: ['CronJob'],
   requiredKinds: ['Job'],
   facts: { concurrencyPolicy: z.string() },
@@ -134,7 +132,6 @@ const minReplacedRuns = 5;
 export const runsReplaced = defineCause({
   id: 'cron.runs-replaced',
   title: 'CronJob runs are replaced before they complete',
-  version: 1,
   category: 'symptom',
   kinds: ['CronJob'],
   requiredKinds: ['Job'],

@@ -31,7 +31,6 @@ interface MissedRunCause {
 export const cronMissed = defineCause({
   id: 'cron.runs-missed',
   title: 'CronJob is missing scheduled runs',
-  version: 1,
   kinds: ['CronJob'],
   requiredKinds: ['Event'],
   facts: {

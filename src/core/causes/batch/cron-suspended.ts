@@ -17,7 +17,6 @@ const retiredSeconds = 30 * 86_400;
 export const cronSuspended = defineCause({
   id: 'cron.suspended',
   title: 'CronJob is suspended and missing runs',
-  version: 1,
   kinds: ['CronJob'],
   requiredKinds: ['Deployment', 'StatefulSet'],
   facts: { schedule: z.string() },

@@ -17,7 +17,6 @@ import { listRuns } from '../fixes/jobs.ts';
 export const jobDeadlineExceeded = defineCause({
   id: 'job.deadline-exceeded',
   title: 'DeadlineExceeded: Job ran past its deadline',
-  version: 1,
   // The deadline also expires when pods never start.
   category: 'symptom',
   kinds: ['Job', 'CronJob'],
@@ -64,7 +63,6 @@ export const jobDeadlineExceeded = defineCause({
 export const jobFailed = defineCause({
   id: 'job.failed',
   title: 'Job failed after its pods failed',
-  version: 1,
   category: 'symptom',
   kinds: ['Job', 'CronJob'],
   requiredKinds: ['Job', 'Pod'],

@@ -12,7 +12,6 @@ const shutdownGraceSeconds = 600;
 export const sidecarBlocksCompletion = defineCause({
   id: 'job.sidecar-blocks-completion',
   title: 'Sidecar prevents the Job from completing',
-  version: 1,
   kinds: ['Job', 'CronJob'],
   requiredKinds: ['Job', 'Pod'],
   facts: { containers: z.array(z.string()) },

@@ -23,7 +23,6 @@ function defineRuleCause(rule: ApplicationErrorRule): Cause {
   return defineCause({
     id: rule.id,
     title: rule.title,
-    version: 1,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
     facts: applicationErrorFacts,

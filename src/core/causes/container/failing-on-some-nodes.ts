@@ -10,7 +10,6 @@ import { defineCause } from '../cause.ts';
 export const failingOnSomeNodes = defineCause({
   id: 'workload.failing-on-some-nodes',
   title: 'DaemonSet pods fail on some nodes only',
-  version: 1,
   // Locates the failure without explaining it.
   category: 'symptom',
   kinds: ['DaemonSet'],

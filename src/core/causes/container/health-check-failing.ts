@@ -23,7 +23,6 @@ export const healthCheckFailing = defineCause({
   id: 'pod.health-check-failing',
   title: 'Unhealthy: health check fails or times out',
   restatesUnreadiness: true,
-  version: 1,
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

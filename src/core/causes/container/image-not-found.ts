@@ -12,7 +12,6 @@ import type { WorkloadContext } from '../fixes/workloads.ts';
 export const imageNotFound = defineCause({
   id: 'pod.image-not-found',
   title: 'ImagePullBackOff: image not found',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { lastGoodImage: z.string().optional(), container: z.string(), image: z.string() },

@@ -190,7 +190,6 @@ function defineRuleCause(rule: Rule): Cause {
   return defineCause({
     id: rule.id,
     title: rule.title,
-    version: 1,
     ...(rule.category && { category: rule.category }),
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

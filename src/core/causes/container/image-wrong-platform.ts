@@ -19,7 +19,6 @@ const execFormatError = /exec format error/i;
 export const imageWrongPlatform = defineCause({
   id: 'pod.image-wrong-platform',
   title: "Image does not match the node's architecture or OS",
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), image: z.string() },

@@ -15,7 +15,6 @@ import { rollBack, templateFields } from '../fixes/rollback.ts';
 export const initContainerStuck = defineCause({
   id: 'pod.init-container-stuck',
   title: 'Init container does not complete',
-  version: 1,
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],

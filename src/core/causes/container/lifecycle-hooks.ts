@@ -16,7 +16,6 @@ const postStartMaxAgeSeconds = 900;
 export const postStartHookFailed = defineCause({
   id: 'pod.post-start-hook-failed',
   title: 'FailedPostStartHook: postStart hook fails',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), hook: z.string() },
@@ -85,7 +84,6 @@ const hookKilled = /exited with (?:137|143)\b/;
 export const preStopHookFailed = defineCause({
   id: 'pod.pre-stop-hook-failed',
   title: 'FailedPreStopHook: preStop hook fails on every rollout',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: {},

@@ -38,7 +38,6 @@ interface ListenMismatch {
 export const listenAddressMismatch = defineCause({
   id: 'pod.listen-address-mismatch',
   title: 'Application listens on the wrong port or address',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), expectedPort: z.number(), actualPort: z.number() },

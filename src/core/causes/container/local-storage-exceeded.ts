@@ -30,7 +30,6 @@ const requestExceeded =
 export const localStorageExceeded = defineCause({
   id: 'pod.local-storage-exceeded',
   title: 'Evicted: ephemeral storage exceeded',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { volume: z.string().optional(), container: z.string().optional(), bound: z.string() },

@@ -25,7 +25,6 @@ const unhandledException = /\bunhandled exception\b/i;
 export const nativeCrash = defineCause({
   id: 'pod.native-crash',
   title: 'CrashLoopBackOff: process crashes with a fatal signal',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), signal: z.string() },

@@ -30,7 +30,6 @@ interface OomKill {
 export const nodeOutOfMemory = defineCause({
   id: 'pod.node-out-of-memory',
   title: 'OOMKilled: node ran out of memory',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string() },

@@ -12,7 +12,6 @@ import { rollBack, templateFields } from '../fixes/rollback.ts';
 export const portInUse = defineCause({
   id: 'pod.port-in-use',
   title: 'Listen port is already in use',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { port: z.number().optional(), container: z.string() },

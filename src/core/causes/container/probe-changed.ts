@@ -22,7 +22,6 @@ const serialize = (value: unknown): string => canonicalize(value) ?? '';
 export const probeChanged = defineCause({
   id: 'pod.probe-changed',
   title: 'Pods fail after a probe change',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), probe: z.enum(probeNames) },

@@ -168,7 +168,6 @@ interface Mismatch {
 export const probeMismatch = defineCause({
   id: 'pod.probe-mismatch',
   title: 'Unhealthy: probe does not match the application',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: {

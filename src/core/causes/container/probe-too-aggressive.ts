@@ -43,7 +43,6 @@ interface ProbeKill {
 export const probeTooAggressive = defineCause({
   id: 'pod.probe-too-aggressive',
   title: 'Unhealthy: probe restarts the container before it can respond',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), probe: z.enum(probeNames) },

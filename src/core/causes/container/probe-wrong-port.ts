@@ -48,7 +48,6 @@ interface PortMismatch extends Correction {
 export const probeWrongPort = defineCause({
   id: 'pod.probe-wrong-port',
   title: 'Unhealthy: probe targets the wrong port',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: {

@@ -16,7 +16,6 @@ import { askForCommand } from '../fixes/settings.ts';
 export const processExits = defineCause({
   id: 'pod.process-exits',
   title: 'CrashLoopBackOff: process completes instead of staying up',
-  version: 1,
   kinds: [...longRunningKinds, 'Pod'],
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string() },

@@ -44,7 +44,6 @@ interface Transition {
 export const readinessFlapping = defineCause({
   id: 'pod.readiness-flapping',
   title: 'Pod readiness is flapping',
-  version: 1,
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

@@ -42,7 +42,6 @@ interface MissingReference {
 export const referenceMissing = defineCause({
   id: 'pod.reference-missing',
   title: 'Referenced ConfigMap, Secret or key not found',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: {

@@ -61,7 +61,6 @@ const rules: readonly Rule[] = [
 export const sandboxFailed = defineCause({
   id: 'pod.sandbox-failed',
   title: 'FailedCreatePodSandBox: cannot set up the pod network or sandbox',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { problem: z.enum(['addresses', 'network', 'runtime-class', 'runtime']) },
@@ -123,7 +122,6 @@ export const sandboxFailed = defineCause({
 export const podAddressesExhausted = defineCause({
   id: 'node.pod-addresses-exhausted',
   title: 'FailedCreatePodSandBox: network plugin has no IP addresses for the node',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Pod', 'Event'],
   facts: { resource: z.string() },

@@ -195,7 +195,6 @@ function defineRuleCause(rule: StartErrorRule): Cause {
   return defineCause({
     id: rule.id,
     title: rule.title,
-    version: 1,
     ...(rule.category === undefined ? {} : { category: rule.category }),
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

@@ -57,7 +57,6 @@ function defineRuleCause(rule: Rule): Cause {
   return defineCause({
     id: rule.id,
     title: `Pods fail after a change to ${rule.label}`,
-    version: 1,
     // Identifies the changed fields, but not what is wrong with them.
     category: 'symptom',
     kinds: workloadKinds,

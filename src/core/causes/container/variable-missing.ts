@@ -39,7 +39,6 @@ const facts = {
 export const variableMissing = defineCause({
   id: 'pod.variable-missing',
   title: 'Required environment variable is not set',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts,

@@ -32,7 +32,6 @@ interface AffectedClient {
 export const apiServerSlow = defineCause({
   id: 'api-server.slow',
   title: 'API server is slow',
-  version: 1,
   kinds: ['Pod', 'Service', 'Node'],
   requiredKinds: ['Service', 'Pod', 'Node'],
   facts: {},

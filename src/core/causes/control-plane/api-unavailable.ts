@@ -20,7 +20,6 @@ const graceSeconds = 60;
 export const apiUnavailable = defineCause({
   id: 'api.unavailable',
   title: 'APIService is unavailable',
-  version: 1,
   kinds: ['APIService'],
   requiredKinds: ['Service'],
   facts: { reason: z.string() },

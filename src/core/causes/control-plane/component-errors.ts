@@ -75,7 +75,6 @@ export const componentErrorCauses: readonly Cause[] = rules.map((rule) => {
   return defineCause({
     id,
     title,
-    version: 1,
     kinds: ['Pod'],
     requiredKinds: ['Pod', 'Event'],
     facts: {},

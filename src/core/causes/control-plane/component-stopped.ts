@@ -34,7 +34,6 @@ export const componentStoppedCauses: readonly Cause[] = controlPlaneComponents.m
   return defineCause({
     id,
     title,
-    version: 1,
     kinds: ['Lease', 'Node'],
     requiredKinds: ['Pod'],
     facts: { component: z.string() },

@@ -23,7 +23,6 @@ const minOccurrences = 5;
 export const etcdSlow = defineCause({
   id: 'etcd.slow',
   title: 'etcd is slow and delays API requests',
-  version: 1,
   kinds: ['Pod'],
   requiredKinds: ['Pod'],
   facts: {},

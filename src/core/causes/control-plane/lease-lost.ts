@@ -28,7 +28,6 @@ export function findLeaseLoss(cluster: ClusterState, pod: Pod): Evidence | undef
 export const leaseLost = defineCause({
   id: 'control-plane.lease-lost',
   title: 'Control plane component repeatedly loses its leader lease',
-  version: 1,
   kinds: ['Pod', 'Lease'],
   requiredKinds: ['Pod', 'Lease', 'Event'],
   facts: {},

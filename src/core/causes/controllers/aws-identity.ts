@@ -27,7 +27,6 @@ const minErrorsIfReady = 3;
 export const awsIdentityUnavailable = defineCause({
   id: 'pod.aws-identity-unavailable',
   title: 'Pod cannot use the IAM role of its ServiceAccount',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
   facts: {

@@ -35,7 +35,6 @@ const needsNode = [
 const reconcileFailed = defineCause({
   id: 'resource.reconcile-failed',
   title: 'Controller reports that a custom resource is failing',
-  version: 1,
   kinds: [],
   requiredKinds: ['Event'],
   facts: { reason: z.string() },
@@ -103,7 +102,6 @@ function listWaitingForNodes(cluster: ClusterState, { kind, metadata }: KubeObje
 const nodePoolAtLimit = defineCause({
   id: 'nodepool.limit-reached',
   title: 'Karpenter NodePool has reached its limits',
-  version: 1,
   kinds: [],
   requiredKinds: ['Event', 'Pod'],
   facts: { constraint: z.string() },

@@ -41,7 +41,6 @@ export function defineServerCause({
 }: ServerCauseDefinition): Cause {
   return defineCause({
     ...cause,
-    version: 1,
     facts: {},
     kinds: longRunningKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
@@ -129,7 +128,6 @@ export function defineClientCause<S extends FactSchemas = Record<never, never>>(
   return defineCause<S & typeof clientFacts>({
     facts: { ...facts, ...clientFacts },
     ...cause,
-    version: 1,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
     detect(cluster, candidate) {

@@ -21,7 +21,6 @@ const minFailedRequests = 3;
 export const proxyRouteWrong = defineCause({
   id: 'proxy.route-wrong-backend',
   title: 'Proxy does not route a path to its Service',
-  version: 1,
   kinds: ['ConfigMap'],
   requiredKinds: ['ConfigMap', 'Service', 'Pod'],
   facts: { suggested: z.string(), path: z.string().optional(), host: z.string().optional() },

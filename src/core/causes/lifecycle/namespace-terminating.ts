@@ -21,7 +21,6 @@ const cleanupGraceSeconds = 600;
 export const namespaceTerminating = defineCause({
   id: 'namespace.stuck-terminating',
   title: 'Namespace is stuck in Terminating',
-  version: 1,
   kinds: ['Namespace'],
   requiredKinds: [],
   facts: { conditions: z.array(z.string()) },

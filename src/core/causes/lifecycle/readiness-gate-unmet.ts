@@ -12,7 +12,6 @@ import { rollBack } from '../fixes/rollback.ts';
 export const readinessGateUnmet = defineCause({
   id: 'pod.readiness-gate-unmet',
   title: 'ReadinessGatesNotReady: readiness gate is not satisfied',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['Pod'],
   facts: { gates: z.array(z.string()) },

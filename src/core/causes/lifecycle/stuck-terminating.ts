@@ -23,7 +23,6 @@ const listTerminatingPods = (pods: readonly Pod[]): readonly Pod[] => {
 export const stuckTerminating = defineCause({
   id: 'pod.stuck-terminating',
   title: 'Pod is stuck in Terminating',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Event'],
   facts: { finalizers: z.array(z.string()) },

@@ -7,7 +7,6 @@ import { defineCause } from '../cause.ts';
 export const connectionsExhausted = defineCause({
   id: 'workload.connections-exhausted',
   title: 'Connection pool is exhausted',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},

@@ -29,7 +29,6 @@ import { onWorkload } from '../fixes/workloads.ts';
 export const cpuSaturated = defineCause({
   id: 'workload.cpu-saturated',
   title: 'CPU usage is much higher than traffic explains',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},
@@ -73,7 +72,6 @@ const throttlingFacts = { container: z.string(), cpuLimit: z.string() };
 export const cpuThrottled = defineCause({
   id: 'workload.cpu-throttled',
   title: 'CPU throttling: CPU limit too low',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: throttlingFacts,
@@ -198,7 +196,6 @@ const nodeSaturationPercent = 90;
 export const nodeCpuSaturated = defineCause({
   id: 'node.cpu-saturated',
   title: 'Node CPU is saturated',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Service'],
   facts: {},

@@ -23,7 +23,6 @@ const maxHoursToLimit = 24;
 export const memoryLeak = defineCause({
   id: 'workload.memory-leak',
   title: 'Memory leak: usage is growing toward the limit',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},
@@ -128,7 +127,6 @@ const minUptimeSeconds = 3600;
 export const memoryNearLimit = defineCause({
   id: 'workload.memory-near-limit',
   title: 'Memory usage rose sharply and is near the limit',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   // Not reported: re-planning sets them to a limit that has been tried.

@@ -21,7 +21,6 @@ import { vacateNode } from '../fixes/nodes.ts';
 export const networkDegraded = defineCause({
   id: 'workload.network-degraded',
   title: 'Network latency or packet loss on the workload',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},
@@ -75,7 +74,6 @@ const minColocatedWorkloads = 3;
 export const nodeNetworkDegraded = defineCause({
   id: 'node.network-degraded',
   title: 'Network latency or packet loss on the node',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Service'],
   facts: {},

@@ -26,7 +26,6 @@ const getDaemonName = ({ target }: ExternalCheck): string => target.service ?? d
 export const nodeDaemonStopped = defineCause({
   id: 'node.daemon-stopped',
   title: 'Required node daemon is not running',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
   facts: { daemon: z.enum(['runtime', 'proxy', 'kubelet', 'network plugin']) },

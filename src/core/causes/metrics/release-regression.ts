@@ -25,7 +25,6 @@ export const releaseDegraded = defineCause({
   id: 'workload.release-degraded',
   title: 'Latency or errors increased after the latest rollout',
   yieldsToOtherCauses: 'always',
-  version: 1,
   kinds: ['Deployment'],
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts,

@@ -12,7 +12,6 @@ export const requestErrors = defineCause({
   id: 'workload.request-errors',
   title: 'Requests fail or have stopped although pods are ready',
   yieldsToOtherCauses: 'always',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},
@@ -76,7 +75,6 @@ const analyzeChecks = forWorkload((cluster, view) => {
 export const dependencyDegraded = defineCause({
   id: 'workload.dependency-degraded',
   title: 'Requests are slow or failing because of another workload',
-  version: 1,
   category: 'symptom',
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],

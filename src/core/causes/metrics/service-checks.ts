@@ -14,7 +14,6 @@ import { defineCause } from '../cause.ts';
 export const serviceCheckFailing = defineCause({
   id: 'service.check-failing',
   title: 'Service fails connectivity checks',
-  version: 1,
   category: 'symptom',
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod', 'ReplicaSet'],

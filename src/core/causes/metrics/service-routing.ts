@@ -74,7 +74,6 @@ function findProxyErrors(cluster: ClusterState, pod: Pod): Evidence[] {
 export const servicesUnreachable = defineCause({
   id: 'node.services-unreachable',
   title: 'Services are unreachable from this node only',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
   facts: {},
@@ -146,7 +145,6 @@ export const serviceProxyFailing = defineCause({
   id: 'daemonset.service-proxy-failing',
   title: 'Service proxy or network plugin is failing on some nodes',
   yieldsToOtherCauses: 'always',
-  version: 1,
   kinds: ['DaemonSet'],
   requiredKinds: ['Pod'],
   facts: {},

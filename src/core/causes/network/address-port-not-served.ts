@@ -54,7 +54,6 @@ const listBackends = (cluster: ClusterState, service: Service): KubeObject[] =>
 export const addressPortNotServed = defineCause({
   id: 'address.port-not-served',
   title: 'Configured address uses a port that the Service does not expose',
-  version: 1,
   kinds: [...workloadKinds, 'ConfigMap'],
   requiredKinds: ['Service', 'Pod', 'ConfigMap'],
   facts: { suggested: z.number().optional(), location: z.string(), host: z.string(), port: z.number() },

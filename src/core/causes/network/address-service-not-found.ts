@@ -53,7 +53,6 @@ const findSuspectAddresses = (cluster: ClusterState, definedIn: KubeObject): Sus
 export const addressServiceNotFound = defineCause({
   id: 'address.service-not-found',
   title: 'Configured address refers to a Service that does not exist',
-  version: 1,
   kinds: [...workloadKinds, 'ConfigMap'],
   requiredKinds: ['Service', 'Pod', 'ConfigMap'],
   facts: { suggested: z.string().optional(), location: z.string(), host: z.string() },

@@ -25,7 +25,6 @@ const minFailingWorkloads = 2;
 export const dnsScaledToZero = defineCause({
   id: 'cluster-dns.scaled-to-zero',
   title: 'CoreDNS is scaled to zero',
-  version: 1,
   kinds: ['Deployment'],
   requiredKinds: ['Service', 'Pod', 'Event'],
   facts: { service: z.string() },
@@ -63,7 +62,6 @@ export const dnsScaledToZero = defineCause({
 export const dnsLookupsFailing = defineCause({
   id: 'cluster-dns.lookups-failing',
   title: 'Cluster DNS lookups are failing',
-  version: 1,
   kinds: ['Deployment', 'DaemonSet'],
   requiredKinds: ['Service', 'Pod'],
   facts: { loop: z.boolean() },

@@ -14,7 +14,6 @@ import { onWorkload } from '../fixes/workloads.ts';
 export const dnsMisconfigured = defineCause({
   id: 'workload.dns-misconfigured',
   title: 'Pod DNS settings cannot resolve cluster names',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Service'],
   facts: { message: z.string() },

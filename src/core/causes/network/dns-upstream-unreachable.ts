@@ -34,7 +34,6 @@ interface UpstreamFailure {
 export const dnsUpstreamUnreachable = defineCause({
   id: 'cluster-dns.upstream-unreachable',
   title: 'Upstream DNS server is unreachable',
-  version: 1,
   kinds: ['ConfigMap', 'Deployment', 'DaemonSet'],
   requiredKinds: ['Service', 'Pod', 'ConfigMap'],
   facts: { server: z.string() },

@@ -18,7 +18,6 @@ import { rollBack, templateFields, usesSameHost } from '../fixes/rollback.ts';
 export const externalHostNotFound = defineCause({
   id: 'workload.external-host-not-found',
   title: 'External hostname does not resolve',
-  version: 1,
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Service'],

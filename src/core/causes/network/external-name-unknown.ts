@@ -12,7 +12,6 @@ import { forService } from './service-helpers.ts';
 export const externalNameUnknown = defineCause({
   id: 'service.external-name-unknown',
   title: 'ExternalName points to a Service that does not exist',
-  version: 1,
   kinds: ['Service'],
   requiredKinds: ['Service'],
   facts: { externalName: z.string() },

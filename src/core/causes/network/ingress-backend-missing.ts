@@ -55,7 +55,6 @@ const hasPort = ({ spec }: Service, port: RouteBackend['port']): boolean =>
 export const ingressBackendMissing = defineCause({
   id: 'ingress.backend-missing',
   title: 'Route backend Service does not exist',
-  version: 1,
   kinds: ['Ingress', 'HTTPRoute'],
   requiredKinds: ['Service'],
   facts: { suggested: z.string().optional(), service: z.string(), namespace: z.string() },
@@ -149,7 +148,6 @@ export const ingressBackendMissing = defineCause({
 export const ingressPortMissing = defineCause({
   id: 'ingress.backend-port-missing',
   title: 'Route uses a port that the Service does not expose',
-  version: 1,
   kinds: ['Ingress', 'HTTPRoute'],
   requiredKinds: ['Service'],
   facts: {

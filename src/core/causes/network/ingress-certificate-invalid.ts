@@ -49,7 +49,6 @@ const failureKeywords =
 export const ingressCertificateInvalid = defineCause({
   id: 'ingress.certificate-invalid',
   title: 'Ingress certificate is missing, expired or issued for another host',
-  version: 1,
   kinds: ['Ingress'],
   requiredKinds: ['Service', 'Pod'],
   facts: { expired: z.boolean() },

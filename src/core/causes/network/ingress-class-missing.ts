@@ -26,7 +26,6 @@ const hasAddress = ({ status }: KubeObject): boolean => {
 export const ingressClassMissing = defineCause({
   id: 'ingress.class-missing',
   title: 'IngressClass does not exist',
-  version: 1,
   kinds: ['Ingress'],
   requiredKinds: [],
   facts: { suggested: z.string().optional(), class: z.string() },

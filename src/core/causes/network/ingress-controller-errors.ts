@@ -101,7 +101,6 @@ export const ingressControllerErrorCauses: readonly Cause[] = rules.map((rule) =
   return defineCause({
     id: rule.id,
     title: rule.title,
-    version: 1,
     kinds: ['Ingress'],
     requiredKinds: ['Service', 'Pod'],
     facts: {},

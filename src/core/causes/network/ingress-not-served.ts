@@ -8,7 +8,6 @@ import { defineCause } from '../cause.ts';
 export const ingressNotServed = defineCause({
   id: 'ingress.not-served',
   title: 'Ingress controller cannot provision the Ingress',
-  version: 1,
   category: 'symptom',
   kinds: ['Ingress'],
   requiredKinds: ['Event'],

@@ -29,7 +29,6 @@ function hasReadyPods(cluster: ClusterState, { namespace, service }: RouteBacken
 export const ingressPathConflict = defineCause({
   id: 'ingress.path-conflict',
   title: 'Ingress host and path conflict with an older Ingress',
-  version: 1,
   kinds: ['Ingress'],
   requiredKinds: ['Service'],
   facts: { path: z.string() },

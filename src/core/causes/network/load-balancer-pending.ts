@@ -24,7 +24,6 @@ export const loadBalancerPending = defineCause({
   id: 'service.load-balancer-pending',
   title: 'Load balancer is pending or out of date',
   isPeripheral: true,
-  version: 1,
   kinds: ['Service'],
   requiredKinds: ['Service', 'Event'],
   facts: { refused: z.boolean() },

@@ -11,7 +11,6 @@ const minOccurrences = 3;
 export const meshRouteInvalid = defineCause({
   id: 'service.mesh-route-invalid',
   title: 'Service mesh routes to a host, port or subset that does not exist',
-  version: 1,
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod'],
   facts: { subset: z.string().optional() },

@@ -17,7 +17,6 @@ const maxQueriedPods = 3;
 export const noLocalEndpoints = defineCause({
   id: 'service.no-local-endpoints',
   title: 'Service with internalTrafficPolicy Local has no endpoints on a client node',
-  version: 1,
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod'],
   facts: {},

@@ -100,7 +100,6 @@ function isAttributedTo(
 export const policyBlocksClient = defineCause({
   id: 'network-policy.blocks-client',
   title: 'NetworkPolicy blocks traffic from a workload to a Service',
-  version: 1,
   kinds: ['NetworkPolicy'],
   requiredKinds: ['NetworkPolicy', 'Namespace', 'Service', 'Pod', 'APIService'],
   facts: { direction: z.enum(['ingress', 'egress']), service: z.string(), caller: z.string() },

@@ -9,7 +9,6 @@ import { findSubject } from '../fixes/objects.ts';
 export const policyBlocksDns = defineCause({
   id: 'network-policy.blocks-dns',
   title: 'NetworkPolicy blocks DNS',
-  version: 1,
   kinds: ['NetworkPolicy'],
   requiredKinds: ['NetworkPolicy', 'Namespace', 'Service', 'Pod', 'APIService'],
   facts: { direction: z.string() },

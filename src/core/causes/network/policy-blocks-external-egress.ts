@@ -30,7 +30,6 @@ interface BlockedEgress {
 export const policyBlocksExternalEgress = defineCause({
   id: 'network-policy.blocks-external-egress',
   title: 'NetworkPolicy blocks egress to an external address',
-  version: 1,
   kinds: ['NetworkPolicy'],
   requiredKinds: ['NetworkPolicy', 'Service', 'Pod'],
   facts: { peer: z.string(), caller: z.string() },

@@ -17,7 +17,6 @@ import { findSubject } from '../fixes/objects.ts';
 export const routeCheckFailing = defineCause({
   id: 'route.check-failing',
   title: 'External check of a route fails although its backends are healthy',
-  version: 1,
   category: 'symptom',
   kinds: ['Ingress', 'HTTPRoute'],
   requiredKinds: ['Service', 'Pod', 'ReplicaSet'],

@@ -95,7 +95,6 @@ const gatewayApiGroup = 'gateway.networking.k8s.io';
 export const routeNotAccepted = defineCause({
   id: 'route.not-accepted',
   title: 'Gateway or HTTPRoute is not accepted',
-  version: 1,
   // A more specific finding, such as a missing backend, takes precedence.
   category: 'symptom',
   kinds: ['HTTPRoute', 'Gateway'],

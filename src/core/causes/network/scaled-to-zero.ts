@@ -29,7 +29,6 @@ import { scaleUp } from '../fixes/rollouts.ts';
 export const scaledToZero = defineCause({
   id: 'workload.scaled-to-zero',
   title: 'Workload is scaled to zero but still has clients',
-  version: 1,
   kinds: ['Deployment', 'StatefulSet'],
   requiredKinds: ['Service', 'Pod', 'Event'],
   facts: { service: z.string() },

@@ -105,7 +105,6 @@ const hasOtherService = (cluster: ClusterState, workload: WorkloadSummary, servi
 export const selectorMatchesNothing = defineCause({
   id: 'service.selector-matches-nothing',
   title: 'Service selector does not match the pod labels',
-  version: 1,
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service', 'EndpointSlice', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { selector: z.record(z.string(), z.string()), labels: z.record(z.string(), z.string()) },

@@ -53,7 +53,6 @@ function findUnrelatedWorkload(
 export const selectorTooBroad = defineCause({
   id: 'service.selector-too-broad',
   title: 'Service selector also matches an unrelated workload',
-  version: 1,
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { intended: z.string(), unrelated: z.string() },

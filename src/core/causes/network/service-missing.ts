@@ -57,7 +57,6 @@ function findOrphanedWorkload(cluster: ClusterState, { metadata }: KubeObject): 
 export const serviceMissing = defineCause({
   id: 'service.missing',
   title: 'Service has clients but does not exist',
-  version: 1,
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { workload: z.string().nullable() },

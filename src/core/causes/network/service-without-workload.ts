@@ -17,7 +17,6 @@ import { forService, parseService } from './service-helpers.ts';
 export const serviceWithoutWorkload = defineCause({
   id: 'service.no-workload',
   title: 'Service is in use but has no backing workload',
-  version: 1,
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { selector: z.record(z.string(), z.string()) },

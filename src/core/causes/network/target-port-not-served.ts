@@ -48,7 +48,6 @@ const facts = {
 export const targetPortNotServed = defineCause({
   id: 'service.target-port-not-served',
   title: 'Service targetPort does not match a container port',
-  version: 1,
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service'],
   facts,

@@ -22,7 +22,6 @@ interface Skew {
 export const clockSkewed = defineCause({
   id: 'node.clock-skewed',
   title: 'Node clock is skewed',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Event', 'Lease'],
   facts: { direction: z.string() },

@@ -21,7 +21,6 @@ const joiningSeconds = 300;
 export const kubeletCertificateInvalid = defineCause({
   id: 'node.kubelet-certificate-invalid',
   title: 'Kubelet certificate is expired or untrusted',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
   facts: {},

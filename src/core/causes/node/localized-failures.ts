@@ -29,7 +29,6 @@ const manyWorkloads = 3;
 export const localizedPodFailures = defineCause({
   id: 'node.localized-pod-failures',
   title: 'Pods fail on this node but are healthy on other nodes',
-  version: 1,
   category: 'symptom',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],

@@ -30,7 +30,6 @@ import { getNotReadyReason, type NotReadyReason } from './readiness.ts';
 export const networkPluginNotReady = defineCause({
   id: 'node.network-plugin-not-ready',
   title: 'NetworkPluginNotReady: pod networking is unavailable on the node',
-  version: 1,
   category: 'symptom',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
@@ -109,7 +108,6 @@ const listOwningDaemonSets = ({ pod }: PodProblem): Target[] =>
 export const nodeNotReady = defineCause({
   id: 'node.not-ready',
   title: 'NotReady: node cannot run pods',
-  version: 1,
   category: 'symptom',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
@@ -152,7 +150,6 @@ function detectFlapping(cluster: ClusterState, { candidate }: NodeView): NotRead
 export const runtimeDown = defineCause({
   id: 'node.runtime-down',
   title: 'NotReady: container runtime is not responding',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Event'],
   facts: { condition: z.string() },

@@ -88,7 +88,6 @@ export const pressureCauses: readonly Cause[] = rules.map((pressure) => {
   return defineCause({
     id,
     title,
-    version: 1,
     kinds: ['Node'],
     requiredKinds: ['Node', 'Pod', 'Event'],
     facts: {},

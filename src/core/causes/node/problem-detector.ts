@@ -25,7 +25,6 @@ const facts = { conditions: z.array(z.string()) };
 export const nodeProblemReported = defineCause({
   id: 'node.problem-reported',
   title: 'Node monitoring agent reports a problem',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Event'],
   facts,

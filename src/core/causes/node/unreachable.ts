@@ -66,7 +66,6 @@ function getStatusFromLeases(cluster: ClusterState, node: string): HostStatus | 
 export const hostDown = defineCause({
   id: 'node.host-down',
   title: 'NotReady: host is shut down',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
   facts: {},
@@ -100,7 +99,6 @@ export const hostDown = defineCause({
 export const kubeletStopped = defineCause({
   id: 'node.kubelet-stopped',
   title: 'NotReady: kubelet stopped posting node status',
-  version: 1,
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Lease'],
   facts: {},

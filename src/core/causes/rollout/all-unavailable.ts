@@ -11,7 +11,6 @@ const graceSeconds = 120;
 export const rolloutAllUnavailable = defineCause({
   id: 'rollout.all-unavailable',
   title: 'Rollout removed all old pods and no new pod is ready',
-  version: 1,
   kinds: ['Deployment'],
   requiredKinds: ['Deployment', 'ReplicaSet', 'Pod'],
   facts: { rule: z.string() },

@@ -28,7 +28,6 @@ export const badRevisionFacts = {
 export const badRevision = defineCause({
   id: 'workload.bad-revision',
   title: 'New revision is failing',
-  version: 1,
   category: 'symptom',
   // Custom workloads, such as an Argo Rollout, use the ReplicaSet analyzers.
   kinds: [...longRunningKinds, 'ReplicaSet'],

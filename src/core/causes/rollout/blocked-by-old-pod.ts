@@ -14,7 +14,6 @@ import { findSubjectView } from '../fixes/objects.ts';
 export const blockedByOldPod = defineCause({
   id: 'statefulset.blocked-by-old-pod',
   title: 'Unhealthy pod of an old revision blocks the StatefulSet rollout',
-  version: 1,
   kinds: ['StatefulSet'],
   requiredKinds: ['Pod'],
   facts: { updateRevision: z.string() },

@@ -17,7 +17,6 @@ const readNodes = createListParser(Node);
 export const matchesNoNode = defineCause({
   id: 'daemonset.matches-no-node',
   title: 'DaemonSet nodeSelector no longer matches any node',
-  version: 1,
   kinds: ['DaemonSet'],
   requiredKinds: ['Node'],
   facts: { nodeSelector: z.string() },

@@ -15,7 +15,6 @@ const systemTaint =
 export const misscheduled = defineCause({
   id: 'daemonset.misscheduled',
   title: 'DaemonSet pods are misscheduled',
-  version: 1,
   category: 'symptom',
   kinds: ['DaemonSet'],
   requiredKinds: ['Node', 'Pod'],

@@ -15,7 +15,6 @@ const reconcileGraceSeconds = 120;
 export const notReconciled = defineCause({
   id: 'workload.not-reconciled',
   title: 'Controller is not reconciling the workload',
-  version: 1,
   category: 'symptom',
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'Event'],

@@ -18,7 +18,6 @@ const pauseGraceSeconds = 300;
 export const rolloutPaused = defineCause({
   id: 'rollout.paused',
   title: 'DeploymentPaused: rollout is paused with pending changes',
-  version: 1,
   kinds: ['Deployment'],
   requiredKinds: ['Deployment'],
   facts: {},

@@ -23,7 +23,6 @@ const facts = { revision: z.number().optional() };
 export const rolloutStuck = defineCause({
   id: 'rollout.stuck',
   title: 'Rollout is not progressing',
-  version: 1,
   category: 'symptom',
   kinds: ['Deployment'],
   requiredKinds: ['Deployment', 'ReplicaSet', 'Pod'],

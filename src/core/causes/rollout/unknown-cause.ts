@@ -28,7 +28,6 @@ const facts = { container: z.string().optional(), symptom: z.string().optional()
 export const unknownCause = defineCause({
   id: 'workload.cause-unknown',
   title: 'Workload is unhealthy, cause unknown',
-  version: 1,
   category: 'unknown',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

@@ -19,7 +19,6 @@ const metricsGraceSeconds = 180;
 export const autoscalerNoMetrics = defineCause({
   id: 'autoscaler.no-metrics',
   title: 'HPA cannot get metrics',
-  version: 1,
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: ['APIService', 'Service'],
   facts: { reason: z.string(), errorType: z.string() },
@@ -89,7 +88,6 @@ const listMetricProviders = (cluster: ClusterState, api: string, autoscaler: Aut
 export const requestsMissing = defineCause({
   id: 'workload.requests-missing',
   title: 'FailedGetResourceMetric: HPA target has no resource requests',
-  version: 1,
   kinds: longRunningKinds,
   requiredKinds: ['HorizontalPodAutoscaler'],
   facts: { missing: z.array(z.string()) },

@@ -19,7 +19,6 @@ const peakSeconds = 600;
 export const autoscalerAtMaximum = defineCause({
   id: 'autoscaler.at-maximum',
   title: 'TooManyReplicas: HPA is limited by maxReplicas',
-  version: 1,
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: [],
   facts: { maxReplicas: z.number() },
@@ -86,7 +85,6 @@ const targetGraceSeconds = 120;
 export const autoscalerTargetMissing = defineCause({
   id: 'autoscaler.target-missing',
   title: 'FailedGetScale: HPA target does not exist',
-  version: 1,
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: ['Deployment', 'StatefulSet'],
   facts: { target: z.string() },
@@ -191,7 +189,6 @@ export const autoscalerTargetMissing = defineCause({
 export const autoscalerTargetShared = defineCause({
   id: 'autoscaler.target-shared',
   title: 'Multiple HPAs target the same workload',
-  version: 1,
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: [],
   facts: { target: z.string(), other: z.string() },

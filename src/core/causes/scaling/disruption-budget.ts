@@ -21,7 +21,6 @@ const readNodes = createListParser(Node);
 export const pdbBlocksDrain = defineCause({
   id: 'pdb.blocks-drain',
   title: 'PodDisruptionBudget blocks a node drain',
-  version: 1,
   kinds: ['PodDisruptionBudget'],
   requiredKinds: ['Pod', 'Node', 'Event'],
   facts: { rule: z.string() },

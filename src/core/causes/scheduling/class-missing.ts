@@ -65,7 +65,6 @@ export const missingClassCauses: readonly Cause[] = rules.map((rule) => {
   return defineCause({
     id: rule.id,
     title: rule.title,
-    version: 1,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
     facts,

@@ -49,7 +49,6 @@ export function defineSchedulingCause<K extends Blocker['is'], S extends FactSch
 }: SchedulingRule<K, S>): Cause {
   return defineCause({
     ...cause,
-    version: 1,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet'],
     followUpQueries(cluster, candidate) {

@@ -17,7 +17,6 @@ import { clearNodeName } from '../fixes/scheduling.ts';
 export const nodeNameUnknown = defineCause({
   id: 'pod.node-name-unknown',
   title: 'spec.nodeName refers to a node that does not exist',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { nodeName: z.string() },
@@ -68,7 +67,6 @@ const rejectionReason =
 export const rejectedByKubelet = defineCause({
   id: 'pod.rejected-by-kubelet',
   title: 'Kubelet rejects the pods assigned to its node',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { nodeName: z.string().optional(), reason: z.string() },

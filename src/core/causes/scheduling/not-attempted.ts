@@ -18,7 +18,6 @@ import { changeScheduling } from '../fixes/scheduling.ts';
 export const schedulingGated = defineCause({
   id: 'pod.scheduling-gated',
   title: 'SchedulingGated: scheduling gate has not been removed',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { gates: z.array(z.string()) },
@@ -64,7 +63,6 @@ const findUnprocessedPod = (cluster: ClusterState, view: WorkloadView): Pod | un
 export const schedulerUnresponsive = defineCause({
   id: 'pod.scheduler-unresponsive',
   title: 'Pending: no scheduler is processing the pods',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { scheduler: z.string() },

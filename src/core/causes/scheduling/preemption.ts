@@ -21,7 +21,6 @@ const facts = { priorityClass: z.string() };
 export const podsPreempted = defineCause({
   id: 'pod.preempted',
   title: 'Preempted: pods were evicted for higher-priority pods',
-  version: 1,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts,

@@ -99,7 +99,6 @@ function defineRuleCause(rule: NodeRule): Cause {
   return defineCause({
     id: rule.id,
     title: rule.title,
-    version: 1,
     blocksNewPodsOnly: true,
     kinds: ['Node'],
     requiredKinds: ['Node', 'Pod'],

@@ -40,7 +40,6 @@ export function defineBindingCause<K extends BindingFailure['is'], S extends Fac
   return defineCause({
     id: rule.id,
     title: rule.title,
-    version: 1,
     kinds: rule.appliesToTemplate ? ['PersistentVolumeClaim', 'StatefulSet'] : ['PersistentVolumeClaim'],
     requiredKinds: ['PersistentVolumeClaim', 'Event'],
     facts: rule.facts,

@@ -27,7 +27,6 @@ interface ResizeBlocker {
 export const expansionIncomplete = defineCause({
   id: 'pvc.expansion-incomplete',
   title: 'Volume expansion did not complete',
-  version: 1,
   kinds: ['PersistentVolumeClaim'],
   requiredKinds: ['PersistentVolumeClaim', 'Pod', 'Event'],
   facts: { requested: z.string(), by: z.enum(['storage', 'restart']) },

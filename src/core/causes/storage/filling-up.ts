@@ -75,7 +75,6 @@ export const volumeUsageCauses: readonly Cause[] = rules.map((rule) => {
   return defineCause({
     id: rule.id,
     title: rule.title,
-    version: 1,
     kinds: ['PersistentVolumeClaim'],
     requiredKinds: ['PersistentVolumeClaim'],
     facts: {},

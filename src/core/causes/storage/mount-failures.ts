@@ -127,7 +127,6 @@ export const mountFailureCauses: readonly Cause[] = rules.map((rule) => {
   return defineCause({
     id: rule.id,
     title: rule.title,
-    version: 1,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
     facts,

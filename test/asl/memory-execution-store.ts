@@ -1,4 +1,4 @@
-import type { Execution, ExecutionStore } from './execution.ts';
+import type { Execution, ExecutionStore } from '../../src/asl/execution.ts';
 
 /** Creates an in-memory execution store for tests. Rows are cloned on read and write, like database rows. */
 export function createMemoryExecutionStore(): ExecutionStore {
