@@ -15,7 +15,7 @@ export function renderChartRules(): string {
     },
   ]);
   const rules = {
-    dryRunMessage: dryRunMessage,
+    dryRunMessage,
     read: readerPermissions.map(toPolicyRule),
     readClusterWide: clusterWidePermissions.map(toPolicyRule),
     groups: Object.fromEntries(groups),

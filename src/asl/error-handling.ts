@@ -9,6 +9,7 @@ const reservedErrors = [
   'States.BranchFailed',
   'States.DataLimitExceeded',
   'States.ExceedToleratedFailureThreshold',
+  'States.HeartbeatTimeout',
   'States.Http.Socket',
   'States.IntrinsicFailure',
   'States.ItemReaderFailed',

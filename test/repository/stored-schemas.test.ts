@@ -4,7 +4,7 @@ import { schemas } from '../../src/core/store/schemas.ts';
 
 /**
  * Snapshots of the persisted schemas. Existing stores contain data in these formats, so do not just update a snapshot.
- * Increment the schema's `v`, write a migration, then run vitest with -u.
+ * Increment the schema's `v`, write a migration, then run vitest with -u. A new value of an enum needs neither.
  */
 const jsonSchemas = Object.entries(schemas).map(
   ([name, { type, v, schema }]) =>

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Route } from '../../src/contracts/api/routes/registry.ts';
-import { routes } from '../../src/contracts/api/routes/registry.ts';
+import { type Route, routes } from '../../src/contracts/api/routes/registry.ts';
 import { listRouteErrors } from '../../src/contracts/api/routes/route.ts';
 import { type ErrorCode, errorCodes } from '../../src/contracts/common/errors.ts';
 import { buildOpenApiDocument } from '../../src/contracts/openapi/document.ts';

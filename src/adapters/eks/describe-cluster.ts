@@ -43,7 +43,7 @@ export async function describeEksCluster(options: {
     region,
     credentials,
     ...(endpoint !== undefined && { endpoint }),
-    maxAttempts: maxAttempts,
+    maxAttempts,
     requestHandler: { requestTimeout: attemptTimeoutMs, throwOnRequestTimeout: true },
   });
   const tooLarge = () => new Error(`response exceeds ${maxResponseBytes} bytes`);

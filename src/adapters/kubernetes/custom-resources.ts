@@ -64,8 +64,8 @@ export async function listCustomResources(
   const collections = await pMap(
     groups.filter(({ name }) => Object.hasOwn(customResources, name)),
     ({ name, preferredVersion }) => findCollections(name, preferredVersion.version).catch((error) => skip(name, error)),
-    { concurrency: concurrency },
+    { concurrency },
   );
-  const lists = await pMap(collections.flat(), read, { concurrency: concurrency });
+  const lists = await pMap(collections.flat(), read, { concurrency });
   return lists.flat().flatMap((object) => summarizeCustomResource(object) ?? []);
 }

@@ -1,7 +1,11 @@
 import { createInterface } from 'node:readline/promises';
 import { Option } from 'commander';
-import type { ApprovalDetails, DecisionRequest } from '../../contracts/api/approvals.ts';
-import { type DecisionResponse, isCompletePlan } from '../../contracts/api/approvals.ts';
+import {
+  type ApprovalDetails,
+  type DecisionRequest,
+  type DecisionResponse,
+  isCompletePlan,
+} from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';

@@ -1,5 +1,4 @@
-import type { Command } from 'commander';
-import { Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printStderr } from '../output/terminal.ts';

@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import type { Severity } from '../../contracts/alerts/alert.ts';
-import { maxDeliveryBytes } from '../../contracts/alerts/alert.ts';
+import { maxDeliveryBytes, type Severity } from '../../contracts/alerts/alert.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import { type Instant, parseInstant } from '../../contracts/common/time.ts';
 

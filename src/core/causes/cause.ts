@@ -16,6 +16,10 @@ export type ReportedFacts<S extends FactSchemas> = z.output<z.ZodObject<S>>;
 /** The facts as a fix reads them. Every name is required, so that a fix cannot read one that its cause lacks. */
 export type Facts<S extends FactSchemas> = { readonly [K in keyof S]: z.output<S[K]> };
 
+/** For the parts of a finding that a shared detection assembles. Every fact must be named, even if it is undefined. */
+export type WithFacts<S extends FactSchemas> = [keyof S] extends [never]
+  ? { facts?: Record<string, never> }
+  : { facts: Facts<S> };
 /** The result of looking for a cause with these facts. */
 export type Detected<S extends FactSchemas> = Detection<ReportedFacts<S>, keyof ReportedFacts<S>>;
 
@@ -110,7 +114,8 @@ export function defineCause<S extends FactSchemas>({
   };
 }
 
-const omitUndefined = (facts: object): AnalysisResult['facts'] =>
+/** Drops the facts that a finding does not have. */
+export const omitUndefined = (facts: object): AnalysisResult['facts'] =>
   Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== undefined));
 
 /** Parses the facts of a stored finding, which may be older than its cause's schemas. Undefined if they do not match. */

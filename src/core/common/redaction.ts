@@ -1,6 +1,5 @@
 // The entry points of redaction. The rules are in ./secrets.
-import type { Json, PatchOp } from '../../contracts/common/json.ts';
-import { mapChildren } from '../../contracts/common/json.ts';
+import { type Json, mapChildren, type PatchOp } from '../../contracts/common/json.ts';
 import type { PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
 import { findSecrets } from './secrets/find-secrets.ts';
 import {

@@ -3,6 +3,8 @@ import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { DependencyGraph, MetricChart } from '../../contracts/diagnosis/impact.ts';
 import { parseQuantity, quantityToNumber } from '../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { parseFacts } from '../causes/cause.ts';
+import { memoryFacts } from '../causes/fixes/resources.ts';
 import { listCallersOfMissingService, listConfigMapCallers, toCallerTargets } from '../model/dependencies/edges.ts';
 import { findServiceCallers } from '../model/dependencies/inferred-edges.ts';
 import { toTarget } from '../model/finding.ts';
@@ -133,7 +135,7 @@ function findReference(
   { name, baseline, baselineSource }: Metric,
   { facts }: AnalysisResult,
 ): MetricChart['reference'] {
-  const limit = name === 'memory_bytes' ? parseQuantity(facts.memoryLimit) : undefined;
+  const limit = name === 'memory_bytes' ? parseQuantity(parseFacts(memoryFacts, facts)?.memoryLimit) : undefined;
   if (limit !== undefined) return { name: 'Limit', value: quantityToNumber(limit) };
   return baseline && baselineSource !== 'default' ? { name: 'Baseline', value: baseline.median } : undefined;
 }

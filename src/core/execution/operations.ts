@@ -2,8 +2,7 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
-import type { PlanStep, StepOutput } from '../../contracts/remediation/step.ts';
-import { getPullRequestUrl } from '../../contracts/remediation/step.ts';
+import { getPullRequestUrl, type PlanStep, type StepOutput } from '../../contracts/remediation/step.ts';
 import { getExecutionAttribution } from '../approvals/approvers.ts';
 import { redactText } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';

@@ -4,8 +4,9 @@ import type { Episode, Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy } from '../../contracts/learning/strategy.ts';
 import { type ActionCall, getOrigin, type Plan } from '../../contracts/remediation/plan.ts';
-import type { FindingContext } from '../causes/derive.ts';
-import { deriveActionCalls } from '../causes/derive.ts';
+import type { Facts } from '../causes/cause.ts';
+import { deriveActionCalls, type FindingContext } from '../causes/derive.ts';
+import type { memoryFacts } from '../causes/fixes/resources.ts';
 import type { ClusterState } from '../model/types.ts';
 import { buildPlan } from '../planning/build-plan.ts';
 import { type SelectOptions, type SelectResult, selectPlan } from '../planning/select-plan.ts';
@@ -89,7 +90,8 @@ export function reviseActionCalls(
   const { analysis } = context;
   if (failure.observation.failureMode !== 'cause_persisted' || memoryLimit === undefined) return actions;
   if (getOrigin(analysis) !== 'rules' || analysis.cause.id !== failure.cause) return actions;
-  const larger = deriveActionCalls({ ...context, analysis: { ...analysis, facts: { ...analysis.facts, memoryLimit } } })
+  const tried = { memoryLimit: String(memoryLimit) } satisfies Partial<Facts<typeof memoryFacts>>;
+  const larger = deriveActionCalls({ ...context, analysis: { ...analysis, facts: { ...analysis.facts, ...tried } } })
     .filter((call) => call.id === id)
     .map((call) => ({ ...call, reason: `${memoryLimit} was tried and was not enough.` }));
   return [...larger, ...actions.filter((action) => action.id !== id)];

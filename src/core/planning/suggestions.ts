@@ -10,8 +10,7 @@ import type { ActionCall, Risk, Target } from '../../contracts/remediation/plan.
 import { findTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
-import type { FindingContext } from '../causes/derive.ts';
-import { deriveActionCalls } from '../causes/derive.ts';
+import { deriveActionCalls, type FindingContext } from '../causes/derive.ts';
 import { checkRollbackAdvice } from '../causes/fixes/rollback.ts';
 import { getCause } from '../causes/registry.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';

@@ -1,14 +1,14 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import { formatResource, type Resource } from '../../contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
-import type {
-  AnalysisResult,
-  Diagnosis,
-  EvidenceGap,
-  Finding,
-  SuggestedAction,
+import {
+  type AnalysisResult,
+  type Diagnosis,
+  type EvidenceGap,
+  type Finding,
+  isHealthyResult,
+  type SuggestedAction,
 } from '../../contracts/diagnosis/diagnosis.ts';
-import { isHealthyResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { findCandidates } from '../diagnosis/candidates.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';

@@ -3,8 +3,7 @@ import type { DemoCluster } from '../../adapters/demo/index.ts';
 import { attachEvidence } from '../../adapters/evidence/registry.ts';
 import { createKubernetesClusters } from '../../adapters/kubernetes/clusters.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { ClusterConfig } from '../../contracts/deployment/clusters.ts';
-import { type ClusterInfo, clusterIdentities } from '../../contracts/deployment/clusters.ts';
+import { type ClusterConfig, type ClusterInfo, clusterIdentities } from '../../contracts/deployment/clusters.ts';
 import type { Cluster, Clusters } from '../../core/ports.ts';
 import type { LocalCluster } from './cluster-file.ts';
 

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
-import type { LlmCall, LlmFailure } from '../../contracts/llm/call.ts';
-import { LlmTier } from '../../contracts/llm/call.ts';
+import { type LlmCall, type LlmFailure, LlmTier } from '../../contracts/llm/call.ts';
 import { checkTier } from '../../core/llm/check.ts';
 import { describeMissingPrice, findPrice } from '../../core/llm/cost.ts';
 import { defaultTenant } from './bootstrap.ts';

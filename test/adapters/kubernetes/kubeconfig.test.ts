@@ -175,7 +175,7 @@ test.each([
     user: { exec: { command: process.execPath, args } },
   });
   const cluster = await createKubernetesClusters([config(path)], { requestMs }).open('main', 'reader');
-  await expect(cluster.list('Pod')).rejects.toMatchObject({ code: code, message: expect.stringContaining(message) });
+  await expect(cluster.list('Pod')).rejects.toMatchObject({ code, message: expect.stringContaining(message) });
 });
 
 test('reloads the token and retries once after a 401', async () => {

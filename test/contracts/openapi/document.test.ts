@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { Bytes } from '../../../src/contracts/api/common.ts';
-import type { Route } from '../../../src/contracts/api/routes/registry.ts';
-import { routes } from '../../../src/contracts/api/routes/registry.ts';
+import { type Route, routes } from '../../../src/contracts/api/routes/registry.ts';
 import type { OpenApi } from '../../../src/contracts/api/system.ts';
 import { namedSchemas } from '../../../src/contracts/common/schema-names.ts';
 import { buildOpenApiDocument } from '../../../src/contracts/openapi/document.ts';

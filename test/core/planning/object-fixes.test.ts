@@ -7,14 +7,18 @@ import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import { Policy } from '../../../src/contracts/remediation/policy.ts';
 import { buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
 import { canRollBack } from '../../../src/core/actions/patch.ts';
+import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { validateRollback } from '../../../src/core/planning/dry-run.ts';
 import { checkGuardrails } from '../../../src/core/planning/guardrails.ts';
+import { suggestRemediations } from '../../../src/core/planning/suggestions.ts';
 import { evaluatePolicy } from '../../../src/core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../../src/core/policy/facts.ts';
 import { incidentsFolder, listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
 import { planReplay } from '../../../tools/incidents/plan.ts';
 import { loadIncident } from '../../../tools/incidents/replay.ts';
 import { readText } from '../../architecture/source-files.ts';
+import { app, cluster, object } from '../diagnosis/builders/network.ts';
+import { ago, service } from '../diagnosis/builders/objects.ts';
 
 /** Sets a field on every object whose `Kind/name` starts with the prefix. */
 type Edit = [prefix: string, path: string, value: unknown];
@@ -65,6 +69,34 @@ test('a policy that selects the whole namespace is not widened', async () => {
   });
   expect(steps.filter(({ type }) => type === 'kubernetes.patch')).toEqual([]);
   expect(blastRadius.services).toContain('pooler');
+});
+
+test('a policy is not opened for a healthy client that has the same name in another namespace', async () => {
+  const client = (options: Parameters<typeof app>[1] = {}) =>
+    app('web', { env: { CART_URL: 'http://cart.NAMESPACE.svc.cluster.local' }, ...options });
+  const place = (objects: object[], namespace: string) =>
+    JSON.parse(
+      JSON.stringify(objects)
+        .replaceAll('shop', namespace)
+        .replaceAll('NAMESPACE', 'shop')
+        .replaceAll('"uid":"', `"uid":"${namespace}`),
+    );
+  const record = cluster([
+    ...app('cart'),
+    service('cart'),
+    ...place(client({ pod: 'unhealthy' }), 'shop'),
+    ...place(client(), 'staging'),
+    object('NetworkPolicy', 'cart', {
+      metadata: { creationTimestamp: ago(30 * 86_400) },
+      spec: { podSelector: {}, policyTypes: ['Ingress'] },
+    }),
+  ]);
+  const guardrails = Guardrails.parse(readDefault('guardrails'));
+  const { findings } = diagnose(record, {}, (analysis) => suggestRemediations(analysis, guardrails, record)).diagnosis;
+  expect(findings[0]?.actions[0]).toMatchObject({
+    params: { allow: [{ peer: { namespace: 'shop' } }] },
+    reason: expect.stringContaining('stay blocked: web'),
+  });
 });
 
 test('a quota grows by all missing pods, even if a dump omits its status', async () => {

@@ -149,7 +149,7 @@ export function renderPod(
         },
       ],
     },
-    spec: { ...structuredClone(spec), containers: spec.containers.map(withRequests), nodeName: nodeName },
+    spec: { ...structuredClone(spec), containers: spec.containers.map(withRequests), nodeName },
     status: {
       phase: isPending ? 'Pending' : 'Running',
       conditions: [

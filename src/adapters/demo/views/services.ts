@@ -89,7 +89,7 @@ export function renderEndpointSlice(
       return {
         addresses: [generatePodIp(pod.uid)],
         conditions: { ready, serving: ready, terminating: pod.deletedAt !== undefined },
-        nodeName: nodeName,
+        nodeName,
         targetRef: { kind: 'Pod', namespace: pod.namespace, name: pod.name, uid: pod.uid },
       };
     }),

@@ -41,7 +41,7 @@ const EventRecord = z.object({
  * CloudTrail does not record writes to the Kubernetes API.
  *
  * A lookup has only one filter, and the reads of an autoscaler can fill a page of EKS events within minutes. If the day
- * does not fit in one page, each of {@link WRITE_EVENTS} is also looked up by name.
+ * does not fit in one page, each of {@link writeEvents} is also looked up by name.
  *
  * @param lookupEvents - Fetches one page.
  * @throws MendgateError `TooLarge`, after the last change, if some of those events were not read.

@@ -2,18 +2,23 @@ import type { AwsActionId } from '../../../contracts/aws/changes.ts';
 import { type AwsKind, type AwsStateOf, awsKinds } from '../../../contracts/aws/resources.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import { type AwsView, findAwsView, isViewOf } from '../../model/aws/view.ts';
-import type { Cause, FactSchemas, Facts, ReportedFacts } from '../cause.ts';
-import { bindFacts, parseFacts } from '../cause.ts';
+import {
+  bindFacts,
+  type Cause,
+  type FactSchemas,
+  type Facts,
+  omitUndefined,
+  parseFacts,
+  type WithFacts,
+} from '../cause.ts';
 import type { Derived, FixContext } from '../fix.ts';
 
 /** What was found on a resource. */
-export interface AwsDetection<F = AnalysisResult['facts']> {
+export interface AwsDetection {
   confidence: number;
   evidence: string[];
   /** What a user should do. */
   advice: string;
-  /** Values that a plan depends on. They must be stable while the problem persists. */
-  facts?: F;
 }
 
 /** One cause on one kind of AWS resource: how to detect it, how to fix it, and how to tell that it is over. */
@@ -22,8 +27,9 @@ interface AwsCauseDefinition<View, S extends FactSchemas> {
   title: string;
   /** Matches the metric names and alert titles that this cause can explain, also on resources that depend on this one. */
   explains: RegExp;
+  /** Values that a plan depends on. They must be stable while the problem persists. */
   facts?: S;
-  detect(view: View): AwsDetection<ReportedFacts<NoInfer<S>>> | undefined;
+  detect(view: View): (AwsDetection & WithFacts<NoInfer<S>>) | undefined;
   /** With a fix, `detect` must not depend on logs or CloudTrail. */
   fix?: { action: AwsActionId; derive(view: View, context: FixContext<Facts<NoInfer<S>>>): Derived };
   /** Whether there is positive evidence that the problem is over. Required with `fix`. */
@@ -34,7 +40,7 @@ interface AwsCauseDefinition<View, S extends FactSchemas> {
 export interface AwsCause extends Pick<Cause, 'id' | 'title' | 'fixes'> {
   kind: AwsKind;
   explains: RegExp;
-  detect(view: AwsView): AwsDetection | undefined;
+  detect(view: AwsView): (AwsDetection & Pick<AnalysisResult, 'facts'>) | undefined;
   isRecovered(view: AwsView, facts: AnalysisResult['facts']): boolean;
 }
 
@@ -51,7 +57,10 @@ export function defineAwsCause<K extends keyof typeof awsKinds, S extends FactSc
     ...cause,
     kind: awsKinds[kind],
     fixes: bindFacts(facts, fix && [{ action: fix.action, derive }]),
-    detect: (view) => (isViewOf(view, kind) ? (detect(view) as AwsDetection | undefined) : undefined),
+    detect(view) {
+      const detection = isViewOf(view, kind) ? detect(view) : undefined;
+      return detection && { ...detection, facts: omitUndefined(detection.facts ?? {}) };
+    },
     isRecovered(view, stored) {
       const parsed = parseFacts(facts, stored);
       return parsed !== undefined && isViewOf(view, kind) && isRecovered?.(view, parsed) === true;

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
 import { formatHistory } from '../../model/aws/metrics.ts';
 import { type AwsView, findRecent, formatEvent, getRecent, isSustained, listRelated } from '../../model/aws/view.ts';
-import type { Facts } from '../cause.ts';
+import type { WithFacts } from '../cause.ts';
 import { type AwsDetection, anyMetric, defineAwsCause, saturationPercent } from './define.ts';
 import { restoreSize, sizeForCpu } from './sizing.ts';
 
@@ -20,7 +20,7 @@ const hasCapacity = (view: Group): boolean =>
 
 const shortageFacts = { desired: z.number(), max: z.number() };
 
-function detectShortage(view: Group): AwsDetection<Facts<typeof shortageFacts>> | undefined {
+function detectShortage(view: Group): (AwsDetection & WithFacts<typeof shortageFacts>) | undefined {
   const { desired, max, inService } = view.state;
   // Instances that are still launching may be enough.
   if (desired > 0 && (inService < desired || !isSaturated(view))) return undefined;

@@ -3,7 +3,7 @@ import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import { sum, toVersionSuffix } from '../../model/aws/metrics.ts';
 import { type AwsView, findRecent, formatEvent, getLatest, getRecent } from '../../model/aws/view.ts';
-import type { ReportedFacts } from '../cause.ts';
+import type { WithFacts } from '../cause.ts';
 import { type AwsDetection, defineAwsCause } from './define.ts';
 
 type LambdaView = AwsView<AwsStateOf<'function'>>;
@@ -57,7 +57,7 @@ const deploymentFacts = {
   version: z.string().optional(),
   lastGoodVersion: z.string().optional(),
 };
-type BadDeployment = AwsDetection<ReportedFacts<typeof deploymentFacts>>;
+type BadDeployment = AwsDetection & WithFacts<typeof deploymentFacts>;
 
 function detectBadAlias(view: LambdaView, alias: Alias): BadDeployment | undefined {
   const suffix = toVersionSuffix(alias.name, alias.version);
@@ -89,6 +89,7 @@ function detectBadUpdate(view: LambdaView): BadDeployment | undefined {
     confidence: 0.8,
     evidence: [`updated at ${modifiedAt}; before, ${formatCalls(before)}; after, ${formatCalls(after)}`],
     advice: 'Deploy the previous code and configuration again',
+    facts: { alias: undefined, version: undefined, lastGoodVersion: undefined },
   };
 }
 

@@ -1,6 +1,5 @@
 import { median } from '../../model/aws/metrics.ts';
-import type { AwsView } from '../../model/aws/view.ts';
-import { getRecent } from '../../model/aws/view.ts';
+import { type AwsView, getRecent } from '../../model/aws/view.ts';
 import type { FixContext, FixValues } from '../fix.ts';
 
 const targetCpuPercent = 60;

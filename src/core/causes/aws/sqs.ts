@@ -1,8 +1,7 @@
 import * as z from 'zod';
 import { median, sum } from '../../model/aws/metrics.ts';
 import { getAge, getTraffic, hasBacklog, isConsuming, type Queue } from '../../model/aws/queues.ts';
-import type { AwsView } from '../../model/aws/view.ts';
-import { getLatest, getRecent, isSustained, listRelated } from '../../model/aws/view.ts';
+import { type AwsView, getLatest, getRecent, isSustained, listRelated } from '../../model/aws/view.ts';
 import type { FixValues } from '../fix.ts';
 import { defineAwsCause } from './define.ts';
 

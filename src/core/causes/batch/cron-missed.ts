@@ -67,7 +67,7 @@ export const cronMissed = defineCause({
         const { cluster, facts } = context;
         if (facts.reason === 'deadline')
           return {
-            params: { startingDeadlineSeconds: startingDeadlineSeconds },
+            params: { startingDeadlineSeconds },
             reason: 'The controller then has time to start each run, and ignores older missed runs.',
           };
         if (facts.reason !== 'schedule') return undefined;

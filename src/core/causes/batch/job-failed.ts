@@ -9,8 +9,7 @@ import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts
 import { findCondition } from '../../model/pods/pod-state.ts';
 import { listFailedPodsByOwner } from '../../model/workloads/ownership.ts';
 import { defineCause } from '../cause.ts';
-import type { FixContext, FixValues } from '../fix.ts';
-import { askInteger } from '../fix.ts';
+import { askInteger, type FixContext, type FixValues } from '../fix.ts';
 import { listRuns } from '../fixes/jobs.ts';
 
 /** Detects a Job that was terminated by `activeDeadlineSeconds`. */

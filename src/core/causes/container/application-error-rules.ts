@@ -8,8 +8,7 @@ import type { Recommendation } from '../../model/finding.ts';
 import type { LogSignalKind } from '../../model/logs/signal.ts';
 import { listOngoingSignals } from '../../model/logs/workload-signals.ts';
 import { isForkFailure } from '../../model/nodes/fork-failures.ts';
-import type { LoggedFailure } from '../../model/pods/logged-failure.ts';
-import { findLoggedFailure } from '../../model/pods/logged-failure.ts';
+import { findLoggedFailure, type LoggedFailure } from '../../model/pods/logged-failure.ts';
 import { findMount, type Mount } from '../../model/pods/mounts.ts';
 import { mergeSecurityContexts } from '../../model/pods/pod-state.ts';
 import { findFullPvc, isSharedMemoryError } from '../../model/storage/disk-full.ts';
@@ -21,8 +20,7 @@ import { findSubjectView } from '../fixes/objects.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { restartPods, stopOldPodFirst } from '../fixes/rollouts.ts';
 import { askForCommand } from '../fixes/settings.ts';
-import type { WorkloadContext } from '../fixes/workloads.ts';
-import { onWorkload } from '../fixes/workloads.ts';
+import { onWorkload, type WorkloadContext } from '../fixes/workloads.ts';
 
 /** A logged failure with its workload, container spec and the volume mount involved, if any. */
 export interface ApplicationErrorContext extends LoggedFailure {

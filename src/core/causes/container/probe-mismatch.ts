@@ -6,8 +6,7 @@ import { toEventEvidence } from '../../model/cluster-state/events.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { findLineInUnhealthyPods } from '../../model/logs/search.ts';
-import type { PodContainer } from '../../model/pods/pod-state.ts';
-import { listContainers } from '../../model/pods/pod-state.ts';
+import { listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
 import {
   getProbeTarget,
   listProbeFailures,
@@ -25,8 +24,7 @@ import { defineCause } from '../cause.ts';
 import { askFor, findOnly } from '../fix.ts';
 import { readLogs } from '../fixes/probes.ts';
 import { rollBack } from '../fixes/rollback.ts';
-import type { WorkloadContext } from '../fixes/workloads.ts';
-import { listReadyNeighbors, onWorkload } from '../fixes/workloads.ts';
+import { listReadyNeighbors, onWorkload, type WorkloadContext } from '../fixes/workloads.ts';
 
 interface ProbeContext {
   cluster: ClusterState;

@@ -5,8 +5,7 @@ import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { diffTemplates } from '../../model/workloads/template-diff.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
-import type { WithFixes } from '../cause.ts';
-import { type Cause, defineCause } from '../cause.ts';
+import { type Cause, defineCause, type WithFixes } from '../cause.ts';
 import { rollBack } from '../fixes/rollback.ts';
 
 const facts = { changed: z.array(z.string()) };

@@ -8,8 +8,7 @@ import { isDaemonOrStaticPod } from '../../model/nodes/node-pods.ts';
 import { buildLogQueries } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import type { Detected } from '../cause.ts';
-import { type Cause, defineCause } from '../cause.ts';
+import { type Cause, type Detected, defineCause } from '../cause.ts';
 import { isControlPlanePod } from './components.ts';
 
 interface ErrorRule {

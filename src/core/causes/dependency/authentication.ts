@@ -130,7 +130,7 @@ export const authenticationFailed = defineClientCause({
   facts: { user: z.string().optional() },
   recommendations: ['workload.set-env', 'secret.rotate', 'workload.restart', 'workload.roll-back'],
   kinds: ['authentication-failed'],
-  diagnose({ clusterState: cluster, view, signal, dependency }) {
+  diagnose({ cluster, view, signal, dependency }) {
     // If the dependency rejects most of its clients, it is reported instead.
     if (dependency.workloads.some((workload) => isRejectingUnchangedClients(cluster, workload))) return undefined;
     const settings = listCredentialSources(view, signal.container, dependency);
@@ -138,7 +138,7 @@ export const authenticationFailed = defineClientCause({
     const sources = settings.length === 0 ? 'the credentials of the workload' : settings.join(', ');
     return {
       confidence: 0.8 + (dependency.scope === 'unknown' ? 0 : 0.05) + (settings.length > 0 ? 0.03 : 0),
-      facts: signal.user === undefined ? {} : { user: signal.user },
+      facts: { user: signal.user },
       // Group the findings of workloads that share one external account.
       ...(signal.user !== undefined &&
         dependency.scope === 'outside' && { groupKey: `${signal.user} ${dependency.name}` }),
@@ -190,7 +190,7 @@ export const dependencyAccessDenied = defineClientCause({
       confidence: 0.75 + (dependency.scope === 'unknown' ? 0 : 0.07),
       facts: {
         user: signal.user,
-        ...(signal.name ? { permission: signal.name } : {}),
+        permission: signal.name || undefined,
       },
       recommendations: [
         {

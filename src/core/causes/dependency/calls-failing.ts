@@ -48,7 +48,7 @@ export const callsFailing = defineCause({
   detect: forWorkload((cluster, view) => {
     const signals =
       view.problems.length > 0
-        ? getLogSignals(cluster, view, { kinds: kinds }).signals
+        ? getLogSignals(cluster, view, { kinds }).signals
         : listOngoingSignals(cluster, view, kinds);
     const signal = signals.find((item) => !isStaleSignal(cluster, item) && isRequiredCall(cluster, view, item));
     if (signal === undefined) return { is: 'healthy' };

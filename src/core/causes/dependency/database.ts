@@ -56,7 +56,7 @@ export const databaseMissing = defineClientCause({
     const setting = dependency.edge === undefined ? 'the configured name' : `the name in ${dependency.edge.location}`;
     return {
       confidence: 0.8 + (dependency.scope === 'unknown' ? 0 : 0.05),
-      facts: signal.name === undefined ? {} : { missing: signal.name },
+      facts: { missing: signal.name },
       recommendations: [
         {
           id: 'workload.set-env',
@@ -98,7 +98,7 @@ export const migrationFailed = defineClientCause({
     const lastWorking = view.earlier.find((revision) => revision.availability !== 'unknown');
     return {
       confidence: 0.78 + (lastWorking === undefined ? 0 : 0.05),
-      facts: signal.name === undefined ? {} : { name: signal.name },
+      facts: { name: signal.name },
       recommendations: [
         ...(lastWorking === undefined
           ? []
@@ -182,7 +182,7 @@ export const dataStoreFailing = defineClientCause({
   facts: { error: z.string() },
   recommendations: ['escalate'],
   kinds: ['read-only', 'too-many-connections'],
-  diagnose({ clusterState: cluster, view, isHealthy, signal, dependency }) {
+  diagnose({ cluster, view, isHealthy, signal, dependency }) {
     if (dependency.workloads.length > 0 || (isHealthy && !signal.persistent)) return undefined;
     const isReadOnly = signal.kind === 'read-only';
     if (!isReadOnly && (dependency.scope === 'outside' || clientPoolError.test(signal.line))) return undefined;

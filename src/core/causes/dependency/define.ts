@@ -11,8 +11,15 @@ import { getLogSignals, type PodLogSignal } from '../../model/logs/workload-sign
 import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds, workloadKinds } from '../../model/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import type { CauseDefinition, FactSchemas, RankingHints, ReportedFacts } from '../cause.ts';
-import { type Cause, defineCause } from '../cause.ts';
+import {
+  type Cause,
+  type CauseDefinition,
+  defineCause,
+  type FactSchemas,
+  type RankingHints,
+  type ReportedFacts,
+  type WithFacts,
+} from '../cause.ts';
 
 type Common<S extends FactSchemas> = Pick<CauseDefinition<S>, 'id' | 'title' | 'recommendations' | 'fixes'> &
   RankingHints;
@@ -96,11 +103,11 @@ interface ClientCauseDefinition<S extends FactSchemas> extends Common<S & typeof
   facts?: S;
   kinds: readonly LogSignalKind[];
   /** Returns the details of the finding, or undefined if the cause does not apply. */
-  diagnose(context: ClientErrorContext): ClientDiagnosis<ReportedFacts<NoInfer<S>>> | undefined;
+  diagnose(context: ClientErrorContext): (ClientDiagnosis & WithFacts<NoInfer<S>>) | undefined;
 }
 /** A client's primary dependency error and its context. */
 export interface ClientErrorContext {
-  clusterState: ClusterState;
+  cluster: ClusterState;
   client: KubeObject;
   view: WorkloadView;
   /** The pods are ready despite the error. */
@@ -109,9 +116,8 @@ export interface ClientErrorContext {
   dependency: Dependency;
 }
 /** The cause-specific parts of a finding. */
-interface ClientDiagnosis<F> {
+interface ClientDiagnosis {
   confidence: number;
-  facts?: F;
   evidence?: readonly Evidence[];
   recommendations: readonly Recommendation[];
   causedBy?: readonly Target[];
@@ -137,7 +143,7 @@ export function defineClientCause<S extends FactSchemas = Record<never, never>>(
       const { view, isHealthy, primary } = result;
       const { signal, dependency } = primary;
       const diagnosis = kinds.includes(signal.kind)
-        ? diagnose({ clusterState: cluster, client: candidate, view, isHealthy, signal, dependency })
+        ? diagnose({ cluster, client: candidate, view, isHealthy, signal, dependency })
         : undefined;
       if (diagnosis === undefined) return { is: 'healthy' };
       return createFinding({

@@ -9,7 +9,7 @@ export const externalDependencyDown = defineClientCause({
   title: 'External dependency is unavailable',
   recommendations: ['escalate', 'workload.set-env'],
   kinds: ['connection-refused', 'timed-out', 'connection-lost', 'upstream-error', 'too-many-connections'],
-  diagnose({ clusterState: cluster, client, view, isHealthy, signal, dependency }) {
+  diagnose({ cluster, client, view, isHealthy, signal, dependency }) {
     if (dependency.scope !== 'outside') return undefined;
     // Healthy applications often log failures for optional endpoints such as telemetry, so require client impact.
     if (isHealthy && !isDataStoreCall(signal) && !hasClientImpact(cluster, client, view)) return undefined;

@@ -14,7 +14,7 @@ export const localhostRefused = defineClientCause({
   facts: { port: z.number().optional() },
   recommendations: ['workload.set-env', 'workload.set-command'],
   kinds: ['connection-refused'],
-  diagnose({ clusterState: cluster, client, view, isHealthy, signal, dependency }) {
+  diagnose({ cluster, client, view, isHealthy, signal, dependency }) {
     if (!isLoopback(signal.host ?? '') || telemetryPorts.has(signal.port ?? 0)) return undefined;
     // With hostNetwork, localhost is the node, where the API server or a proxy may listen.
     if (view.template.spec.hostNetwork === true) return undefined;
@@ -27,7 +27,7 @@ export const localhostRefused = defineClientCause({
     const port = signal.port === undefined ? '' : ` on port ${signal.port}`;
     return {
       confidence: dependency.edge === undefined ? 0.74 : 0.84,
-      facts: signal.port === undefined ? {} : { port: signal.port },
+      facts: { port: signal.port },
       recommendations: [
         {
           id: 'workload.set-env',

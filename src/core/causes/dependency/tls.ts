@@ -39,7 +39,7 @@ export const certificateVerificationFailed = defineClientCause({
   facts: { reason: z.string() },
   recommendations: ['secret.rotate', 'workload.set-volumes', 'workload.set-env'],
   kinds: ['certificate-refused'],
-  diagnose({ clusterState: cluster, client, view, isHealthy, signal, dependency }) {
+  diagnose({ cluster, client, view, isHealthy, signal, dependency }) {
     // Certificate monitors and webhook senders routinely encounter invalid external certificates.
     if (isHealthy && dependency.scope === 'outside' && !hasClientImpact(cluster, client, view)) return undefined;
     const [, reason = 'not trusted', advice = 'check the client and server certificates'] =
@@ -86,7 +86,7 @@ export const protocolMismatch = defineClientCause({
   title: 'Workload and dependency use different protocols',
   recommendations: ['workload.set-env'],
   kinds: ['protocol-mismatch'],
-  diagnose({ clusterState: cluster, view, signal, dependency }) {
+  diagnose({ cluster, view, signal, dependency }) {
     // An error without a host may be about inbound requests, in this case misconfigured kubelet probes.
     if (signal.host === undefined && view.problems.some(({ pod }) => hasProbeRequestFailures(cluster, pod)))
       return undefined;

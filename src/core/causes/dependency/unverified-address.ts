@@ -21,7 +21,7 @@ export const dataStoreAddressSuspect = defineClientCause({
   recommendations: ['workload.set-env'],
   kinds: ['connection-refused', 'timed-out', 'connection-lost'],
   diagnose({
-    clusterState: cluster,
+    cluster,
     client,
     view,
     signal,

@@ -1,11 +1,9 @@
 import { splitAtToken } from '../../actions/objects/configuration.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
-import type { DependencyEdge } from '../../model/dependencies/edges.ts';
-import { listConfigMapCallers } from '../../model/dependencies/edges.ts';
+import { type DependencyEdge, listConfigMapCallers } from '../../model/dependencies/edges.ts';
 import type { Address } from '../../model/network/address.ts';
 import { resolveAddress } from '../../model/network/resolve.ts';
-import type { FixContext, FixValues } from '../fix.ts';
-import { askText } from '../fix.ts';
+import { askText, type FixContext, type FixValues } from '../fix.ts';
 import { findSubject, isServing } from './objects.ts';
 
 /** Corrects the host or port of a dependency in a ConfigMap. `port` is set if the port is wrong. */

@@ -7,10 +7,8 @@ import { findContainer } from '../../model/configuration/environment.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { getRegistry } from '../../model/pods/image-pulls.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
-import type { Fix, FixValues } from '../fix.ts';
-import { askFor, findOnly } from '../fix.ts';
-import type { WorkloadContext } from './workloads.ts';
-import { asText, listReadyNeighbors, onWorkload } from './workloads.ts';
+import { askFor, type Fix, type FixValues, findOnly } from '../fix.ts';
+import { asText, listReadyNeighbors, onWorkload, type WorkloadContext } from './workloads.ts';
 
 /** What another image must differ in to avoid a failed pull. */
 type Fault = 'image' | 'repository' | 'registry';

@@ -4,8 +4,11 @@ import { readObject } from '../../actions/objects/define.ts';
 import { EditableQuota, toAmount } from '../../actions/objects/limits.ts';
 import { getQuotaUsagePerPod } from '../../model/admission/quotas.ts';
 import { parseQuotaShortages } from '../../model/admission/rejection-messages.ts';
-import type { RejectedWorkload } from '../../model/admission/rejections.ts';
-import { findAdmissionRejection, listRejectedWorkloads } from '../../model/admission/rejections.ts';
+import {
+  findAdmissionRejection,
+  listRejectedWorkloads,
+  type RejectedWorkload,
+} from '../../model/admission/rejections.ts';
 import { toTarget } from '../../model/finding.ts';
 import { listWorkloadSummaries } from '../../model/network/services.ts';
 import type { FixContext, FixValues } from '../fix.ts';

@@ -1,14 +1,16 @@
 import { Json } from '../../../contracts/common/json.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { TransportProtocol } from '../../actions/objects/define.ts';
 import type { AllowedTraffic } from '../../actions/objects/network-policies.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { findCallerErrors } from '../../model/dependencies/caller-errors.ts';
 import type { Caller } from '../../model/dependencies/edges.ts';
+import { formatObjectRef } from '../../model/finding.ts';
 import { listDnsServices } from '../../model/network/dns.ts';
 import { listServicePods } from '../../model/network/services.ts';
-import type { BlockedConnection } from '../../model/network-policies/blocked-connections.ts';
 import {
+  type BlockedConnection,
   createNamespaceLabelLookup,
   listConfiguredBlockedConnections,
   listObservedBlockedConnections,
@@ -106,14 +108,20 @@ const isFailing = (cluster: ClusterState, caller: Caller): boolean =>
  * Allows the traffic of failing workloads. A deny-all policy blocks both DNS and the connections that follow, so either
  * finding needs both kinds of rule.
  *
- * @param reported - The name of the workload that the finding is about.
+ * @param findReported - Returns the workload that the finding names. It is allowed even if it shows no errors.
  */
-export function allowBlockedTraffic(context: FixContext, reported: string | undefined): FixValues | undefined {
+export function allowBlockedTraffic(
+  context: FixContext,
+  findReported: (policy: KubeObject) => KubeObject | undefined,
+): FixValues | undefined {
   const { cluster } = context;
+  const policy = findSubject(context);
+  const reported = policy && findReported(policy);
+  const isReported = ({ workload }: Caller) => reported && formatObjectRef(workload) === formatObjectRef(reported);
   const blocked = listBlocked(context);
   const affected = new Set(
     blocked
-      .filter(({ caller }) => caller.workload.metadata.name === reported || isFailing(cluster, caller))
+      .filter(({ caller }) => isReported(caller) || isFailing(cluster, caller))
       .map(({ caller }) => caller.workload),
   );
   const rules = blocked

@@ -6,8 +6,7 @@ import { canAcceptPods } from '../../actions/objects/nodes.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { listNodeInfos } from '../../model/scheduling/node-resources.ts';
 import { isConditionTaint } from '../../model/scheduling/taints.ts';
-import type { Fix, FixContext, FixValues } from '../fix.ts';
-import { pickOnly } from '../fix.ts';
+import { type Fix, type FixContext, type FixValues, findOnly } from '../fix.ts';
 import { findSubjectView } from './objects.ts';
 
 /** Uncordons the nodes that are ready, or removes a taint from them. */
@@ -67,7 +66,7 @@ export const moveFailingPods: Fix = {
   derive: (context) => {
     const view = findSubjectView(context);
     if (view?.namespace === undefined || view.kind === 'DaemonSet') return undefined;
-    const name = pickOnly([...new Set(view.unready.map(({ spec }) => spec.nodeName))]);
+    const name = findOnly(view.unready.map(({ spec }) => spec.nodeName));
     if (name === undefined || !view.pods.some((pod) => isReady(pod) && pod.spec.nodeName !== name)) return undefined;
     const only = { namespace: view.namespace, pods: view.unready.map(({ metadata }) => metadata.name) };
     return {

@@ -5,8 +5,7 @@ import { getServiceSelector, listBackendWorkloads, listServicePods } from '../..
 import { isReady } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
-import type { WorkloadView } from '../../model/workloads/workload-view.ts';
-import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import type { FixContext } from '../fix.ts';
 
 /** Returns the collected object that a finding is about. Diagnosis indexes are keyed by its identity. */

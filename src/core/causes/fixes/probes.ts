@@ -2,11 +2,9 @@ import { listKnown } from '../../actions/edit.ts';
 import { readLog } from '../../actions/workloads/rollback-checks.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
 import { selectsWorkload } from '../../model/network/services.ts';
-import type { ProbeName } from '../../model/probes/container-probes.ts';
-import { getProbeTarget, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
+import { getProbeTarget, type ProbeName, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
 import { parseListenPorts } from '../../model/probes/listeners.ts';
-import type { FixValues } from '../fix.ts';
-import { findOnly } from '../fix.ts';
+import { type FixValues, findOnly } from '../fix.ts';
 import type { WorkloadContext } from './workloads.ts';
 
 /** Returns the container's logs from all pods of the workload. */

@@ -1,15 +1,20 @@
+import * as z from 'zod';
 import type { Container } from '../../../contracts/kubernetes/core.ts';
-import type { Quantity } from '../../../contracts/kubernetes/quantity.ts';
-import { parseQuantity, unitQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, type Quantity, unitQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { formatAmount, formatMemoryLimit, multiplyQuantity } from '../../actions/quantities.ts';
-import type { ResourceField } from '../../actions/workloads/resources.ts';
-import { applyResources, describeField, getAmount, resourceFields } from '../../actions/workloads/resources.ts';
+import {
+  applyResources,
+  describeField,
+  getAmount,
+  type ResourceField,
+  resourceFields,
+} from '../../actions/workloads/resources.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { hasUnusableMemoryLimit } from '../../model/pods/resources.ts';
 import type { NodeFilterResult } from '../../model/scheduling/filters.ts';
-import type { Fix, FixValues } from '../fix.ts';
-import { askFor, findOnly } from '../fix.ts';
+import type { Facts } from '../cause.ts';
+import { askFor, type Fix, type FixValues, findOnly } from '../fix.ts';
 import {
   getLimitRangeBound,
   getPeakUsage,
@@ -18,11 +23,17 @@ import {
   resizeContainers,
   sortAmounts,
 } from './sizing.ts';
-import type { WorkloadContext } from './workloads.ts';
-import { canSchedule, onWorkload, readSchedulerMessage, simulateScheduling } from './workloads.ts';
+import {
+  canSchedule,
+  onWorkload,
+  readSchedulerMessage,
+  simulateScheduling,
+  type WorkloadContext,
+} from './workloads.ts';
 
 /** The limits that a finding names. They default to those of the templates. */
-type MemoryFacts = { memoryLimit: string | undefined; lastGoodLimit: string | undefined };
+export const memoryFacts = { memoryLimit: z.string().optional(), lastGoodLimit: z.string().optional() };
+type MemoryFacts = Facts<typeof memoryFacts>;
 
 /** Raises a memory limit. The second candidate is one step larger, for when the first is not enough. */
 export const raiseMemory: Fix<MemoryFacts> = {

@@ -4,12 +4,10 @@ import { findRollbackObstacle } from '../../actions/workloads/rollback-checks.ts
 import { findWorkload, getRevisions, listAllContainers } from '../../actions/workloads/workload.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
-import type { Revision } from '../../model/workloads/revisions.ts';
-import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
+import { findLastGoodRevision, type Revision } from '../../model/workloads/revisions.ts';
 import { describeTemplateChanges, diffTemplates } from '../../model/workloads/template-diff.ts';
 import type { Fix, FixContext, FixValues } from '../fix.ts';
-import type { WorkloadContext } from './workloads.ts';
-import { canSchedule, onWorkload } from './workloads.ts';
+import { canSchedule, onWorkload, type WorkloadContext } from './workloads.ts';
 
 const command = ['command', 'args', 'workingDir'];
 const environment = ['env', 'envFrom'];

@@ -1,7 +1,6 @@
 import { listKnown } from '../../actions/edit.ts';
 import { findAutoscaler } from '../../actions/workloads/rollouts.ts';
-import type { Workload } from '../../actions/workloads/workload.ts';
-import { listItems } from '../../actions/workloads/workload.ts';
+import { listItems, type Workload } from '../../actions/workloads/workload.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
@@ -9,8 +8,7 @@ import { findScaleToZeroEvent } from '../../model/workloads/scaling.ts';
 import { diffTemplates } from '../../model/workloads/template-diff.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import type { Fix, FixValues } from '../fix.ts';
-import type { WorkloadContext } from './workloads.ts';
-import { onWorkload } from './workloads.ts';
+import { onWorkload, type WorkloadContext } from './workloads.ts';
 
 /** Restores the replica count of a workload that is scaled to zero. */
 export const scaleUp: Fix = {

@@ -8,8 +8,7 @@ import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import { getPodConstraints } from '../../model/scheduling/constraints.ts';
 import { matchesRequirement } from '../../model/workloads/label-selector.ts';
 import type { Fix, FixValues } from '../fix.ts';
-import type { WorkloadContext } from './workloads.ts';
-import { canSchedule, onWorkload } from './workloads.ts';
+import { canSchedule, onWorkload, type WorkloadContext } from './workloads.ts';
 
 const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferredField = 'preferredDuringSchedulingIgnoredDuringExecution';

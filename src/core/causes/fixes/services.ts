@@ -2,14 +2,11 @@ import type { KubeObject, Pod, Service } from '../../../contracts/kubernetes/cor
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
 import { getRouteBackends, listRoutesToService } from '../../model/network/routes.ts';
-import type { WorkloadSummary } from '../../model/network/services.ts';
-import { listWorkloadSummaries, matchesServiceSelector } from '../../model/network/services.ts';
+import { listWorkloadSummaries, matchesServiceSelector, type WorkloadSummary } from '../../model/network/services.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { matchesLabelSelector } from '../../model/workloads/label-selector.ts';
-import type { FixValues } from '../fix.ts';
-import { pickOnly } from '../fix.ts';
-import type { DeclaredPort } from '../network/service-helpers.ts';
-import { isApplicationPort, listDeclaredPorts, mentionsPort } from '../network/service-helpers.ts';
+import { type FixValues, pickOnly } from '../fix.ts';
+import { type DeclaredPort, isApplicationPort, listDeclaredPorts, mentionsPort } from '../network/service-helpers.ts';
 import { getStableLabels } from './objects.ts';
 
 const toPod = ({ object: { metadata }, template: { spec } }: WorkloadSummary): Pod => ({

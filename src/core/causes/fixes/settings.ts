@@ -1,14 +1,11 @@
 import type { Container } from '../../../contracts/kubernetes/core.ts';
 import { hasPlaceholder } from '../../common/redaction.ts';
-import type { DependencyEdge } from '../../model/dependencies/edges.ts';
-import { getDependencyEdges } from '../../model/dependencies/edges.ts';
+import { type DependencyEdge, getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { splitSettingName } from '../../model/dependencies/setting-addresses.ts';
 import { parseAddresses } from '../../model/network/address.ts';
 import { resolveAddress } from '../../model/network/resolve.ts';
-import type { Fix, FixContext, FixValues } from '../fix.ts';
-import { askFor, findOnly } from '../fix.ts';
-import type { WorkloadContext } from './workloads.ts';
-import { listNames, onWorkload } from './workloads.ts';
+import { askFor, type Fix, type FixContext, type FixValues, findOnly } from '../fix.ts';
+import { listNames, onWorkload, type WorkloadContext } from './workloads.ts';
 
 /** Where a wrong address is configured. */
 type AddressFacts = { location: string; host: string };

@@ -1,16 +1,13 @@
 import type { Container } from '../../../contracts/kubernetes/core.ts';
-import type { Quantity } from '../../../contracts/kubernetes/quantity.ts';
-import { parseQuantity, unitQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { parseQuantity, type Quantity, unitQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { formatAmount, multiplyQuantity } from '../../actions/quantities.ts';
-import type { ResourceField } from '../../actions/workloads/resources.ts';
-import { getAmount, resourceFields } from '../../actions/workloads/resources.ts';
+import { getAmount, type ResourceField, resourceFields } from '../../actions/workloads/resources.ts';
 import { listAllContainers, listItems } from '../../actions/workloads/workload.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import type { FixValues } from '../fix.ts';
-import type { WorkloadContext } from './workloads.ts';
-import { listReadyNeighbors } from './workloads.ts';
+import { listReadyNeighbors, type WorkloadContext } from './workloads.ts';
 
 /** Sorts quantities from smallest to largest. */
 export const sortAmounts = (amounts: readonly (Quantity | undefined)[]): Quantity[] =>

@@ -1,14 +1,12 @@
 import type { Container, Kind, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { findRevisionFailure } from '../../actions/workloads/rollback-checks.ts';
-import type { Workload } from '../../actions/workloads/workload.ts';
-import { findWorkload, getRevisions, listWorkloadPods } from '../../actions/workloads/workload.ts';
+import { findWorkload, getRevisions, listWorkloadPods, type Workload } from '../../actions/workloads/workload.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.ts';
 import { getPodConstraints } from '../../model/scheduling/constraints.ts';
-import type { NodeFilterResult } from '../../model/scheduling/filters.ts';
-import { filterNodes } from '../../model/scheduling/filters.ts';
+import { filterNodes, type NodeFilterResult } from '../../model/scheduling/filters.ts';
 import { listNodeInfos } from '../../model/scheduling/node-resources.ts';
 import { findUnschedulablePod } from '../../model/scheduling/unschedulable.ts';
 import type { ClusterState } from '../../model/types.ts';

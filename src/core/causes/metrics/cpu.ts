@@ -18,12 +18,10 @@ import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { isHorizontallyScalable } from '../../model/workloads/scaling.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import type { Detected } from '../cause.ts';
-import { defineCause } from '../cause.ts';
+import { type Detected, defineCause } from '../cause.ts';
 import { restartPods } from '../fixes/rollouts.ts';
 import { getLimitRangeBound, maxAmount, sortAmounts } from '../fixes/sizing.ts';
-import type { WorkloadContext } from '../fixes/workloads.ts';
-import { onWorkload } from '../fixes/workloads.ts';
+import { onWorkload, type WorkloadContext } from '../fixes/workloads.ts';
 
 /** Detects degraded workloads whose CPU usage grew much faster than their request rate. */
 export const cpuSaturated = defineCause({

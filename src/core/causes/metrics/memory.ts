@@ -1,4 +1,3 @@
-import * as z from 'zod';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { createFinding, formatPodRef, type Recommendation } from '../../model/finding.ts';
 import { formatBytes } from '../../model/format.ts';
@@ -12,9 +11,8 @@ import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
 import { findRecurringOomKill, type RecurringOomKill } from '../../model/pods/resources.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import type { Detected } from '../cause.ts';
-import { defineCause } from '../cause.ts';
-import { raiseMemory } from '../fixes/resources.ts';
+import { type Detected, defineCause } from '../cause.ts';
+import { memoryFacts, raiseMemory } from '../fixes/resources.ts';
 
 /** Slower growth is not urgent. */
 const maxHoursToLimit = 24;
@@ -130,7 +128,7 @@ export const memoryNearLimit = defineCause({
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   // Not reported: re-planning sets them to a limit that has been tried.
-  facts: { memoryLimit: z.string().optional(), lastGoodLimit: z.string().optional() },
+  facts: memoryFacts,
   recommendations: ['workload.set-resources', 'workload.restart'],
   detect: forDegradedWorkload((cluster, { view, degradation, symptoms }) => {
     const limit = getPodMemoryLimit(view);

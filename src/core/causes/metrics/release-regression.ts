@@ -13,8 +13,7 @@ import {
 } from '../../model/metrics/degraded-workload.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
-import type { Detected } from '../cause.ts';
-import { defineCause } from '../cause.ts';
+import { type Detected, defineCause } from '../cause.ts';
 import { findReadyPodFailure } from '../container/ready-pod-errors.ts';
 import { rollBack } from '../fixes/rollback.ts';
 

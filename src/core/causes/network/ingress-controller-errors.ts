@@ -9,8 +9,7 @@ import { listServicePods } from '../../model/network/services.ts';
 import { ageSeconds, buildLogQueries } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { type Cause, defineCause } from '../cause.ts';
-import type { Fix, FixContext } from '../fix.ts';
-import { askInteger, askText } from '../fix.ts';
+import { askInteger, askText, type Fix, type FixContext } from '../fix.ts';
 import { findSubject } from '../fixes/objects.ts';
 
 interface ErrorRule {

@@ -110,33 +110,9 @@ export const policyBlocksClient = defineCause({
       listBlockedByPolicy(cluster, metadata.name, metadata.namespace).map((connection) => connection.caller),
     ),
   detect(cluster, candidate) {
-    const { name, namespace } = candidate.metadata;
-    const configured = listBlockedByPolicy(cluster, name, namespace);
-    const isKnown = ({ caller }: BlockedConnection) =>
-      configured.some((connection) => connection.caller.workload === caller.workload);
-    const observed = listObservedBlockedConnections(cluster, namespace).filter(
-      (connection) => isAttributedTo(cluster, connection, name, namespace) && !isKnown(connection),
-    );
-    const blocked = [...configured, ...observed];
-    if (blocked.length === 0) return { is: 'healthy' };
-    const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at);
-    const isNew = age !== undefined && age < newPolicySeconds;
-    const assessed = blocked.map((connection) => ({
-      ...connection,
-      errors: findCallerErrors(cluster, [connection.caller], unreachableKinds),
-      failures: findIndirectEvidence(cluster, connection.caller),
-      unhealthy: isCallerUnhealthy(cluster, connection.caller),
-    }));
-    const findLikelyAffected = () =>
-      assessed.find((connection) => connection.unhealthy) ??
-      assessed.find((connection) => connection.failures.length > 0) ??
-      (isNew
-        ? assessed.find((connection) => !hasAlwaysRunWithPolicy(cluster, candidate, connection.caller))
-        : undefined);
-    const strongest =
-      assessed.find((connection) => connection.errors.length > 0) ??
-      (hasExtendedPolicyApis(cluster) ? undefined : findLikelyAffected());
-    if (strongest === undefined) return { is: 'healthy' };
+    const block = findClientBlock(cluster, candidate);
+    if (block === undefined) return { is: 'healthy' };
+    const { blocked, strongest } = block;
     const { caller, service, traffic, direction, errors, failures, unhealthy } = strongest;
     const port = `${traffic.port.protocol} ${traffic.port.number}`;
     const evidence: Evidence[] = [
@@ -174,6 +150,39 @@ export const policyBlocksClient = defineCause({
     });
   },
   fixes: [
-    { action: 'network-policy.set-peers', derive: (context) => allowBlockedTraffic(context, context.facts.caller) },
+    {
+      action: 'network-policy.set-peers',
+      derive: (context) =>
+        allowBlockedTraffic(context, (policy) => findClientBlock(context.cluster, policy)?.strongest.caller.workload),
+    },
   ],
 });
+
+/** Finds the connections that a policy blocks, and the one that best shows an impact, if any does. */
+function findClientBlock(cluster: ClusterState, candidate: KubeObject) {
+  const { name, namespace } = candidate.metadata;
+  const configured = listBlockedByPolicy(cluster, name, namespace);
+  const isKnown = ({ caller }: BlockedConnection) =>
+    configured.some((connection) => connection.caller.workload === caller.workload);
+  const observed = listObservedBlockedConnections(cluster, namespace).filter(
+    (connection) => isAttributedTo(cluster, connection, name, namespace) && !isKnown(connection),
+  );
+  const blocked = [...configured, ...observed];
+  if (blocked.length === 0) return undefined;
+  const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at);
+  const isNew = age !== undefined && age < newPolicySeconds;
+  const assessed = blocked.map((connection) => ({
+    ...connection,
+    errors: findCallerErrors(cluster, [connection.caller], unreachableKinds),
+    failures: findIndirectEvidence(cluster, connection.caller),
+    unhealthy: isCallerUnhealthy(cluster, connection.caller),
+  }));
+  const findLikelyAffected = () =>
+    assessed.find((connection) => connection.unhealthy) ??
+    assessed.find((connection) => connection.failures.length > 0) ??
+    (isNew ? assessed.find((connection) => !hasAlwaysRunWithPolicy(cluster, candidate, connection.caller)) : undefined);
+  const strongest =
+    assessed.find((connection) => connection.errors.length > 0) ??
+    (hasExtendedPolicyApis(cluster) ? undefined : findLikelyAffected());
+  return strongest && { blocked, strongest };
+}

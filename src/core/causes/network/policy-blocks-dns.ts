@@ -3,7 +3,6 @@ import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts
 import { findDnsBlock } from '../../model/network-policies/blocked-dns.ts';
 import { defineCause } from '../cause.ts';
 import { allowBlockedTraffic } from '../fixes/network-policies.ts';
-import { findSubject } from '../fixes/objects.ts';
 
 /** Detects an egress policy that blocks DNS for workloads that need it. */
 export const policyBlocksDns = defineCause({
@@ -38,11 +37,8 @@ export const policyBlocksDns = defineCause({
   fixes: [
     {
       action: 'network-policy.set-peers',
-      derive: (context) => {
-        const policy = findSubject(context);
-        const block = policy && findDnsBlock(context.cluster, policy);
-        return allowBlockedTraffic(context, block?.strongest.workload.metadata.name);
-      },
+      derive: (context) =>
+        allowBlockedTraffic(context, (policy) => findDnsBlock(context.cluster, policy)?.strongest.workload),
     },
   ],
 });

@@ -12,8 +12,7 @@ import { getServiceSelector, listServicePods, matchesServiceSelector } from '../
 import { isReady } from '../../model/pods/pod-state.ts';
 import { getProbeTarget, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
 import type { ClusterState } from '../../model/types.ts';
-import type { Detected } from '../cause.ts';
-import { defineCause } from '../cause.ts';
+import { type Detected, defineCause } from '../cause.ts';
 import { askInteger } from '../fix.ts';
 import { findRefusedPort } from './refused-port.ts';
 import {

@@ -9,8 +9,7 @@ import { describeNodePods } from '../../model/nodes/node-pods.ts';
 import { forNode, type NodeView } from '../../model/nodes/node-view.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
-import type { Detected } from '../cause.ts';
-import { defineCause } from '../cause.ts';
+import { type Detected, defineCause } from '../cause.ts';
 import { vacateNode } from '../fixes/nodes.ts';
 
 /** These conditions have dedicated analyzers. */

@@ -6,8 +6,7 @@ import { ageSeconds, findCondition, isReady, listContainers } from '../../model/
 import type { ClusterState } from '../../model/types.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import type { Detected } from '../cause.ts';
-import { defineCause } from '../cause.ts';
+import { type Detected, defineCause } from '../cause.ts';
 import { rollBack } from '../fixes/rollback.ts';
 import { badRevision } from './bad-revision.ts';
 

@@ -16,8 +16,7 @@ import { isStaleFailedJob } from '../../model/workloads/jobs.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import type { Detected, ReportedFacts } from '../cause.ts';
-import { defineCause } from '../cause.ts';
+import { type Detected, defineCause, type ReportedFacts } from '../cause.ts';
 
 /** A workload without ready pods is assumed to be starting for this long. */
 const startupSeconds = 300;

@@ -32,7 +32,7 @@ export const capacityCauses: readonly Cause[] = [
     blocker: 'exceeds-allocatable',
     facts: { resource: z.string(), request: z.string() },
     recommendations: ['workload.set-resources', 'escalate'],
-    explain({ shortage }, { clusterState: cluster, view }) {
+    explain({ shortage }, { cluster, view }) {
       const { resource, requested, allocatable } = shortage;
       const [request, largest] = [
         formatResourceQuantity(resource, requested),
@@ -69,7 +69,7 @@ export const capacityCauses: readonly Cause[] = [
     blocker: 'insufficient-resources',
     facts: { resource: z.string(), request: z.string().nullable() },
     recommendations: ['escalate', 'workload.set-resources', 'workload.scale'],
-    explain({ shortage }, { clusterState: cluster, view, unschedulable }) {
+    explain({ shortage }, { cluster, view, unschedulable }) {
       // Preempted workloads are reported as `pod.preempted`.
       if (findPreemption(cluster, view)) return undefined;
       const { resource = 'resources', free } = shortage;
@@ -107,7 +107,7 @@ export const capacityCauses: readonly Cause[] = [
     blocker: 'pod-limit',
     facts: { resource: z.string() },
     recommendations: ['escalate', 'workload.scale'],
-    explain: (_, { clusterState: cluster, view }) => ({
+    explain: (_, { cluster, view }) => ({
       facts: { resource: 'pods' },
       causedBy: listDownNodeAutoscalers(cluster),
       groupKey: 'pods',

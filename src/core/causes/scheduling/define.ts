@@ -8,8 +8,14 @@ import {
 import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import type { CauseDefinition, FactSchemas, ReportedFacts } from '../cause.ts';
-import { type Cause, defineCause } from '../cause.ts';
+import {
+  type Cause,
+  type CauseDefinition,
+  defineCause,
+  type FactSchemas,
+  type Facts,
+  type ReportedFacts,
+} from '../cause.ts';
 
 type Blocker = NonNullable<UnschedulablePod['blocker']>;
 /** Narrows a scheduling blocker by its discriminant. */
@@ -35,8 +41,8 @@ interface SchedulingRule<K extends Blocker['is'], S extends FactSchemas>
   /** Returns undefined to suppress the finding. */
   explain(
     blocker: BlockerOfType<K>,
-    context: { clusterState: ClusterState; view: WorkloadView; unschedulable: UnschedulablePod },
-  ): BlockerExplanation<ReportedFacts<NoInfer<S>>> | undefined;
+    context: { cluster: ClusterState; view: WorkloadView; unschedulable: UnschedulablePod },
+  ): BlockerExplanation<Facts<NoInfer<S>>> | undefined;
 }
 
 const confidence = { both: 0.94, objects: 0.84, message: 0.8 } as const;
@@ -60,12 +66,13 @@ export function defineSchedulingCause<K extends Blocker['is'], S extends FactSch
       if (unschedulable === undefined) return { is: 'healthy' };
       const { blocker, basis, schedulerEvidence, pod } = unschedulable;
       if (blocker === undefined || !isBlockerOfType(blocker, type)) return { is: 'healthy' };
-      const explanation = explain(blocker, { clusterState: cluster, view, unschedulable });
+      const explanation = explain(blocker, { cluster, view, unschedulable });
       if (explanation === undefined) return { is: 'healthy' };
       const { lines, recommendations, ...rest } = explanation;
       return createFinding({
         view,
         ...rest,
+        facts: rest.facts as ReportedFacts<S>,
         recommendations: filterApplicable(view, recommendations),
         confidence: confidence[basis],
         evidence: [...lines, schedulerEvidence],

@@ -12,15 +12,19 @@ import {
 } from '../../model/scheduling/constraints.ts';
 import { getTopLevelOwner } from '../../model/scheduling/pending-demand.ts';
 import { getRequiredTerms, listAffinityPeers } from '../../model/scheduling/pod-affinity.ts';
-import type { Taint } from '../../model/scheduling/taints.ts';
-import { formatTaint, isConditionTaint, isControlPlaneTaint } from '../../model/scheduling/taints.ts';
+import { formatTaint, isConditionTaint, isControlPlaneTaint, type Taint } from '../../model/scheduling/taints.ts';
 import { listPvcReferences } from '../../model/storage/pvcs.ts';
 import type { Cause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
-import type { Option } from '../fixes/scheduling.ts';
-import { changeScheduling, isPlatform, mapRequirements, matchNodes, preferAffinity } from '../fixes/scheduling.ts';
-import type { WorkloadContext } from '../fixes/workloads.ts';
-import { readSchedulerMessage, simulateScheduling } from '../fixes/workloads.ts';
+import {
+  changeScheduling,
+  isPlatform,
+  mapRequirements,
+  matchNodes,
+  type Option,
+  preferAffinity,
+} from '../fixes/scheduling.ts';
+import { readSchedulerMessage, simulateScheduling, type WorkloadContext } from '../fixes/workloads.ts';
 import { defineSchedulingCause } from './define.ts';
 
 /** Detects pods whose node selector, affinity, tolerations or volume topology match no node. */
@@ -59,7 +63,11 @@ export const nodeConstraintCauses: readonly Cause[] = [
     explain({ taint }, { view }) {
       if (taint === undefined) {
         const message = 'Compare the tolerations with the taints in `kubectl describe nodes`, and add the missing one';
-        return { facts: {}, lines: [], recommendations: [{ id: 'workload.set-scheduling', message }] };
+        return {
+          facts: { taint: undefined },
+          lines: [],
+          recommendations: [{ id: 'workload.set-scheduling', message }],
+        };
       }
       const text = formatTaint(taint);
       const similarToleration = (
@@ -115,7 +123,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
     blocker: 'pod-affinity',
     facts: { rule: z.string(), required: z.string() },
     recommendations: ['workload.set-scheduling'],
-    explain(_, { clusterState: cluster, view, unschedulable }) {
+    explain(_, { cluster, view, unschedulable }) {
       const pendingPeers = listAffinityPeers(cluster, unschedulable.pod).filter(({ spec }) => !spec.nodeName);
       const required = getRequiredTerms(getPodConstraints(unschedulable.pod), 'podAffinity')
         .map(formatAffinityTerm)
@@ -144,12 +152,12 @@ export const nodeConstraintCauses: readonly Cause[] = [
       if (volume === undefined) {
         const claims = listPvcReferences(unschedulable.pod).map(({ claim }) => claim);
         const message = `Provide a node in the zone of the volume behind PVC ${claims.join(', ')}. Do not delete the volume`;
-        return { facts: { claims }, lines: [], recommendations: [{ id: 'escalate', message }] };
+        return { facts: { claims, volume: undefined }, lines: [], recommendations: [{ id: 'escalate', message }] };
       }
       const { name } = volume.metadata;
       const where = formatVolumeTopology(volume);
       return {
-        facts: { volume: name },
+        facts: { volume: name, claims: undefined },
         lines: [
           {
             from: formatObjectRef(volume),

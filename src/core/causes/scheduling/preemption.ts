@@ -9,8 +9,7 @@ import { findUnschedulablePod } from '../../model/scheduling/unschedulable.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds, workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import type { Detected } from '../cause.ts';
-import { defineCause } from '../cause.ts';
+import { type Detected, defineCause } from '../cause.ts';
 
 const getPriorityClassName = ({ spec }: Pick<Pod, 'spec'>): string =>
   typeof spec.priorityClassName === 'string' ? spec.priorityClassName : 'none';

@@ -165,11 +165,16 @@ export const nodesUnschedulable = defineSchedulingCause({
   blocker: 'nodes-unavailable',
   facts: { by: z.enum(['taint', 'cordon', 'condition']).optional() },
   recommendations: ['node.uncordon', 'escalate'],
-  explain({ nodes }, { clusterState: cluster }) {
+  explain({ nodes }, { cluster }) {
     if (nodes.length === 0) {
       const message =
         'Run `kubectl get nodes`, then restore or replace the workers that are cordoned, not Ready or missing';
-      return { facts: {}, groupKey: 'unread nodes', lines: [], recommendations: [{ id: 'escalate', message }] };
+      return {
+        facts: { by: undefined },
+        groupKey: 'unread nodes',
+        lines: [],
+        recommendations: [{ id: 'escalate', message }],
+      };
     }
     if (nodes.every((candidate) => candidate.by === 'condition' && isJoining(cluster, candidate.node)))
       return undefined;

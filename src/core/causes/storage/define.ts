@@ -1,13 +1,20 @@
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { PersistentVolumeClaim } from '../../../contracts/kubernetes/storage.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { createFinding, type Evidence, formatObjectRef, type Recommendation } from '../../model/finding.ts';
 import { type BindingFailure, findBindingFailure } from '../../model/storage/binding-failures.ts';
 import { findVolumeClaimTemplate, getPvcsByName } from '../../model/storage/pvcs.ts';
 import { readPvcs } from '../../model/storage/volumes.ts';
-import type { ClusterState, UnknownResult } from '../../model/types.ts';
-import type { CauseDefinition, FactSchemas, ReportedFacts } from '../cause.ts';
-import { type Cause, defineCause } from '../cause.ts';
+import type { ClusterState } from '../../model/types.ts';
+import {
+  type Cause,
+  type CauseDefinition,
+  defineCause,
+  type FactSchemas,
+  type Facts,
+  type ReportedFacts,
+} from '../cause.ts';
 
 type FailureOfType<K extends BindingFailure['is']> = Extract<BindingFailure, { is: K }>;
 interface BindingExplanation<F> {
@@ -30,7 +37,7 @@ interface BindingRule<K extends BindingFailure['is'], S extends FactSchemas>
     failure: FailureOfType<K>,
     pvc: PersistentVolumeClaim,
     cluster: ClusterState,
-  ): BindingExplanation<ReportedFacts<NoInfer<S>>>;
+  ): BindingExplanation<Facts<NoInfer<S>>>;
 }
 
 /** Defines the cause for one kind of binding failure of PVCs and StatefulSet volume claim templates. */
@@ -66,6 +73,7 @@ export function defineBindingCause<K extends BindingFailure['is'], S extends Fac
           confidence: rule.confidence,
           evidence: [{ from: formatObjectRef(pvc), message }, ...lines],
           ...details,
+          facts: details.facts as ReportedFacts<S>,
         });
       }
       return { is: 'healthy' };
@@ -77,21 +85,8 @@ const isFailureOfType = <K extends BindingFailure['is']>(failure: BindingFailure
   failure.is === is;
 const isPending = ({ status }: KubeObject): boolean => (status as { phase?: unknown } | undefined)?.phase === 'Pending';
 
-const failureCache = new WeakMap<
-  ClusterState,
-  Map<PersistentVolumeClaim, BindingFailure | UnknownResult | undefined>
->();
-/** Shares the result between all binding analyzers. */
-function findBindingFailureCached(
-  cluster: ClusterState,
-  pvc: PersistentVolumeClaim,
-): BindingFailure | UnknownResult | undefined {
-  const failures =
-    failureCache.get(cluster) ?? new Map<PersistentVolumeClaim, BindingFailure | UnknownResult | undefined>();
-  failureCache.set(cluster, failures);
-  if (!failures.has(pvc)) failures.set(pvc, findBindingFailure(cluster, pvc));
-  return failures.get(pvc);
-}
+/** Shares the result between all binding causes. */
+const findBindingFailureCached = memoizeByState(findBindingFailure);
 
 const singletonLists = new WeakMap<KubeObject, readonly KubeObject[]>();
 

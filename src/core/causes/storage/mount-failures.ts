@@ -11,8 +11,7 @@ import { listPvcReferences } from '../../model/storage/pvcs.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
-import type { WithFixes } from '../cause.ts';
-import { type Cause, defineCause } from '../cause.ts';
+import { type Cause, defineCause, type WithFixes } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { stopOldPodFirst } from '../fixes/rollouts.ts';
 

@@ -7,8 +7,7 @@ import { findProvisionerWorkloads } from '../../model/storage/backends.ts';
 import { getStorageClassName, readPvcs } from '../../model/storage/volumes.ts';
 import type { ClusterState } from '../../model/types.ts';
 import type { Cause } from '../cause.ts';
-import type { FixValues } from '../fix.ts';
-import { askText, pickOnly } from '../fix.ts';
+import { askText, type FixValues, pickOnly } from '../fix.ts';
 import { defineBindingCause } from './define.ts';
 
 /** Detects PVCs for which dynamic provisioning fails or never starts. */

@@ -19,7 +19,7 @@ export const pvcMissing = defineSchedulingCause({
   blocker: 'claim',
   facts: { claim: z.string() },
   recommendations: ['workload.set-volumes', 'reference.create'],
-  explain({ claim, volume, state, ephemeral }, { clusterState: cluster, view }) {
+  explain({ claim, volume, state, ephemeral }, { cluster, view }) {
     if (ephemeral || (state !== 'absent' && state !== 'deleted')) return undefined;
     const listed = getPvcsByName(cluster, view.namespace);
     const suggestion = listed.is === 'found' ? findSimilarName(claim, [...listed.claims.keys()]) : undefined;
@@ -84,7 +84,7 @@ export const pvcUnbound = defineSchedulingCause({
   blocker: 'claim',
   facts: { claim: z.string() },
   recommendations: ['escalate'],
-  explain({ claim, volume, state, ephemeral }, { clusterState: cluster, view }) {
+  explain({ claim, volume, state, ephemeral }, { cluster, view }) {
     if (!ephemeral && (state === 'absent' || state === 'deleted')) return undefined;
     // Events may be available even if the PVC was not collected. FailedBinding has the type Normal.
     const events = listKnownEvents(cluster, {

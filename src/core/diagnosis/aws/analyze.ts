@@ -67,7 +67,11 @@ function isCausedBy({ resources }: AwsEvidence, symptom: AnalysisResult, cause: 
   return service?.related.map(formatAwsRef).includes(formatAwsRef(symptom.object)) ?? false;
 }
 
-function toAnalysis({ id, title }: AwsCause, detection: AwsDetection, view: AwsView): AnalysisResult {
+function toAnalysis(
+  { id, title }: AwsCause,
+  detection: AwsDetection & Pick<AnalysisResult, 'facts'>,
+  view: AwsView,
+): AnalysisResult {
   return {
     analyzer: id,
     version: awsCausesVersion,
@@ -79,7 +83,7 @@ function toAnalysis({ id, title }: AwsCause, detection: AwsDetection, view: AwsV
       ...describeAlarms(view.evidence),
       ...describeContext(view).filter(({ message }) => !detection.evidence.includes(message)),
     ],
-    facts: detection.facts ?? {},
+    facts: detection.facts,
     recommendations: [{ id: 'escalate', message: detection.advice }],
     failureStats: { restarts: 0, longestGapSeconds: 0 },
   };

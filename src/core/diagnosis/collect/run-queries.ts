@@ -86,7 +86,7 @@ export async function runQueries(
       cached.set(formatQuery(source), pending);
       results[index] = await pending;
     },
-    { concurrency: concurrency },
+    { concurrency },
   );
   return queries.flatMap((query, index) => {
     const result = results[index];

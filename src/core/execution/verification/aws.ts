@@ -32,7 +32,7 @@ export const awsChecker: PreconditionChecker = {
     if (view && !detection && rule?.isRecovered(view, facts))
       return { is: 'gone', state: 'healthy', message: `${label} has recovered` };
     const result: RevalidationResult =
-      detection && isJsonEqual(detection.facts ?? {}, facts)
+      detection && isJsonEqual(detection.facts, facts)
         ? await checkAction(record, context)
         : { is: 'changed', message: `${label} has changed since the diagnosis` };
     const gap = describeGap(record);

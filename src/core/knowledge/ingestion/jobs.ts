@@ -1,13 +1,13 @@
 import type { AddDocumentRequest } from '../../../contracts/api/knowledge.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
-import type {
-  FileResult,
-  KnowledgeJob,
-  KnowledgeJobRecord,
-  KnowledgeMessage,
-  UploadedFile,
+import {
+  createFileResult,
+  type FileResult,
+  type KnowledgeJob,
+  type KnowledgeJobRecord,
+  type KnowledgeMessage,
+  type UploadedFile,
 } from '../../../contracts/knowledge/ingestion.ts';
-import { createFileResult } from '../../../contracts/knowledge/ingestion.ts';
 import { redactJson, redactText } from '../../common/redaction.ts';
 import type { Ports } from '../../ports.ts';
 import { deriveId } from '../../store/hash.ts';

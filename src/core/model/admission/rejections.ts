@@ -2,8 +2,7 @@ import type { Deployment, KubeObject } from '../../../contracts/kubernetes/core.
 import { listEventsByReason, listKnownEvents } from '../cluster-state/events.ts';
 import { memoizeByLists, memoizeByState } from '../cluster-state/list-cache.ts';
 import { asRecord } from '../cluster-state/parse.ts';
-import type { Detection, NoFinding } from '../finding.ts';
-import { formatObjectRef } from '../finding.ts';
+import { type Detection, formatObjectRef, type NoFinding } from '../finding.ts';
 import { listServingWorkloads } from '../metrics/serving-workloads.ts';
 import { ageSeconds, findCondition } from '../pods/pod-state.ts';
 import type { ClusterState } from '../types.ts';

@@ -1,8 +1,7 @@
 import { unescape as percentDecode } from 'node:querystring';
 import { TrieRouter } from 'hono/router/trie-router';
 import * as z from 'zod';
-import type { RouteGroup, routeWiring } from '../../../contracts/api/routes/registry.ts';
-import { type Route, routes } from '../../../contracts/api/routes/registry.ts';
+import { type Route, type RouteGroup, routes, type routeWiring } from '../../../contracts/api/routes/registry.ts';
 import { toUnmatchedError } from '../../../contracts/api/routes/unmatched.ts';
 import { tokenPathPrefix } from '../../../contracts/auth/token.ts';
 import { MendgateError, toMendgateError, toProblem } from '../../../contracts/common/errors.ts';

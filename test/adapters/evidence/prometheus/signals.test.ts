@@ -60,7 +60,7 @@ describe('Prometheus signals', () => {
       response.end(body);
       return true;
     });
-    await expect(createPrometheusSignals({ url }).read('metrics', signalsQuery)).rejects.toMatchObject({ code: code });
+    await expect(createPrometheusSignals({ url }).read('metrics', signalsQuery)).rejects.toMatchObject({ code });
     expect(requests).toHaveLength(1);
   });
 

@@ -108,7 +108,7 @@ test('reads the previous log of a pod that is ready between crashes', () => {
   const [finding] = listFindings([subject], [log(subject, 'FATAL open /etc/cart.yaml: no such file or directory\n')]);
   expect(finding?.facts).toEqual({ container: 'app', path: '/etc/cart.yaml' });
   for (const line of finding?.evidence ?? [])
-    expect(line).toMatchObject({ pod: 'cart', container: 'app', collectedAt: collectedAt });
+    expect(line).toMatchObject({ pod: 'cart', container: 'app', collectedAt });
 });
 
 test('names the failing probe even if the cause is unknown', () => {
