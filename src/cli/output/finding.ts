@@ -31,7 +31,7 @@ const maxActions = 3;
 /** Formats a finding: cause, resource, evidence, affected workloads and recommended fixes. */
 export function formatFinding(finding: Finding, options: FormatOptions): string[] {
   const { object, cause, affected } = finding;
-  const number = `${finding.rank}.`.padEnd(3);
+  const number = `${finding.rank}. `;
   const title = wrap(sanitizeLine(cause.title), options.width - 3);
   const confidence = `${finding.origin === 'llm' ? 'LLM-generated, ' : ''}${Math.round(finding.confidence * 100)}% confidence`;
   const resource = `${formatTarget(object)}${object.container === undefined ? '' : `, container ${object.container}`}`;
@@ -82,7 +82,7 @@ export function formatEvidence({ evidence, object }: ResourceEvidence, { at, ver
         evidence.slice(0, index).some((item) => hasOverlap(message, item.message))
       ),
   );
-  const visible = distinct.slice(0, maxEvidenceLines).map(({ from, message }) => {
+  const visible = (distinct.length > 0 ? distinct : evidence).slice(0, maxEvidenceLines).map(({ from, message }) => {
     const source = shortenSource(sanitizeLine(from), object);
     const text = formatMessage(from, message, at)
       .replace(revisionDetailsPattern, '$1')

@@ -40,7 +40,11 @@ export const RuleSettings = z.strictObject({
   rules: z
     .array(TestedRule)
     .max(50)
-    .refine((rules) => new Set(rules.map(({ id }) => id)).size === rules.length, 'each id must be unique'),
+    .superRefine((rules, context) => {
+      const duplicate = rules.find(({ id }, index) => rules.findIndex((other) => other.id === id) < index);
+      if (duplicate)
+        context.addIssue({ code: 'custom', message: `each id must be unique, but ${duplicate.id} is not` });
+    }),
 });
 export type RuleSettings = z.infer<typeof RuleSettings>;
 

@@ -43,11 +43,17 @@ export function matchRuleRunbooks(
   incident: Incident,
   alert: Alert | undefined,
 ): { name: string; reason: string; variables: Record<string, Json> }[] {
-  const matches = (incident.diagnosis?.findings ?? []).flatMap(({ origin, cause, object, facts = {} }) => {
+  const findings = incident.diagnosis?.findings ?? [];
+  // The runbook goes first, so the approver must learn that there is another fix, and how to get it.
+  const other = findings.find(({ actions }) => actions.some(({ executable }) => executable));
+  const note = other
+    ? `. There is also a fix for "${other.cause.title}": reject this plan and investigate again to get it`
+    : '';
+  const matches = findings.flatMap(({ origin, cause, object, evidence, facts = {} }) => {
     if (origin === 'llm' || !isRuleCause(cause.id) || typeof facts.runbook !== 'string') return [];
     const rule: Precondition = { analyzer: cause.id, version: 1, cause: cause.id, object, facts };
     const variables = { ...getIncidentVariables(incident, alert), resource: object, causes: [cause.id], rule };
-    const reason = `${cause.title} (${cause.id} matches ${object.kind} ${object.name})`;
+    const reason = `${cause.title} (${cause.id} matches ${object.kind} ${object.name}: ${evidence[0]?.message})${note}`;
     return [{ name: facts.runbook, reason, variables: variables as Record<string, Json> }];
   });
   return matches.filter(({ name }, index) => matches.findIndex((other) => other.name === name) === index);

@@ -4,7 +4,7 @@ import { assertConfigDirectory, readDefaultConfig } from '../../adapters/filesys
 import { withReadDeadline } from '../../adapters/kubernetes/deadline.ts';
 import { loadSnapshot } from '../../adapters/snapshot/reader.ts';
 import { type SnapshotProgress, writeSnapshot } from '../../adapters/snapshot/writer.ts';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
@@ -68,10 +68,19 @@ export async function openTarget(
   return { cluster, at: new Date().toISOString(), source: target.context, unreadable: [] };
 }
 
-/** Reads the default configuration, with the overrides in `folder`. */
+/**
+ * Reads the default configuration, with the overrides in `folder`.
+ *
+ * @throws MendgateError `InvalidInput`, whose exit code differs from that of a diagnosis with findings.
+ */
 export function loadConfig(folder: string | undefined): DefaultConfig {
   const bundledDir = join(findPackageRoot(), 'layers', 'default-config');
-  return readDefaultConfig(folder ?? bundledDir, bundledDir).config;
+  try {
+    return readDefaultConfig(folder ?? bundledDir, bundledDir).config;
+  } catch (thrown) {
+    const { message, hint } = toMendgateError(thrown);
+    throw new MendgateError('InvalidInput', message, hint);
+  }
 }
 
 /** Collects the cluster state that a diagnosis of the target would analyze. */

@@ -99,6 +99,7 @@ describe('matching', () => {
     ['in local time', `${ago(18_060)} ${line}\n${ago(18_000)} INFO idle\n`, 1],
     ['in a stack trace', `${ago(60)} ERROR failed\n    ${line}\n`, 1],
     ['an hour before the end of the log', `${ago(3600)} ${line}\n${ago(1)} INFO idle\n`, 0],
+    ['an hour before a final stack trace', `${ago(3600)} ${line}\n${ago(1)} ERROR failed\n\tat com.x.Y(Y.java:1)\n`, 0],
   ])('a line %s', async (_, log, count) => {
     const { causes } = await run(app('cart'), [frozen], () => log);
     expect(causes.filter((cause) => cause.startsWith('rule.'))).toHaveLength(count);
@@ -142,6 +143,25 @@ describe('matching', () => {
       'rule mine: not checked on deployment/shop/cart and 1 more: logs: forbidden',
     ]);
   });
+
+  test('searches many large logs for one of several phrases', async () => {
+    const objects = Array.from({ length: 60 }, (_, index) => app(`app${index + 10}`)).flat();
+    const noise = `${ago(5)} INFO ${'request served '.repeat(12)}\n`.repeat(199);
+    const phrases = rule({ log: 'frozen|deadlock detected|pool exhausted' });
+    const { causes, gaps } = await run(
+      objects,
+      [phrases],
+      (pod) => noise + (pod.startsWith('app69') ? 'pool exhausted' : ''),
+    );
+    expect({ causes, gaps }).toEqual({ causes: ['rule.mine app69'], gaps: [] });
+  });
+
+  test.each(['(?i)FROZEN|thawed', 'nothing|\\d', '(nothing|eu-1) is (open|frozen)', 'nothing|'])(
+    '%s matches',
+    async (log) => {
+      expect((await run(app('cart'), [rule({ log })], () => line)).causes).toEqual(['rule.mine cart']);
+    },
+  );
 
   const nested = (body: string) =>
     [...'abcdefgh'].reduce((inner, v) => `[1,2,3,4,5,6,7,8,9].exists(${v}, ${inner})`, body);

@@ -139,8 +139,8 @@ function matchLog({ cluster, matcher }: Context, query: LogQuery): Outcome {
   const lines = log.text.trimEnd().split('\n');
   const line = lines[index] ?? '';
   // Many applications log local time without a zone, so a line's age is measured from the end of its log.
-  const getTime = (text = '') => parseLogEntries(text, cluster.at)[0]?.at;
-  const [at, end] = [getTime(line), getTime(lines.at(-1))];
+  const times = parseLogEntries(lines.slice(index).join('\n'), cluster.at).flatMap(({ at }) => at ?? []);
+  const [at, end] = [parseLogEntries(line, cluster.at)[0]?.at, times.at(-1)];
   if (at !== undefined && end !== undefined && secondsBetween(at, end) > recentSeconds) return undefined;
   return { is: 'match', from: formatQuery({ verb: 'logs', ...query }), message: shortenMessage(line.trim()) };
 }

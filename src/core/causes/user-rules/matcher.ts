@@ -18,6 +18,7 @@ const objectCost = 1000;
 /** A search for literal text is this much faster than one instruction of a pattern. */
 const literalSpeedup = 8;
 const maxLiteralLength = 32;
+const maxLiterals = 8;
 
 /**
  * Compiles a rule. All work is charged to `meter`.
@@ -27,16 +28,17 @@ const maxLiteralLength = 32;
 export function compileRule(rule: UserRule, meter: CostMeter): Matcher {
   const source = rule.log ?? rule.event;
   const regex = source === undefined ? undefined : compileBoundedPattern(source);
-  const literal = findRequiredLiteral(regex?.re2().prefilter);
+  const literals = listRequiredLiterals(regex?.re2().prefilter);
+  const hasLiteral = (text: string) => literals.some((literal) => text.includes(literal));
   const condition = rule.condition === undefined ? undefined : compileMeteredCondition(rule.condition, ['object']);
   for (const pattern of condition?.patterns ?? []) compileBoundedPattern(pattern);
   return {
     findLastLine(text) {
-      meter.charge(lineCost + text.length / literalSpeedup);
-      if (regex === undefined || !text.includes(literal)) return -1;
+      meter.charge(lineCost + (text.length * literals.length) / literalSpeedup);
+      if (regex === undefined || !hasLiteral(text)) return -1;
       meter.charge(text.length);
       return text.split('\n').findLastIndex((line) => {
-        if (line === '' || !line.includes(literal)) return false;
+        if (line === '' || !hasLiteral(line)) return false;
         meter.charge(lineCost + line.length * regex.programSize());
         // `test` builds a DFA, which is five times slower in the worst case.
         return regex.matcher(line).find();
@@ -61,16 +63,18 @@ function compileBoundedPattern(source: string) {
   return regex;
 }
 
-/** The forms of re2js's prefilter that require literal text: one literal (type 1), or all of several (type 2). */
-const Literal = z.object({ type: z.literal(1), str: z.string() });
-const AllOf = z.object({ type: z.literal(2), subs: z.array(z.unknown()) });
+/** A node of re2js's prefilter. Type 1 requires the literal `str`, type 2 all of `subs`, and type 3 one of them. */
+const Prefilter = z.object({ type: z.int(), str: z.string().catch(''), subs: z.array(z.unknown()).catch([]) });
 
-/** Returns a text that every match contains, which may be empty. */
-function findRequiredLiteral(prefilter: unknown): string {
-  const literals = (AllOf.safeParse(prefilter).data?.subs ?? [prefilter]).map(
-    (node) => Literal.safeParse(node).data?.str ?? '',
-  );
-  return literals.reduce((a, b) => (b.length > a.length ? b : a), '').slice(0, maxLiteralLength);
+/** Lists texts of which every match contains at least one. Without any, the list has the empty text. */
+function listRequiredLiterals(prefilter: unknown): string[] {
+  const { type, str = '', subs = [] } = Prefilter.safeParse(prefilter).data ?? {};
+  if (type === 1) return [str.slice(0, maxLiteralLength)];
+  const lists = subs.map(listRequiredLiterals);
+  const getShortest = (list: string[]) => Math.min(...list.map(({ length }) => length));
+  const literals =
+    type === 3 ? lists.flat() : type === 2 ? lists.sort((a, b) => getShortest(b) - getShortest(a))[0] : [];
+  return literals?.length && literals.length <= maxLiterals ? literals : [''];
 }
 
 /**

@@ -21,7 +21,7 @@ export function assertValidRules({ rules }: RuleSettings): void {
     throw new MendgateError(
       'InvalidInput',
       problems.slice(0, 5).join('; '),
-      'Correct the rule or its examples. Patterns use RE2 syntax, which has no lookaround or backreferences.',
+      'Correct the rule or its examples. Patterns use RE2, which has no lookaround. In conditions, write numbers as 0.0.',
     );
 }
 

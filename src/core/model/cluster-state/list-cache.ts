@@ -51,3 +51,16 @@ export function getListCacheKey({ at, reads }: Pick<ClusterStateRecord, 'at' | '
   node.keysByTime.set(at, key);
   return key;
 }
+
+/** Memoizes a function of one object for as long as that object exists. Collected objects and lists never change. */
+export function memoizeByObject<K extends object, V extends object>(compute: (key: K) => V): (key: K) => V {
+  const cache = new WeakMap<K, V>();
+  return (key) => {
+    let value = cache.get(key);
+    if (value === undefined) {
+      value = compute(key);
+      cache.set(key, value);
+    }
+    return value;
+  };
+}
