@@ -49,7 +49,9 @@ test('a rule opens a finding and proposes its runbook, and an invalid rule is no
   const finding = (await server.incident()).diagnosis?.findings.find(({ cause }) => cause.id === 'rule.cold-cache');
   expect(finding?.actions[0]?.message).toContain('Follow runbook warm');
   const request = await server.nextRequest();
-  expect(JSON.stringify(await server.details())).toMatch(/% loaded\)\. There is also a fix for .*OOMKilled/);
+  expect(JSON.stringify(await server.call('GET', `incidents/${request.incident}`))).toMatch(
+    /% loaded\)\. There is also a fix for .*OOMKilled/,
+  );
   await server.answer(request);
   await server.until('the write', async () => api.listWrites()[0]);
   expect(api.listWrites()).toEqual(['POST /warm']);

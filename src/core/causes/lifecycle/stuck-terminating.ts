@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { memoizeByObject } from '../../model/cluster-state/list-cache.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
@@ -12,12 +13,9 @@ import { defineCause } from '../cause.ts';
 /** Measured from `deletionTimestamp`, which already includes the grace period. */
 const overdueSeconds = 120;
 
-const terminatingCache = new WeakMap<readonly Pod[], readonly Pod[]>();
-const listTerminatingPods = (pods: readonly Pod[]): readonly Pod[] => {
-  const terminating = terminatingCache.get(pods) ?? pods.filter((pod) => pod.metadata.deletionTimestamp);
-  terminatingCache.set(pods, terminating);
-  return terminating;
-};
+const listTerminatingPods = memoizeByObject((pods: readonly Pod[]): readonly Pod[] =>
+  pods.filter((pod) => pod.metadata.deletionTimestamp),
+);
 
 /** Detects pods that still exist well after their deletion deadline. */
 export const stuckTerminating = defineCause({

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { ExternalCheck } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
+import { memoizeByObject } from '../../model/cluster-state/list-cache.ts';
 import { createFinding, type Evidence, formatObjectRef, formatPodRef, toTarget } from '../../model/finding.ts';
 import { toTargetKey } from '../../model/format.ts';
 import { getLogSignals, isStaleSignal, type PodLogSignal } from '../../model/logs/workload-signals.ts';
@@ -167,12 +168,10 @@ function findForwardingLoop(cluster: ClusterState, service: Service): Evidence |
 const isCurrent = ({ lastSeen, persistent, finalLevel }: PodLogSignal): boolean =>
   lastSeen !== undefined || persistent === true || finalLevel !== undefined;
 
-const cache = new WeakMap<ClusterState, readonly { workload: KubeObject; evidence: Evidence }[]>();
 /** Finds workloads that log DNS failures, or NXDOMAIN for an existing Service. */
-function findLookupFailures(cluster: ClusterState): readonly { workload: KubeObject; evidence: Evidence }[] {
-  let failures = cache.get(cluster);
-  if (failures === undefined) {
-    failures = listWorkloadSummaries(cluster, undefined).flatMap(({ object }) => {
+const findLookupFailures = memoizeByObject(
+  (cluster: ClusterState): readonly { workload: KubeObject; evidence: Evidence }[] =>
+    listWorkloadSummaries(cluster, undefined).flatMap(({ object }) => {
       const viewResult = getWorkloadView(cluster, object);
       // Skip workloads that do not use the cluster DNS.
       if (viewResult.is !== 'found' || findDnsSettingsProblem(cluster, viewResult.view)?.shortNamesOnly === false)
@@ -189,8 +188,5 @@ function findLookupFailures(cluster: ClusterState): readonly { workload: KubeObj
             resolveAddress(cluster, { text: host, host }, object.metadata.namespace).to === 'service'),
       );
       return signal === undefined ? [] : [{ workload: object, evidence: { from: signal.from, message: signal.line } }];
-    });
-    cache.set(cluster, failures);
-  }
-  return failures;
-}
+    }),
+);

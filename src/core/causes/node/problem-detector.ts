@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { Node } from '../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
+import { memoizeByObject } from '../../model/cluster-state/list-cache.ts';
 import { parseNodes } from '../../model/cluster-state/parse.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { formatCondition } from '../../model/format.ts';
@@ -123,11 +124,8 @@ const inferHealthyStatus = (type: string): string | undefined =>
       ? 'True'
       : undefined;
 
-const majorityCache = new WeakMap<readonly KubeObject[], Map<string, string>>();
 /** Returns, per condition type, the status shared by at least 75% of four or more nodes. */
-function getMajorityStatuses(objects: readonly KubeObject[]): Map<string, string> {
-  const cached = majorityCache.get(objects);
-  if (cached !== undefined) return cached;
+const getMajorityStatuses = memoizeByObject((objects: readonly KubeObject[]): Map<string, string> => {
   const counts = new Map<string, Map<string, number>>();
   for (const node of parseNodes(objects).valid) {
     for (const { type, status } of listCustomConditions(node)) {
@@ -141,6 +139,5 @@ function getMajorityStatuses(objects: readonly KubeObject[]): Map<string, string
     const total = [...byStatus.values()].reduce((sum, count) => sum + count, 0);
     for (const [status, count] of byStatus) if (total >= 4 && count >= total * 0.75) majority.set(type, status);
   }
-  majorityCache.set(objects, majority);
   return majority;
-}
+});

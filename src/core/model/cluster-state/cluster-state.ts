@@ -8,7 +8,7 @@ import { parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
-import { getListCacheKey } from './list-cache.ts';
+import { getListCacheKey, memoizeByObject } from './list-cache.ts';
 
 type ListResult = ReturnType<ClusterState['list']>;
 
@@ -155,16 +155,8 @@ export const compareStrings = (a: string, b: string): number => (a < b ? -1 : a 
 
 const toSortKey = (object: KubeObject): string => `${object.metadata.namespace ?? ''}\n${object.metadata.name}`;
 
-const sortCache = new WeakMap<readonly KubeObject[], KubeObject[]>();
 /** Cached so that every collection round gets the same array and downstream caches stay valid. */
-function getSorted(objects: readonly KubeObject[]): KubeObject[] {
-  let found = sortCache.get(objects);
-  if (found === undefined) {
-    found = sortAndDeduplicate(objects);
-    sortCache.set(objects, found);
-  }
-  return found;
-}
+const getSorted = memoizeByObject(sortAndDeduplicate);
 
 const byNamespace = new WeakMap<readonly KubeObject[], ReadonlyMap<string | undefined, KubeObject[]>>();
 /** Groups the list once and returns the same array for every lookup of a namespace. */

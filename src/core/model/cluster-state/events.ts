@@ -2,6 +2,7 @@ import { type Instant, isClockSet, parseInstant, parseMillis, toInstant } from '
 import type { KubeEvent, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
 import { compareStrings } from './cluster-state.ts';
+import { memoizeByObject } from './list-cache.ts';
 import { parseEvents } from './parse.ts';
 
 /** A Kubernetes event with its count and time range normalized across the core and `events.k8s.io` formats. */
@@ -78,21 +79,15 @@ interface ParsedEvent {
   event: KubeEvent;
   normalized: NormalizedEvent;
 }
-const parsedCache = new WeakMap<readonly KubeObject[], readonly ParsedEvent[]>();
 /** Cached because many analyzers read the events of the same objects. */
-function parseAndSort(events: readonly KubeObject[]): readonly ParsedEvent[] {
-  let parsed = parsedCache.get(events);
-  if (parsed === undefined) {
-    parsed = parseEvents(events)
-      .valid.map((event) => ({ event, normalized: normalizeEvent(event) }))
-      .sort(
-        ({ normalized: a }, { normalized: b }) =>
-          compareStrings(a.last ?? '', b.last ?? '') || compareStrings(a.from, b.from),
-      );
-    parsedCache.set(events, parsed);
-  }
-  return parsed;
-}
+const parseAndSort = memoizeByObject((events: readonly KubeObject[]): readonly ParsedEvent[] =>
+  parseEvents(events)
+    .valid.map((event) => ({ event, normalized: normalizeEvent(event) }))
+    .sort(
+      ({ normalized: a }, { normalized: b }) =>
+        compareStrings(a.last ?? '', b.last ?? '') || compareStrings(a.from, b.from),
+    ),
+);
 
 /** Returns `kind/namespace/name` of a raw event's involved object, or undefined if it is malformed. */
 function getSubjectKey(event: KubeObject): string | undefined {

@@ -1,4 +1,5 @@
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { memoizeByObject } from '../cluster-state/list-cache.ts';
 import { asRecord, type UnknownRecord } from '../cluster-state/parse.ts';
 
 /** A pod template's reference to a ConfigMap or Secret. */
@@ -14,16 +15,10 @@ export interface ConfigReference {
 
 const asObjects = (value: unknown): UnknownRecord[] => (Array.isArray(value) ? value.map(asRecord) : []);
 
-const cache = new WeakMap<PodTemplate, readonly ConfigReference[]>();
 /** Lists the ConfigMaps, Secrets and keys that a template requires, omitting optional ones. Cached. */
-export function listConfigReferences(template: PodTemplate): readonly ConfigReference[] {
-  let references = cache.get(template);
-  if (references === undefined) {
-    references = collectReferences(template);
-    cache.set(template, references);
-  }
-  return references;
-}
+export const listConfigReferences = memoizeByObject((template: PodTemplate): readonly ConfigReference[] =>
+  collectReferences(template),
+);
 
 function collectReferences({ spec }: PodTemplate): ConfigReference[] {
   const references: ConfigReference[] = [];

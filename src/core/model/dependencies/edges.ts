@@ -1,6 +1,6 @@
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { memoizeByLists } from '../cluster-state/list-cache.ts';
+import { memoizeByLists, memoizeByObject } from '../cluster-state/list-cache.ts';
 import { toTarget } from '../finding.ts';
 import type { Address } from '../network/address.ts';
 import { type Destination, resolveAddress } from '../network/resolve.ts';
@@ -63,16 +63,8 @@ function buildEdges(cluster: ClusterState, workload: KubeObject): DependencyEdge
   return [...edges.values()];
 }
 
-const addressCache = new WeakMap<readonly LocatedSetting[], ReturnType<typeof findSettingAddresses<LocatedSetting>>>();
 /** Cached by settings, because each collection round builds a new cluster state from the same objects. */
-function getCachedAddresses(settings: readonly LocatedSetting[]) {
-  let addresses = addressCache.get(settings);
-  if (addresses === undefined) {
-    addresses = findSettingAddresses(settings);
-    addressCache.set(settings, addresses);
-  }
-  return addresses;
-}
+const getCachedAddresses = memoizeByObject((settings: readonly LocatedSetting[]) => findSettingAddresses(settings));
 
 const configMapCache = new WeakMap<readonly KubeObject[], Map<string, KubeObject>>();
 function indexConfigMaps(

@@ -95,7 +95,6 @@ interface WorstLatency {
   factor: number;
   milliseconds: number;
 }
-const worstLatencyCache = new WeakMap<ClusterState, Map<string | undefined, WorstLatency>>();
 
 /**
  * Whether the symptoms are only normal latency variation: either they are minor compared with another workload in the
@@ -114,21 +113,14 @@ export function isLatencyNoise(
   );
 }
 
-function getWorstLatency(cluster: ClusterState, namespace: string | undefined): WorstLatency {
-  const byNamespace = worstLatencyCache.get(cluster) ?? new Map<string | undefined, WorstLatency>();
-  worstLatencyCache.set(cluster, byNamespace);
-  let worst = byNamespace.get(namespace);
-  if (worst === undefined) {
-    const latencyChanges = listServingWorkloads(cluster, namespace)
-      .flatMap(({ view }) => (view === undefined ? [] : getDegradation(cluster, view).symptoms))
-      .filter(isLatency);
-    worst = {
-      factor: Math.max(0, ...latencyChanges.map(({ factor }) => factor)),
-      milliseconds: Math.max(0, ...latencyChanges.map(({ metric }) => metric.current ?? 0)),
-    };
-    byNamespace.set(namespace, worst);
-  }
-  return worst;
-}
+const getWorstLatency = memoizeByState((cluster, namespace: string | undefined): WorstLatency => {
+  const latencyChanges = listServingWorkloads(cluster, namespace)
+    .flatMap(({ view }) => (view === undefined ? [] : getDegradation(cluster, view).symptoms))
+    .filter(isLatency);
+  return {
+    factor: Math.max(0, ...latencyChanges.map(({ factor }) => factor)),
+    milliseconds: Math.max(0, ...latencyChanges.map(({ metric }) => metric.current ?? 0)),
+  };
+});
 
 const isLatency = ({ metric }: MetricChange): boolean => metric.name === 'request_latency_p90_milliseconds';

@@ -1,4 +1,5 @@
 import type { MetricSeries, TraceEdge } from '../../../contracts/diagnosis/signals.ts';
+import { memoizeByObject } from '../cluster-state/list-cache.ts';
 import { parseServices } from '../cluster-state/parse.ts';
 import { selectsWorkload } from '../network/services.ts';
 import type { ClusterState } from '../types.ts';
@@ -132,15 +133,10 @@ function deriveMetricsFromTraces(cluster: ClusterState, view: WorkloadView): Met
   ];
 }
 
-const callIndexes = new WeakMap<readonly TraceEdge[], Map<string, TraceEdge[]>>();
-function groupByCallee(calls: readonly TraceEdge[]): ReadonlyMap<string, readonly TraceEdge[]> {
-  let index = callIndexes.get(calls);
-  if (index === undefined) {
-    index = Map.groupBy(calls, (call) => parseCallee(call).name);
-    callIndexes.set(calls, index);
-  }
-  return index;
-}
+const groupByCallee = memoizeByObject(
+  (calls: readonly TraceEdge[]): ReadonlyMap<string, readonly TraceEdge[]> =>
+    Map.groupBy(calls, (call) => parseCallee(call).name),
+);
 
 /** Lists the names of a workload's Services, plus the workload name, which traces and service meshes use. */
 export function listServiceNames(cluster: ClusterState, view: WorkloadView): string[] {

@@ -1,5 +1,5 @@
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
-import { memoizeByLists } from '../cluster-state/list-cache.ts';
+import { memoizeByLists, memoizeByObject } from '../cluster-state/list-cache.ts';
 import { asRecord, type UnknownRecord } from '../cluster-state/parse.ts';
 import type { ClusterState } from '../types.ts';
 import { getWorkloadView } from '../workloads/workload-view.ts';
@@ -25,16 +25,10 @@ const toNonEmptyString = (value: unknown): string | undefined =>
 const formatHostPath = (host: string | undefined, path: string): string =>
   host === undefined || host === '*' ? `path ${path}` : `${host}${path}`;
 
-const backendCache = new WeakMap<KubeObject, readonly RouteBackend[]>();
 /** Returns the Service backends of an Ingress or HTTPRoute, excluding those with zero weight. */
-export function getRouteBackends(route: KubeObject): readonly RouteBackend[] {
-  let backends = backendCache.get(route);
-  if (backends === undefined) {
-    backends = route.kind === 'HTTPRoute' ? parseHttpRouteBackends(route) : parseIngressBackends(route);
-    backendCache.set(route, backends);
-  }
-  return backends;
-}
+export const getRouteBackends = memoizeByObject((route: KubeObject): readonly RouteBackend[] =>
+  route.kind === 'HTTPRoute' ? parseHttpRouteBackends(route) : parseIngressBackends(route),
+);
 
 function parseIngressBackends({ metadata, spec }: KubeObject): RouteBackend[] {
   if (metadata.annotations?.['nginx.ingress.kubernetes.io/canary-weight'] === '0') return [];

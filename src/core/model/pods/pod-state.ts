@@ -1,5 +1,6 @@
 import { type Instant, parseInstant, parseMillis, toMillis } from '../../../contracts/common/time.ts';
 import type { Container, ContainerStatus, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { memoizeByObject } from '../cluster-state/list-cache.ts';
 import { asRecord } from '../cluster-state/parse.ts';
 import type { LogQuery } from '../types.ts';
 
@@ -23,16 +24,8 @@ export interface PodContainer {
   init: boolean;
 }
 
-const containerCache = new WeakMap<Pod, readonly PodContainer[]>();
 /** Lists a pod's containers that have a status, including init containers and native sidecars. Cached per pod. */
-export function listContainers(pod: Pod): readonly PodContainer[] {
-  let containers = containerCache.get(pod);
-  if (containers === undefined) {
-    containers = pairSpecsWithStatuses(pod);
-    containerCache.set(pod, containers);
-  }
-  return containers;
-}
+export const listContainers = memoizeByObject((pod: Pod): readonly PodContainer[] => pairSpecsWithStatuses(pod));
 
 function pairSpecsWithStatuses(pod: Pod): PodContainer[] {
   const containers: PodContainer[] = [];

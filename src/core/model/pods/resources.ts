@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { Container, KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber, unitQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { memoizeByObject } from '../cluster-state/list-cache.ts';
 import { formatBytes, formatMillicores } from '../format.ts';
 import type { ClusterState } from '../types.ts';
 import type { WorkloadView } from '../workloads/workload-view.ts';
@@ -99,12 +100,10 @@ export function getContainerUsage(cluster: ClusterState, pod: Pod, container: Co
   };
 }
 
-const indexes = new WeakMap<readonly KubeObject[], ReadonlyMap<string, KubeObject>>();
-function indexByName(objects: readonly KubeObject[]): ReadonlyMap<string, KubeObject> {
-  const index = indexes.get(objects) ?? new Map(objects.map((item) => [item.metadata.name, item]));
-  indexes.set(objects, index);
-  return index;
-}
+const indexByName = memoizeByObject(
+  (objects: readonly KubeObject[]): ReadonlyMap<string, KubeObject> =>
+    new Map(objects.map((item) => [item.metadata.name, item])),
+);
 
 /** Returns undefined for an invalid or negative quantity. */
 function parseAmount(value: unknown): number | undefined {

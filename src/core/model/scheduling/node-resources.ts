@@ -1,9 +1,9 @@
 import type { Node } from '../../../contracts/kubernetes/cluster.ts';
 import type { Container, Pod } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity, type Quantity, unitQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { memoizeByState } from '../cluster-state/list-cache.ts';
 import { parseNodes } from '../cluster-state/parse.ts';
 import { listPodsOnNode } from '../nodes/node-pods.ts';
-import type { ClusterState } from '../types.ts';
 import { getPodConstraints } from './constraints.ts';
 
 /** A node and its non-terminal pods. `pods` is undefined if pods cannot be listed cluster-wide. */
@@ -14,11 +14,8 @@ export interface NodeInfo {
 
 const isNonTerminal = ({ status }: Pod): boolean => status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
 
-const nodeInfoCache = new WeakMap<ClusterState, readonly NodeInfo[] | undefined>();
-
 /** Lists all nodes with their pods. Returns undefined if nodes are unavailable. */
-export function listNodeInfos(cluster: ClusterState): readonly NodeInfo[] | undefined {
-  if (nodeInfoCache.has(cluster)) return nodeInfoCache.get(cluster);
+export const listNodeInfos = memoizeByState((cluster): readonly NodeInfo[] | undefined => {
   const listed = cluster.list('Node', undefined);
   const nodes = listed.is === 'found' ? parseNodes(listed.objects).valid : [];
   const nodeInfos = nodes.map((node) => {
@@ -26,10 +23,8 @@ export function listNodeInfos(cluster: ClusterState): readonly NodeInfo[] | unde
     return { node, pods: nodePods.is === 'found' ? nodePods.pods.filter(isNonTerminal) : undefined };
   });
   // An empty list means that nodes were not collected.
-  const found = nodeInfos.length === 0 ? undefined : nodeInfos;
-  nodeInfoCache.set(cluster, found);
-  return found;
-}
+  return nodeInfos.length === 0 ? undefined : nodeInfos;
+});
 
 /** Quantities keyed by resource name. */
 export type ResourceAmounts = ReadonlyMap<string, Quantity>;

@@ -1,5 +1,6 @@
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { PodAffinityTerm, PodSchedulingSpec } from '../../../contracts/kubernetes/scheduling.ts';
+import { memoizeByObject } from '../cluster-state/list-cache.ts';
 import { parsePods } from '../cluster-state/parse.ts';
 import type { ClusterState } from '../types.ts';
 import { type Labels, matchesLabelSelector } from '../workloads/label-selector.ts';
@@ -78,22 +79,15 @@ interface AntiAffinityPod {
   pod: Pod;
   terms: readonly PodAffinityTerm[];
 }
-const antiAffinityCache = new WeakMap<readonly NodeInfo[], readonly AntiAffinityPod[]>();
 /** Lists the scheduled pods that have required anti-affinity. Cached across pending pods. */
-function listAntiAffinityPods(nodes: readonly NodeInfo[]): readonly AntiAffinityPod[] {
-  let found = antiAffinityCache.get(nodes);
-  if (found === undefined) {
-    found = nodes.flatMap(({ node, pods }) =>
-      (pods ?? []).flatMap((pod): AntiAffinityPod[] => {
-        const terms =
-          pod.spec.affinity === undefined ? [] : getRequiredTerms(getPodConstraints(pod), 'podAntiAffinity');
-        return terms.length === 0 ? [] : [{ node, pod, terms }];
-      }),
-    );
-    antiAffinityCache.set(nodes, found);
-  }
-  return found;
-}
+const listAntiAffinityPods = memoizeByObject((nodes: readonly NodeInfo[]): readonly AntiAffinityPod[] =>
+  nodes.flatMap(({ node, pods }) =>
+    (pods ?? []).flatMap((pod): AntiAffinityPod[] => {
+      const terms = pod.spec.affinity === undefined ? [] : getRequiredTerms(getPodConstraints(pod), 'podAntiAffinity');
+      return terms.length === 0 ? [] : [{ node, pod, terms }];
+    }),
+  ),
+);
 
 /** Finds the nodes excluded by the required anti-affinity of the pod or of running pods, keyed by node name. */
 export function findAntiAffinityConflicts(

@@ -1,4 +1,5 @@
 import { type Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
+import { memoizeByObject } from '../cluster-state/list-cache.ts';
 
 /** Kinds that run pods. A ReplicaSet, Job or Pod is analyzed separately only if no other workload manages it. */
 export const workloadKinds = [
@@ -30,13 +31,10 @@ const isTopLevel = (object: KubeObject): boolean =>
       owner.controller !== false && owner.kind !== 'Node' && (isBuiltInKind(owner.kind) || !isBatchWorkload(object)),
   );
 
-const topLevelCache = new WeakMap<readonly KubeObject[], readonly KubeObject[]>();
 /** Returns the objects that are not managed by another workload. Cached per list. */
-export function filterTopLevel(objects: readonly KubeObject[]): readonly KubeObject[] {
-  const topLevel = topLevelCache.get(objects) ?? objects.filter(isTopLevel);
-  topLevelCache.set(objects, topLevel);
-  return topLevel;
-}
+export const filterTopLevel = memoizeByObject((objects: readonly KubeObject[]): readonly KubeObject[] =>
+  objects.filter(isTopLevel),
+);
 
 /** Jobs of a custom controller are analyzed individually; its pods and ReplicaSets are analyzed as one workload. */
 const isBatchWorkload = ({ kind }: KubeObject): boolean => kind === 'Job' || kind === 'CronJob';

@@ -1,18 +1,13 @@
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { memoizeByObject } from '../cluster-state/list-cache.ts';
 import { parseWorkload } from '../cluster-state/parse.ts';
 
 type WorkloadParseResult = ReturnType<typeof parseWorkload>;
-const cache = new WeakMap<KubeObject, WorkloadParseResult>();
 
 /** Parses a workload of any kind into replicas, selector and template. A bare pod is its own template. */
-export function normalizeWorkload(object: KubeObject): WorkloadParseResult {
-  let parsed = cache.get(object);
-  if (parsed === undefined) {
-    parsed = parseWorkload(toDeploymentShape(object));
-    cache.set(object, parsed);
-  }
-  return parsed;
-}
+export const normalizeWorkload = memoizeByObject(
+  (object: KubeObject): WorkloadParseResult => parseWorkload(toDeploymentShape(object)),
+);
 
 function toDeploymentShape(object: KubeObject): KubeObject {
   const spec = (object.spec ?? {}) as Record<string, unknown>;
