@@ -4,8 +4,8 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
-import type { Resolver } from '../../src/adapters/connectors/call.ts';
 import { createConnectors } from '../../src/adapters/connectors/connectors.ts';
+import type { Resolver } from '../../src/adapters/shared/outbound.ts';
 import { ConnectionSpec } from '../../src/contracts/connectors/connection.ts';
 import type { Secret } from '../../src/contracts/connectors/credential.ts';
 import type {

@@ -194,6 +194,8 @@ test("a stored manifest cannot use the server's environment, files, containers o
     ...urls.map((target) => ({ type: 'http', url: target })),
     { type: 'tcp', host: '2852039166', port: 80 },
     { type: 'tls', host: 'fd00:ec2::254' },
+    { type: 'dns', host: 'example.com', server: '169.254.169.254' },
+    { type: 'dns', host: 'example.com', server: '[fd00:ec2::254]:80' },
     { type: 'browser', url: 'http://169.254.170.2' },
     { type: 'command', command: 'ls' },
     { type: 'container', name: 'db' },

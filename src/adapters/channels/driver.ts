@@ -1,9 +1,7 @@
-import { lookup } from 'node:dns/promises';
-import { type IncomingMessage, request as requestHttp } from 'node:http';
-import { request as requestHttps } from 'node:https';
 import type { ChannelSpec, ChannelType } from '../../contracts/channels/channel.ts';
 import type { ChannelMessage, ThreadRefs } from '../../contracts/channels/delivery.ts';
-import { buildSocketOptions } from '../shared/addresses.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { sendRequest } from '../shared/outbound.ts';
 
 /** One message for one channel. */
 export interface Delivery<T extends ChannelType> {
@@ -42,25 +40,15 @@ export function parseSecureUrl(text: string): URL {
 
 /** Posts JSON. It cannot reach a metadata service, follows no redirect and never reads the response body. */
 export async function postJson(url: URL, body: string, headers: Record<string, string> = {}): Promise<void> {
-  const isTls = url.protocol === 'https:';
-  const target = { host: url.hostname.replace(/^\[|\]$/g, ''), port: Number(url.port || (isTls ? 443 : 80)) };
   const signal = AbortSignal.timeout(timeoutMs);
-  const request = (isTls ? requestHttps : requestHttp)({
-    ...buildSocketOptions(target, (host) => lookup(host, { all: true })),
-    // A pooled socket would skip the address check.
-    agent: false,
-    signal,
+  const response = await sendRequest(url, {
     method: 'POST',
-    path: url.pathname + url.search,
     headers: { 'content-type': 'application/json', 'user-agent': 'mendgate', ...headers },
-  });
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const fail = (reason: string) => reject(new Error(`no response from ${url.host}: ${reason}`));
-    request.on('error', ({ code, message }: NodeJS.ErrnoException) =>
-      fail(signal.aborted ? 'timed out' : (code ?? message)),
-    );
-    request.on('close', () => fail('connection closed'));
-    request.on('response', resolve).end(body);
+    body,
+    signal,
+  }).catch((error: NodeJS.ErrnoException) => {
+    if (error instanceof MendgateError) throw error;
+    throw new Error(`no response from ${url.host}: ${signal.aborted ? 'timed out' : (error.code ?? error.message)}`);
   });
   response.destroy();
   const { statusCode = 0 } = response;

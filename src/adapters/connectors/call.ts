@@ -1,10 +1,7 @@
-import type { LookupAddress } from 'node:dns';
 import type { Secret } from '../../contracts/connectors/credential.ts';
 import type { ConnectorOptions } from '../../contracts/connectors/request.ts';
+import type { Resolver } from '../shared/outbound.ts';
 import { Mask } from './mask.ts';
-
-/** Resolves a host name to all of its addresses. */
-export type Resolver = (host: string) => Promise<LookupAddress[]>;
 
 /** A request was stopped because it exceeded its time or output limit. */
 export class LimitError extends Error {}

@@ -1,10 +1,10 @@
-import { lookup as lookupDns } from 'node:dns/promises';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import { type ConnectionSpec, type ConnectionTest, formatAddress } from '../../contracts/connectors/connection.ts';
 import type { ConnectorRequest, ConnectorResponse, ConnectorResult } from '../../contracts/connectors/request.ts';
 import type { ConnectionLookup, Connectors } from '../../core/ports.ts';
-import { Call, LimitError, type Resolver } from './call.ts';
+import { systemResolver } from '../shared/outbound.ts';
+import { Call, LimitError } from './call.ts';
 
 const maxMessageLength = 1000;
 /** The timeout is below that of the API. */
@@ -86,10 +86,7 @@ function toTestResult(spec: ConnectionSpec, result: ConnectorResult): Connection
 }
 
 /** Creates the `Connectors` port. Each request has its own network connection, so requests share no session state. */
-export function createConnectors(
-  lookup: ConnectionLookup,
-  resolve: Resolver = (host) => lookupDns(host, { all: true }),
-): Connectors {
+export function createConnectors(lookup: ConnectionLookup, resolve = systemResolver): Connectors {
   async function send(tenant: string, name: string, request: ConnectorRequest, call: Call): Promise<ConnectorResult> {
     const spec = await lookup.findConnection(tenant, name);
     if (spec === undefined) throw new Error('the connection does not exist. Add it with "mendgate connections set"');

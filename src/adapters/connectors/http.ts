@@ -4,7 +4,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { SpecOf } from '../../contracts/connectors/connection.ts';
 import type { ConnectorResult, HttpRequest } from '../../contracts/connectors/request.ts';
-import { buildSocketOptions } from '../shared/addresses.ts';
+import { buildSocketOptions, toEndpoint } from '../shared/outbound.ts';
 import type { Call } from './call.ts';
 import { superviseSocket } from './network.ts';
 
@@ -59,8 +59,8 @@ async function buildAuthHeaders(spec: Spec, call: Call): Promise<Record<string, 
 /** Connects before sending, so that a failure to connect is known to have had no effect. */
 async function openSocket({ ca }: Spec, url: URL, call: Call): Promise<Socket> {
   const isTls = url.protocol === 'https:';
-  const host = url.hostname.replace(/^\[|\]$/g, '');
-  const options = buildSocketOptions({ host, port: Number(url.port || (isTls ? 443 : 80)) }, call.resolve);
+  const options = buildSocketOptions(toEndpoint(url), call.resolve);
+  const { host } = options;
   const socket = isTls ? connectTls({ ...options, ca, ...(!isIP(host) && { servername: host }) }) : connect(options);
   await once(superviseSocket(socket, call), isTls ? 'secureConnect' : 'connect');
   return socket;

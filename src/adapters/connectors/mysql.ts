@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import mysql, { type Connection, type QueryError } from 'mysql2';
 import type { SpecOf } from '../../contracts/connectors/connection.ts';
 import type { ConnectorResult, SqlRequest } from '../../contracts/connectors/request.ts';
-import { buildSocketOptions } from '../shared/addresses.ts';
+import { buildSocketOptions } from '../shared/outbound.ts';
 import type { Call } from './call.ts';
 import { superviseSocket } from './network.ts';
 import { collectRows, getTlsOptions, toSqlFailure } from './sql.ts';

@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 import pg from 'pg';
 import type { SpecOf } from '../../contracts/connectors/connection.ts';
 import type { ConnectorResult, SqlRequest } from '../../contracts/connectors/request.ts';
-import { buildSocketOptions } from '../shared/addresses.ts';
+import { buildSocketOptions } from '../shared/outbound.ts';
 import type { Call } from './call.ts';
 import { superviseSocket } from './network.ts';
 import { collectRows, getTlsOptions, parseNumber, toSqlFailure } from './sql.ts';

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import ssh2, { type Client, type ClientChannel, type ServerHostKeyAlgorithm } from 'ssh2';
 import type { SpecOf } from '../../contracts/connectors/connection.ts';
 import type { ConnectorResult, ShellRequest } from '../../contracts/connectors/request.ts';
-import { buildSocketOptions } from '../shared/addresses.ts';
+import { buildSocketOptions } from '../shared/outbound.ts';
 import type { Call } from './call.ts';
 import { superviseSocket } from './network.ts';
 

@@ -1,7 +1,7 @@
 import { Octokit } from '@octokit/rest';
 import { parseGitUrl } from '../../contracts/gitops/repository.ts';
 import type { GitRepository, PullRequest } from '../../core/ports.ts';
-import { createRequestWrappers, decodeFile, requireComplete, timeoutMs } from './requests.ts';
+import { createRequestWrappers, decodeFile, fetchFromHost, requireComplete } from './requests.ts';
 
 const ignore = (): void => undefined;
 
@@ -12,11 +12,7 @@ function createClient({ hostname, origin }: URL, token: string): Octokit {
     baseUrl: isCloud ? `https://api.${hostname}` : `${origin}/api/v3`,
     userAgent: 'mendgate',
     log: { debug: ignore, info: ignore, warn: ignore, error: ignore },
-    // `fetch` drops the Authorization header on a redirect to another origin.
-    request: {
-      fetch: (address: string, init: RequestInit) =>
-        fetch(address, { ...init, signal: AbortSignal.timeout(timeoutMs) }),
-    },
+    request: { fetch: fetchFromHost },
   });
 }
 

@@ -1,14 +1,40 @@
+import { createRequesterFn } from '@gitbeaker/requester-utils';
 import { Branches, Commits, MergeRequests, Projects, Repositories, RepositoryFiles } from '@gitbeaker/rest';
 import { parseGitUrl } from '../../contracts/gitops/repository.ts';
 import type { GitRepository, PullRequest } from '../../core/ports.ts';
-import { createRequestWrappers, decodeFile, maxDirectoryEntries, requireComplete, timeoutMs } from './requests.ts';
+import {
+  createRequestWrappers,
+  decodeFile,
+  fetchFromHost,
+  type HostRequest,
+  maxDirectoryEntries,
+  requireComplete,
+} from './requests.ts';
 
 const perPage = 100;
 
+/** Replaces Gitbeaker's transport, which follows any redirect and repeats a write after a 502. */
+const requesterFn = createRequesterFn(
+  async (_resource, request) => request,
+  async (endpoint, options) => {
+    const {
+      prefixUrl,
+      searchParams = '',
+      ...request
+    } = options as unknown as HostRequest & { prefixUrl: string; searchParams?: string };
+    const url = new URL(endpoint, prefixUrl.replace(/\/?$/, '/'));
+    url.search = searchParams;
+    const response = await fetchFromHost(url, request);
+    const { ok, status, headers } = response;
+    const text = await response.text();
+    if (!ok) throw Object.assign(new Error(text || `HTTP ${status}`), { status });
+    return { status, headers: Object.fromEntries(headers), body: text === '' ? null : JSON.parse(text) };
+  },
+);
+
 /** Opens a project on GitLab. */
 export function openGitLab(url: string, token: string): GitRepository {
-  // `fetch` drops a bearer token on a redirect to another origin. It would forward the PRIVATE-TOKEN header.
-  const options = { host: new URL(url).origin, oauthToken: token, queryTimeout: timeoutMs };
+  const options = { host: new URL(url).origin, oauthToken: token, requesterFn };
   const branches = new Branches(options);
   const files = new RepositoryFiles(options);
   const mergeRequests = new MergeRequests(options);

@@ -1,21 +1,74 @@
 import * as z from 'zod';
 import { type ErrorCode, MendgateError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
+import { sendRequest } from '../shared/outbound.ts';
 
 /** The time limit for one request. */
-export const timeoutMs = 15_000;
+const timeoutMs = 15_000;
+/** A file of the largest size is about 1.4 MB in Base64, and a full directory listing about 1 MB. */
+const maxResponseBytes = 4 * 1024 * 1024;
+const maxRedirects = 3;
 /** GitHub lists at most this many entries of a directory. */
 export const maxDirectoryEntries = 1000;
 /** GitHub does not return the content of larger files. */
 const maxFileBytes = 1024 * 1024;
 
-/** The HTTP status of an Octokit or Gitbeaker error. */
-const ErrorStatus = z.union([
-  z.object({ status: z.number() }).transform(({ status }) => status),
-  z
-    .object({ cause: z.object({ response: z.object({ status: z.number() }) }) })
-    .transform(({ cause }) => cause.response.status),
-]);
+/** A request of either client library. */
+export interface HostRequest {
+  method: string;
+  headers: Record<string, string>;
+  body?: string;
+}
+
+/**
+ * Sends a request to a Git host, once, within limits on time and size. It follows redirects only within the origin, which
+ * is how the hosts answer for a renamed repository.
+ *
+ * @throws MendgateError `Forbidden` for a refused address or another redirect, or `TooLarge`.
+ */
+export async function fetchFromHost(address: string | URL, { method, headers, body }: HostRequest): Promise<Response> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  let url = new URL(address);
+  for (let redirects = 0; redirects <= maxRedirects; redirects++) {
+    const response = await sendRequest(url, { method, headers, ...(body !== undefined && { body }), signal });
+    const { statusCode: status = 0, headersDistinct } = response;
+    const location = status >= 300 && status < 400 && response.headers.location;
+    if (!location) {
+      const content = await readBody(response);
+      return new Response(content.length === 0 ? null : content, {
+        status,
+        headers: Object.entries(headersDistinct).map(([name, values]): [string, string] => [name, String(values)]),
+      });
+    }
+    response.destroy();
+    const next = new URL(location, url);
+    if (next.origin !== url.origin)
+      throw new MendgateError(
+        'Forbidden',
+        `the host redirects to ${next.origin}`,
+        'If the repository has moved, connect it with its new URL.',
+      );
+    // A 303 says that the request was processed, so repeating it could write twice.
+    if (status === 303 && method !== 'GET') break;
+    url = next;
+  }
+  throw new MendgateError('Unprocessable', 'the host answers only with redirects', "Check the repository's URL.");
+}
+
+async function readBody(response: AsyncIterable<Buffer>): Promise<Buffer<ArrayBuffer>> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response) {
+    bytes += chunk.length;
+    if (bytes > maxResponseBytes)
+      throw new MendgateError('TooLarge', 'the response is larger than 4 MiB', 'Edit the file manually.');
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** An error of either client that has an HTTP status. */
+const ErrorStatus = z.object({ status: z.number() });
 
 function classify(status: number | undefined, message: string): [ErrorCode, string] {
   if (status === undefined || status === 408 || status >= 500)
@@ -31,7 +84,11 @@ function classify(status: number | undefined, message: string): [ErrorCode, stri
 export function createRequestWrappers(url: string, token: string) {
   const toError = (error: unknown): MendgateError => {
     const message = (error instanceof Error ? error.message : String(error)).replaceAll(token, '(token)');
-    const [code, hint] = classify(ErrorStatus.safeParse(error).data, message);
+    // Octokit wraps the errors of `fetchFromHost`.
+    const known = [error, (error as Error).cause].find((cause) => cause instanceof MendgateError);
+    const [code, hint] = known
+      ? [known.code, known.hint]
+      : classify(ErrorStatus.safeParse(error).data?.status, message);
     return new MendgateError(code, `${url}: ${truncateText(message, 300)}`, hint);
   };
   const send = <T>(request: Promise<T>): Promise<T> => request.catch((error) => Promise.reject(toError(error)));

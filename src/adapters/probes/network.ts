@@ -10,7 +10,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ProbeOf } from '../../contracts/probes/manifest.ts';
 import type { CertificateObservation, HttpObservation } from '../../contracts/probes/observations.ts';
 import type { Prober } from '../../core/ports.ts';
-import { createRestrictedLookup, type Endpoint, toEndpoint } from './restrictions.ts';
+import { buildSocketOptions, type Endpoint, toEndpoint } from '../shared/outbound.ts';
 
 const maxRedirects = 10;
 const maxBodyBytes = 1024 * 1024;
@@ -48,7 +48,7 @@ type Restriction = (endpoint: Endpoint) => LookupFunction | undefined;
 const createProber = (restrict: Restriction): Prober => ({
   request: (probe, seconds) => withTimeout(seconds, (signal) => followRedirects(probe, signal, restrict)),
   connect: (probe, seconds) => withTimeout(seconds, (signal) => openSocket(probe, signal, restrict)),
-  resolve: (probe, seconds) => withTimeout(seconds, (signal) => resolveName(probe, signal)),
+  resolve: (probe, seconds) => withTimeout(seconds, (signal) => resolveName(probe, signal, restrict)),
   readCertificate: (probe, seconds) => withTimeout(seconds, (signal) => readCertificate(probe, signal, restrict)),
   readSecret: unavailable('secrets in probes'),
   render: unavailable('browser probes'),
@@ -59,7 +59,7 @@ const createProber = (restrict: Restriction): Prober => ({
 /** Runs HTTP, TCP, DNS and TLS probes. The other methods report that they are not enabled. */
 export const networkProber = createProber(() => undefined);
 /** Like `networkProber`, but refuses metadata addresses. A server uses it, because API users define its probes. */
-export const restrictedProber = createProber(createRestrictedLookup);
+export const restrictedProber = createProber((endpoint) => buildSocketOptions(endpoint).lookup);
 
 async function followRedirects(
   probe: ProbeOf<'http'>,
@@ -131,11 +131,20 @@ async function openSocket({ host, port }: ProbeOf<'tcp'>, signal: AbortSignal, r
   await once(socket, 'connect', { signal }).finally(() => socket.destroy());
 }
 
-async function resolveName({ host, record, server }: ProbeOf<'dns'>, signal: AbortSignal): Promise<string[]> {
+async function resolveName(
+  { host, record, server }: ProbeOf<'dns'>,
+  signal: AbortSignal,
+  restrict: Restriction,
+): Promise<string[]> {
   if (record === undefined && server === undefined)
     return (await lookup(host, { all: true })).map(({ address }) => address);
   const resolver = new Resolver();
-  if (server !== undefined) resolver.setServers([server]);
+  if (server !== undefined) {
+    resolver.setServers([server]);
+    // The resolver returns the address in its canonical form, with a port only if it is not 53.
+    for (const address of resolver.getServers())
+      restrict(isIP(address) ? { host: address, port: 53 } : toEndpoint(`http://${address}`));
+  }
   signal.addEventListener('abort', () => resolver.cancel());
   if (record === 'MX') return (await resolver.resolveMx(host)).map(({ exchange }) => exchange);
   if (record === 'TXT') return (await resolver.resolveTxt(host)).map((parts) => parts.join(''));

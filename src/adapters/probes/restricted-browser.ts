@@ -1,10 +1,9 @@
 import type { lookup } from 'node:dns';
-import { lookup as resolve } from 'node:dns/promises';
 import type { Browser, Page } from 'playwright-core';
 import type { Prober } from '../../core/ports.ts';
+import { buildSocketOptions, findRefusal, systemResolver, toEndpoint } from '../shared/outbound.ts';
 import { type BrowserOptions, createPageRenderer, isRemoteBrowser } from './browser.ts';
 import { restrictedProber } from './network.ts';
-import { createRestrictedLookup, findRefusal, toEndpoint } from './restrictions.ts';
 
 /**
  * Creates a browser probe for a server. An installed browser sends everything through a proxy that refuses metadata
@@ -19,7 +18,7 @@ export function createRestrictedRenderer(options: BrowserOptions): Prober['rende
   });
   return async (probe, seconds) => {
     const endpoint = toEndpoint(probe.url);
-    if (isRemote) createRestrictedLookup(endpoint);
+    if (isRemote) buildSocketOptions(endpoint);
     // Behind the proxy, the browser could not tell why a connection failed.
     else await restrictedProber.connect({ type: 'tcp', ...endpoint }, seconds);
     return render(probe, seconds);
@@ -43,8 +42,8 @@ async function isAllowed(url: string): Promise<boolean> {
   if (!URL.canParse(url)) return false;
   const { host, port } = toEndpoint(url);
   // A name may exist only in the browser's network.
-  const answers = await resolve(host, { all: true }).catch(() => []);
-  return answers.every(({ address }) => findRefusal([address], port) === null);
+  const answers = await systemResolver(host).catch(() => []);
+  return answers.every(({ address }) => findRefusal({ host, port }, address) === undefined);
 }
 
 /** The browser resolves names itself and can get another answer, so this checks where each response came from. */
@@ -53,7 +52,8 @@ function watchPage(page: Page): () => Promise<void> {
   page.context().on('response', (response) => servers.push(response.serverAddr().catch(() => null)));
   return async () => {
     for (const server of await Promise.all(servers)) {
-      const refusal = server?.ipAddress && findRefusal([server.ipAddress.replace(/[[\]]/g, '')], server.port);
+      const host = server?.ipAddress.replace(/[[\]]/g, '');
+      const refusal = server && host && findRefusal({ host, port: server.port }, host);
       if (refusal) throw refusal;
     }
   };
@@ -66,7 +66,7 @@ async function startProxy() {
     port: 0,
     prepareRequestFunction({ request: { url = '' }, isHttp }) {
       try {
-        return { dnsLookup: createRestrictedLookup(toEndpoint(isHttp ? url : `https://${url}`)) as typeof lookup };
+        return { dnsLookup: buildSocketOptions(toEndpoint(isHttp ? url : `https://${url}`)).lookup as typeof lookup };
       } catch (error) {
         throw new RequestError((error as Error).message, 403);
       }

@@ -15,16 +15,56 @@ async function listen(listener: RequestListener): Promise<string> {
 }
 
 describe.each(['github', 'gitlab'] as const)('%s', (provider) => {
-  test('does not forward the token on a redirect to another origin', async () => {
-    const received: string[] = [];
-    const location = await listen((request, response) => {
-      received.push(...request.rawHeaders);
-      response.writeHead(200, headers).end('{}');
+  const describeAt = async (url: string) => (await gitHosts.open({ provider, url }, token)).describe();
+
+  test('does not follow a redirect to another origin', async () => {
+    let requests = 0;
+    const other = await listen((_, response) => {
+      requests++;
+      response.writeHead(500, headers).end('{}');
     });
-    const url = await listen((_, response) => response.writeHead(307, { ...headers, location }).end());
-    await (await gitHosts.open({ provider, url }, token)).describe();
-    expect(received).not.toEqual([]);
-    expect(received.join()).not.toContain(token);
+    for (const location of [other, 'http://169.254.169.254/latest/meta-data', '//[fd00:ec2::254]/']) {
+      const url = await listen((_, response) => response.writeHead(307, { ...headers, location }).end());
+      await expect(describeAt(url)).rejects.toMatchObject({
+        code: 'Forbidden',
+        message: expect.stringContaining('redirects to http'),
+      });
+    }
+    expect(requests).toBe(0);
+  });
+
+  test('follows the redirect for a renamed repository', async () => {
+    const url = await listen((request, response) => {
+      if (request.url !== '/renamed') response.writeHead(301, { ...headers, location: '/renamed' }).end();
+      else response.writeHead(request.headers.authorization ? 200 : 401, headers).end('{"default_branch":"trunk"}');
+    });
+    expect(await describeAt(url)).toMatchObject({ defaultBranch: 'trunk' });
+  });
+
+  test.each(['169.254.169.254', '2852039166', '[::ffff:169.254.170.2]', '[64:ff9b::a9fe:a9fe]', '0.0.0.0'])(
+    'refuses the host %s',
+    (host) =>
+      expect(describeAt(`https://${host}/acme/deploy`)).rejects.toMatchObject({
+        code: 'Forbidden',
+        message: expect.stringContaining('metadata, link-local or reserved'),
+      }),
+  );
+
+  test('stops reading a response that is too large', async () => {
+    const url = await listen((_, response) => response.writeHead(200, headers).end(Buffer.alloc(5 * 1024 * 1024)));
+    await expect(describeAt(url)).rejects.toMatchObject({ code: 'TooLarge' });
+  });
+
+  test('does not repeat a write whose result is unknown', async () => {
+    let requests = 0;
+    const url = await listen((_, response) => {
+      requests++;
+      response.writeHead(502, headers).end('{}');
+    });
+    const git = await gitHosts.open({ provider, url }, token);
+    const opening = git.openPullRequest({ branch: 'fix', base: 'main', title: 'Fix', body: '' });
+    await expect(opening).rejects.toMatchObject({ code: 'Unavailable' });
+    expect(requests).toBe(1);
   });
 
   test.each([

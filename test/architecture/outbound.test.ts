@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { listFiles, readText } from './source-files.ts';
+
+/** The code that opens connections without the address check, and who chooses its addresses. */
+const exempt = {
+  'src/adapters/credentials/external-secrets.ts': 'the operator',
+  'src/adapters/evidence/': 'the operator',
+  'src/adapters/kubernetes/': 'the operator',
+  'src/adapters/llm/': 'the operator',
+  'src/adapters/onnx/': 'the operator',
+  'src/adapters/shared/http.ts': 'its callers, which are listed here',
+  'src/adapters/sns/': 'AWS: the host is derived from the Region',
+  'src/runtime/aws/handlers/console-upload.ts': 'CloudFormation',
+  'src/runtime/local/webhook-client.ts': 'the user of the CLI',
+};
+const opensConnection =
+  /\bfetch(Text)?\([^)]|globalThis\.fetch|import \{[^}]*\b(connect|createConnection|request|get)\b[^}]*\} from 'node:(net|tls|https?2?)'|'node:dgram'|'undici'/;
+
+test('a connection to an address from an API user passes the address check', () => {
+  const files = listFiles('src/adapters/**/*.ts', 'src/runtime/**/*.ts', 'functions/**/*.ts').filter((path) =>
+    opensConnection.test(readText(path)),
+  );
+  const isExempt = (path: string) => Object.keys(exempt).some((prefix) => path.startsWith(prefix));
+  expect(files).toContain('src/adapters/connectors/ssh.ts');
+  expect(files.filter((path) => !isExempt(path) && !readText(path).includes('buildSocketOptions('))).toEqual([]);
+});
