@@ -19,8 +19,8 @@ const maxTransitions = 25_000;
 /** Identifies a task attempt by its token, or otherwise by the row revision. */
 export const getAttemptId = (row: Execution): string => `${row.id}#${row.token ?? row.revision}`;
 
-/** IDs of the attempts whose handlers are running in this process. */
-export type InFlightAttempts = Set<string>;
+/** The attempts whose handlers are running in this process, by attempt ID. */
+export type InFlightAttempts = Map<string, Execution>;
 
 type TaskOutcome = { result: unknown } | { error: StateError };
 
@@ -114,7 +114,7 @@ export function createAdvance(
 
   async function invokeHandler(row: Execution, state: State, payload: Json): Promise<TaskOutcome> {
     const attempt = getAttemptId(row);
-    inFlight.add(attempt);
+    inFlight.set(attempt, row);
     try {
       const name = state.task?.functionName ?? '';
       const handler = Object.hasOwn(tasks, name) ? tasks[name] : undefined;

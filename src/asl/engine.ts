@@ -37,7 +37,7 @@ const namePattern = /^[^\s<>{}[\]?*"#%\\^|~`$&,;:/\p{Cc}\p{Cn}\p{Cs}]{1,80}$/u;
 export function createEngine(options: EngineOptions): Engine {
   validateMachines(options);
   const { executions, machines, clock, random } = options;
-  const inFlight: InFlightAttempts = new Set();
+  const inFlight: InFlightAttempts = new Map();
   const getEnvironment = (): EvaluationEnvironment => ({ now: formatTimestamp(Date.parse(clock.now())), random });
 
   return {
@@ -62,11 +62,16 @@ export function createEngine(options: EngineOptions): Engine {
     },
     due(limit = 100) {
       const { now } = getEnvironment();
+      const called = new Map([...inFlight.values()].map((row) => [row.id, row]));
       // The store also returns in-flight rows. Fetch extra rows so that these cannot fill the page.
       return executions
         .due(now, limit + inFlight.size)
         .filter((id) => {
-          const row = inFlight.size === 0 ? undefined : executions.get(id);
+          const call = called.get(id);
+          if (call === undefined) return true;
+          // Only a callback or a timeout can end an attempt while its handler runs. Reading every row would be slow.
+          if (call.token === undefined && !isOverdue(call, now)) return false;
+          const row = executions.get(id);
           return row === undefined || isOverdue(row, now) || !inFlight.has(getAttemptId(row));
         })
         .slice(0, limit);

@@ -54,12 +54,12 @@ export interface QueueMessage {
 export interface LocalQueue extends Queue, DeadLetterQueue {
   /**
    * Returns the oldest visible messages and hides them for the visibility timeout. Messages that have reached the
-   * receive limit become dead letters instead.
+   * receive limit become dead letters instead. `except` has the IDs of messages to leave alone.
    */
-  receive(request: { limit: number; visibilityTimeoutSeconds: number }): QueueMessage[];
+  receive(request: { limit: number; visibilityTimeoutSeconds: number; except?: Iterable<string> }): QueueMessage[];
   hasVisibleMessages(now: Instant): boolean;
   /** When the next message becomes visible, possibly in the past. Undefined if the queue is empty. */
-  nextVisible(): Instant | undefined;
+  nextVisible(except?: Iterable<string>): Instant | undefined;
   acknowledge(id: string): void;
   retryLater(id: string, seconds: number): void;
 }
@@ -70,6 +70,9 @@ interface Row {
   receive_count: number;
   sent_at: Instant;
 }
+
+const isNotListed = 'id NOT IN (SELECT value FROM json_each(?))';
+const toIdList = (ids: Iterable<string>): string => `[${[...ids].join()}]`;
 
 /** Creates a queue backed by SQLite. Queues with different names can share a database. */
 export function createSqliteQueue(
@@ -96,10 +99,11 @@ export function createSqliteQueue(
     },
     scheduleFlush,
   );
-  const getNextVisibleAt = (): Instant | undefined =>
+  const getNextVisibleAt = (except: Iterable<string> = []): Instant | undefined =>
     db.first<{ visible_at: Instant }>(
-      'SELECT visible_at FROM messages WHERE queue = ? ORDER BY visible_at LIMIT 1',
+      `SELECT visible_at FROM messages WHERE queue = ? AND ${isNotListed} ORDER BY visible_at LIMIT 1`,
       name,
+      toIdList(except),
     )?.visible_at;
 
   const filterExhausted = (rows: readonly Row[]): Row[] => rows.filter((row) => row.receive_count >= maxReceives);
@@ -112,16 +116,17 @@ export function createSqliteQueue(
       const first = getNextVisibleAt();
       return first !== undefined && first <= now;
     },
-    receive({ limit, visibilityTimeoutSeconds }) {
+    receive({ limit, visibilityTimeoutSeconds, except = [] }) {
       return db.transaction(() => {
         const now = clock.now();
         const due = (): Row[] =>
           db.all<Row>(
             // Matches the index order, so the cost does not depend on queue length.
             `SELECT id, body, receive_count, sent_at FROM messages
-             WHERE queue = ? AND visible_at <= ? ORDER BY visible_at, id LIMIT ?`,
+             WHERE queue = ? AND visible_at <= ? AND ${isNotListed} ORDER BY visible_at, id LIMIT ?`,
             name,
             now,
+            toIdList(except),
             limit,
           );
         let rows = due();

@@ -8,7 +8,7 @@ import { processLlmJob } from '../../core/steps/process-llm-job.ts';
 import { processProbeJob } from '../../core/steps/process-probe-job.ts';
 import { toLogContext, withLogContext } from '../telemetry/logger.ts';
 
-/** A queue of background work. It must be given one `processNext` call at a time. */
+/** A queue of background work. It shows no messages while it is processing as many as it may. */
 export interface JobQueue<P = Ports> extends Pick<LocalQueue, 'send' | 'hasVisibleMessages' | 'nextVisible'> {
   readonly name: string;
   /** Processes the oldest visible message, if any. On failure, schedules a retry and rethrows. */
@@ -17,21 +17,32 @@ export interface JobQueue<P = Ports> extends Pick<LocalQueue, 'send' | 'hasVisib
 
 const maxReceives = 8;
 const maxRetrySeconds = 900;
+/** For jobs that mostly wait for different targets. The bulkheads limit the calls to each. */
+const maxWaitingJobs = 1000;
 
 function createJobQueue<P>(
   database: Database,
   clock: Clock,
   name: string,
   step: { invoke(ports: P, payload: unknown): Promise<unknown> },
+  concurrency = 1,
 ): JobQueue<P> {
   const queue = createSqliteQueue(database, clock, { name, maxReceives });
+  // There is one consumer, so a message needs no visibility timeout and resumes at once after a restart.
+  const running = new Set<string>();
+  const nextVisible = () => (running.size < concurrency ? queue.nextVisible(running) : undefined);
   return {
     ...queue,
     name,
+    nextVisible,
+    hasVisibleMessages(now) {
+      const first = nextVisible();
+      return first !== undefined && first <= now;
+    },
     async processNext(ports) {
-      // There is one consumer, so the message needs no visibility timeout and resumes at once after a restart.
-      const [message] = queue.receive({ limit: 1, visibilityTimeoutSeconds: 0 });
+      const [message] = queue.receive({ limit: 1, visibilityTimeoutSeconds: 0, except: running });
       if (message === undefined) return;
+      running.add(message.id);
       try {
         const input: unknown = JSON.parse(message.body);
         await withLogContext(toLogContext(input), () => step.invoke(ports, input));
@@ -39,6 +50,8 @@ function createJobQueue<P>(
       } catch (error) {
         queue.retryLater(message.id, Math.min(maxRetrySeconds, 3 ** message.receives));
         throw error;
+      } finally {
+        running.delete(message.id);
       }
     },
   };
@@ -49,8 +62,8 @@ export function createJobQueues(database: Database, clock: Clock) {
   const ingestion = createJobQueue(database, clock, 'ingestion', processKnowledgeJob);
   const embedding = createJobQueue(database, clock, 'embedding', processKnowledgeJob);
   const llm = createJobQueue(database, clock, 'llm', processLlmJob);
-  const probes = createJobQueue(database, clock, 'probes', processProbeJob);
-  const channels = createJobQueue(database, clock, 'channels', processChannelJob);
+  const probes = createJobQueue(database, clock, 'probes', processProbeJob, maxWaitingJobs);
+  const channels = createJobQueue(database, clock, 'channels', processChannelJob, maxWaitingJobs);
   const ports: Pick<Ports, 'knowledgeJobs' | 'llmJobs' | 'channelJobs' | 'probeJobs'> = {
     knowledgeJobs: {
       send: (body, options) =>

@@ -1,7 +1,7 @@
 import { toMillis } from '../../contracts/common/time.ts';
 import type { Clock } from '../../core/ports.ts';
 import { withLogContext } from '../telemetry/logger.ts';
-import type { Worker } from './worker.ts';
+import type { Worker, WorkerJob } from './worker.ts';
 
 /** Controls the loop that runs background jobs. */
 export interface Scheduler {
@@ -11,17 +11,31 @@ export interface Scheduler {
   stop(): Promise<void>;
 }
 
-/** High enough that one slow cluster does not block all other jobs. */
-const maxConcurrency = 8;
+/** How many investigations, and how many remediations, advance in one turn of the event loop. */
+const executionsPerTurn = 4;
 /** Caps the delay because timers are unreliable when the host is suspended. */
 const maxSleepMs = 15_000;
 
-/** Starts a loop that runs the worker's due jobs, then sleeps until the next job is due or `wake` is called. */
+/**
+ * Selects the jobs for one turn. Executions are taken from both ends of their list, so that a storm delays neither the
+ * incidents before it nor those after it.
+ */
+function selectJobs(due: readonly WorkerJob[]): WorkerJob[] {
+  const half = executionsPerTurn / 2;
+  return [...Map.groupBy(due, ({ name, machine }) => machine ?? name).values()].flatMap((jobs) =>
+    jobs.length > executionsPerTurn ? [...jobs.slice(0, half), ...jobs.slice(-half)] : jobs,
+  );
+}
+
+/**
+ * Starts a loop that runs the worker's due jobs, then sleeps until the next job is due or `wake` is called.
+ *
+ * It limits how many jobs start in one turn of the event loop, and not how many are running. A job that outlasts its
+ * turn is waiting for something, so it holds nothing that other jobs need. The bulkheads limit the calls to each target.
+ */
 export function startScheduler(worker: Worker, clock: Clock, shutdownTimeoutMs = 5_000): Scheduler {
   let stopping = false;
   let running = 0;
-  // Jobs that wait for a model or a command take no slot, so that a slow one cannot delay approvals and rollbacks.
-  let waiting = 0;
   let timer: NodeJS.Timeout | undefined;
   let scheduled = false;
   let onIdle: (() => void) | undefined;
@@ -37,16 +51,13 @@ export function startScheduler(worker: Worker, clock: Clock, shutdownTimeoutMs =
   const tick = () => {
     if (stopping) return;
     clearTimeout(timer);
-    for (const job of worker.due().slice(0, maxConcurrency - running + waiting)) {
+    const jobs = selectJobs(worker.due());
+    if (jobs.length > 0) wake();
+    for (const job of jobs) {
       running += 1;
-      if (job.isSlow) {
-        waiting += 1;
-        wake();
-      }
       // A job must not inherit the incident of the work that woke the scheduler.
       void withLogContext({}, job.run).finally(() => {
         running -= 1;
-        if (job.isSlow) waiting -= 1;
         if (stopping && running === 0) onIdle?.();
         wake();
       });

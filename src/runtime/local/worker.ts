@@ -11,7 +11,6 @@ import type { Ports } from '../../core/ports.ts';
 import { deliverOutbox } from '../../core/steps/deliver-outbox.ts';
 import { handleFailedExecution } from '../../core/steps/handle-failed-execution.ts';
 import { publishEvent } from '../../core/steps/publish-event.ts';
-import { workflowSteps } from '../../core/steps/registry.ts';
 import { sendHello } from '../../core/steps/send-hello.ts';
 import { sweep } from '../../core/steps/sweep.ts';
 import { parseItem, schemas } from '../../core/store/schemas.ts';
@@ -22,13 +21,10 @@ import type { JobQueue } from './job-queues.ts';
 /** A runnable background job. The scheduler decides the order in production, and a random seed does in simulation. */
 export interface WorkerJob {
   name: string;
-  /** Set for a workflow step that can spend minutes waiting for a model or a command. */
-  isSlow?: boolean;
+  /** Set if it advances an execution of this state machine. */
+  machine?: string;
   run(): Promise<void>;
 }
-
-const isSlowState = (state: string, { llm }: Pick<Ports, 'llm'>): boolean =>
-  state === 'Execute plan' || state === 'Roll back' || (llm.models !== undefined && llmStates.has(state));
 
 /** Lists the background jobs that are ready to run. */
 export interface Worker {
@@ -65,7 +61,9 @@ interface OutboxKey {
 }
 
 const sweepIntervalSeconds = 60;
-const llmStates = new Set(workflowSteps.filter(({ uses }) => uses.includes('llm')).map(({ name }) => name));
+const maxDueExecutions = 1000;
+/** A turn of the scheduler commits many changes, and workflow starts and decisions wait behind them. */
+const changesPerJob = 50;
 
 /**
  * Creates the local equivalent of Lambda, SQS and DynamoDB Streams. Each job delivers one change, processes one alert,
@@ -99,18 +97,22 @@ export function createWorker(options: WorkerOptions): Worker {
     due() {
       const now = ports.clock.now();
       const jobs: WorkerJob[] = [];
-      const next = changes.after(1)[0];
-      if (next !== undefined) jobs.push(...createJob('change', () => deliverChange(options, next, notifications)));
+      if (changes.after(1).length > 0)
+        jobs.push(
+          ...createJob('change', async () => {
+            for (const change of changes.after(changesPerJob)) await deliverChange(options, change, notifications);
+          }),
+        );
       const [notification] = notifications;
       if (notification !== undefined)
         jobs.push(...createJob('notify', () => deliverNextNotification(options, notifications)));
       if (!options.isBurstActive?.() && queue.hasVisibleMessages(now))
         jobs.push(...createJob('alert', () => processNextAlert(options, now)));
       // The engine tracks its own in-flight tasks and lists them again only when they time out.
-      for (const id of engine.due(100))
+      for (const id of engine.due(maxDueExecutions))
         jobs.push({
           name: `execution ${id}`,
-          isSlow: isSlowState(engine.describe(id)?.state ?? '', ports),
+          machine: id.slice(0, id.indexOf(':')),
           run: () => reportFailure(id, advanceExecution(options, id)),
         });
       if (now >= addSeconds(sweptAt, sweepIntervalSeconds))
@@ -121,15 +123,15 @@ export function createWorker(options: WorkerOptions): Worker {
             await options.removeExpiredUploads(now);
           }),
         );
-      // These come last and take one slot per queue, so they cannot crowd out alerts.
-      for (const jobQueue of options.jobQueues)
-        if (jobQueue.hasVisibleMessages(now)) jobs.push(...createJob(jobQueue.name, () => jobQueue.processNext(ports)));
+      for (const { name, hasVisibleMessages, processNext } of options.jobQueues)
+        if (hasVisibleMessages(now))
+          jobs.push({ name, run: () => processNext(ports).catch((error: unknown) => options.onError(name, error)) });
       return jobs;
     },
     nextWake() {
       const nextAlertAt = options.isBurstActive?.() ? addSeconds(ports.clock.now(), 0.05) : queue.nextVisible();
       const wakes = [executions.nextWake(), nextAlertAt, addSeconds(sweptAt, sweepIntervalSeconds)];
-      for (const { name, nextVisible } of options.jobQueues) if (!inFlight.has(name)) wakes.push(nextVisible());
+      for (const { nextVisible } of options.jobQueues) wakes.push(nextVisible());
       return wakes.filter((wake) => wake !== undefined).sort()[0];
     },
   };
