@@ -3,6 +3,8 @@ import type { UserView } from '../../src/contracts/api/users.ts';
 import { Problem } from '../../src/contracts/common/errors.ts';
 import { type AuditEntry, tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
 import { acceptInvitation } from '../../src/core/access/auth/invitations.ts';
+import { addUser as addUserToTenant } from '../../src/core/access/auth/users.ts';
+import { buildTenantWrite } from '../../src/core/access/tenancy/tenants.ts';
 import type { Store } from '../../src/core/ports.ts';
 import { currentUserHandlers, userHandlers } from '../../src/core/routes/users.ts';
 import { incidentPartition, keys, prefixes } from '../../src/core/store/keys.ts';
@@ -66,6 +68,24 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'OIDC us
   };
   const getMe = (claims: Claims) =>
     createRouteHandler([currentUserHandlers], deployment.factories)(httpEvent({ routeKey: 'GET /api/v1/me', claims }));
+
+  test.for(['subject', 'email'] as const)("another tenant's unused %s yields to the primary tenant", async (field) => {
+    const { factories } = deployment;
+    const ports = { store: factories.store(), clock: factories.clock(), site: factories.site() };
+    const [email, subject] = [`${field}@example.com`, `s-${field}`];
+    const input = {
+      id: field,
+      name: field,
+      roles: ['owner' as const],
+      ...(field === 'email' ? { email } : { subject }),
+    };
+    await addUserToTenant(ports, { tenant: field, by: { kind: 'system', id: 'test' }, input }, async () => [
+      await buildTenantWrite(ports.store, tenant, { id: field, clusters: [] }, () => undefined),
+    ]);
+    expect((await addUser({ id: `own-${field}`, name: field, email, roles: ['viewer'] })).statusCode).toBe(201);
+    expect(parseBody(await getMe(buildClaims(subject, verified(email))))).toMatchObject({ tenant, id: `own-${field}` });
+  });
+
   /** Invites a new user with a unique email address. */
   const inviteUser = async (roles: string[] = ['viewer']) => {
     const id = `guest-${++serial}`;

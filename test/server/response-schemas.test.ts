@@ -343,6 +343,9 @@ test('every route returns its declared response, and every change is audited', a
   await call('create-project', {}, { body: { id: 'project' }, status: 201 });
   await call('create-tenant', {}, { body: { id: 'tenant', owner: { id: 'ana' } }, status: 201 });
   await call('replace-tenant-link', {}, { status: 201 });
+  const subject = 's-bea';
+  await call('create-tenant', {}, { body: { id: 'linked', owner: { id: 'bea', subject } }, status: 201 });
+  await call('release-subject', { tenant: 'linked' }, { body: { subject } });
   for (const kind of ['project', 'tenant'] as const) {
     await call(`list-${kind}s`);
     const { etag = '' } = (await call(`get-${kind}`)).headers;

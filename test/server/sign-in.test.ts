@@ -13,6 +13,7 @@ import {
   requestEmail,
   signInByEmail,
 } from './support/sign-in.ts';
+import { addClient, administer } from './support/tenancy.ts';
 import { siteUrl } from './support/test-server.ts';
 
 async function startWithEmail() {
@@ -131,6 +132,44 @@ describe('single sign-on', () => {
     expectProblem(await sam(['dev']), 403, 'Forbidden');
     const impostor = await signIn({ sub: 'x', preferred_username: 'owner', groups: ['dev'] });
     expect(impostor.body).toMatchObject({ me: { id: expect.stringMatching(/^owner-\w{8}$/), roles: ['viewer'] } });
+  });
+
+  describe('with another tenant that has added the subject', () => {
+    const sam = { sub: 's-sam', email: 'sam@example.com', email_verified: true };
+    async function startWithLink(roles = ['sre=approver']) {
+      const started = await startWithSso({ roles });
+      await administer(started.server, 'POST', '/tenants', { id: 'acme', owner: { id: 'ana' } });
+      const acme = await addClient(started.server, 'eve', { tenant: 'acme', roles: ['owner'] });
+      const addSam = (id: string) => acme('POST', '/users', { id, name: id, roles: ['owner'], subject: sam.sub });
+      expect((await addSam('captured')).status).toBe(201);
+      const getTenant = async (claims = {}) => (await started.signIn({ ...sam, ...claims })).body.me;
+      return { ...started, acme, addSam, getTenant };
+    }
+
+    test('a group with a role takes precedence, and the subject cannot be taken back', async () => {
+      const { acme, addSam, getTenant } = await startWithLink();
+      expect(await getTenant({ groups: ['sre'] })).toMatchObject({ tenant: 'default', roles: ['approver'] });
+      expect((await acme('GET', '/users/captured')).body.identity).toBeUndefined();
+      expectProblem(await addSam('again'), 409, 'Conflict');
+    });
+
+    test.for([{ subject: sam.sub }, { email: sam.email }])('the primary tenant can add them by %j', async (fields) => {
+      const { server, getTenant } = await startWithLink([]);
+      await addUser(server, 'samuel', fields);
+      expect(await getTenant()).toMatchObject({ tenant: 'default', id: 'samuel' });
+    });
+
+    test('a link that was used stays until the primary tenant releases it', async () => {
+      const { server, acme, getTenant } = await startWithLink();
+      expect(await getTenant()).toMatchObject({ tenant: 'acme' });
+      expect(await getTenant({ groups: ['sre'] })).toMatchObject({ tenant: 'acme' });
+      const path = '/tenants/acme/released-subjects';
+      expectProblem(await acme('POST', path, { subject: sam.sub }), 403, 'Forbidden');
+      expect(await administer(server, 'POST', path, { subject: sam.sub })).toEqual({ user: 'captured' });
+      expect(await getTenant({ groups: ['sre'] })).toMatchObject({ tenant: 'default' });
+      const again = await server.send('POST', `/api/v1${path}`, { as: 'owner', body: { subject: sam.sub } });
+      expectProblem(again, 404, 'NotFound');
+    });
   });
 
   test('recovers from an outage, and refuses stolen and replayed responses', async () => {

@@ -118,3 +118,8 @@ test('each tenant has its own retention period', async () => {
   expect(await findKeptAfter(110)).toEqual({ primary: false, acme: false, executions: 0 });
   expect(server.errors).toEqual([]);
 });
+
+test.for(['cloudwatch', 'api', 'probes'])('another tenant cannot take the webhook ID %s', async (id) => {
+  const { other } = await setUp(['demo']);
+  expectProblem(await other('POST', '/webhooks', { ...webhook, id }), 403, 'Forbidden');
+});

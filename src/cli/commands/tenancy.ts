@@ -137,6 +137,14 @@ export const tenantsCommand = defineCommand({
       print: (result) => printLink(result),
     }),
     defineCommand({
+      usage: 'release <id> <subject>',
+      description: "Remove an OIDC subject from a tenant's user",
+      examples: ['tenants release acme 00u1a2b3c4'],
+      run: ({ client, args: { id, subject } }) =>
+        client.call('release-subject', { params: { tenant: id }, body: { subject } }),
+      print: ({ user }, { args }) => printLine(`${args.subject} no longer signs in as ${user} of tenant ${args.id}.`),
+    }),
+    defineCommand({
       usage: 'update <id>',
       description: 'Replace the clusters of a tenant',
       options: [new Option('--clusters [name...]', 'Its clusters. Without values, it has none').makeOptionMandatory()],

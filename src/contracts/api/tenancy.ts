@@ -67,6 +67,11 @@ export const InvestigationSummary = z.strictObject({
 export type InvestigationSummary = z.infer<typeof InvestigationSummary>;
 nameSchema({ InvestigationSummary }, 'What an investigation has found so far.');
 
+const ReleaseSubjectRequest = z.strictObject({ subject: z.string().min(1).max(255) });
+nameSchema({ ReleaseSubjectRequest }, 'The OIDC subject to release.');
+const ReleasedSubject = z.strictObject({ user: z.string() });
+nameSchema({ ReleasedSubject }, 'The user that an OIDC subject was linked to.');
+
 /** Routes for managing projects. */
 export const projectRoutes = defineRoutes('projects', ['clock', 'store', 'inventory'], {
   'list-projects': {
@@ -151,6 +156,16 @@ export const tenantRoutes = defineRoutes('tenants', ['clock', 'ids', 'store', 'i
     etag: true,
     response: Tenant,
     errors: ['NotFound', 'Conflict'],
+  },
+  'release-subject': {
+    endpoint: 'POST /api/v1/tenants/:tenant/released-subjects',
+    summary: "Remove an OIDC subject from a tenant's user",
+    description: 'Only for owners of the primary tenant. The person can then be added to another tenant.',
+    access: { role: 'owner', primaryTenant: true },
+    body: ReleaseSubjectRequest,
+    idempotency: 'response',
+    response: ReleasedSubject,
+    errors: ['NotFound'],
   },
   'replace-tenant-link': {
     endpoint: 'POST /api/v1/tenants/:tenant/sign-in-link',

@@ -31,14 +31,17 @@ export const User = z.strictObject({
 });
 export type User = z.infer<typeof User>;
 
-/** Maps an OIDC subject to a user. The mapping never changes. */
+/** Maps an OIDC subject to a user, until the primary tenant releases it. */
 export const OidcIdentity = z.strictObject({
   issuer: z.string(),
   subject: z.string(),
   tenant: z.string(),
   user: z.string(),
   at: Instant,
+  /** Set if another tenant than the primary one added the subject, until the person signs in with it. */
+  isUnused: z.literal(true).optional(),
 });
+export type OidcIdentity = z.infer<typeof OidcIdentity>;
 
 /** Links the first sign-in with a verified email address (lowercase) to a user. */
 export const Invitation = z.strictObject({

@@ -114,6 +114,7 @@ export const EventName = z.enum([
   'manifest_saved',
   'manifest_deleted',
   'tenant_saved',
+  'subject_released',
   'project_saved',
   'project_deleted',
   'repository_connected',

@@ -3,6 +3,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Tenant } from '../../contracts/tenancy/tenant.ts';
 import { revokeFirstLink } from '../access/auth/first-link.ts';
+import { releaseLink } from '../access/auth/identities.ts';
 import { createSignInCode, sharedSignInCodeTtlSeconds } from '../access/auth/tokens.ts';
 import { addUser } from '../access/auth/users.ts';
 import { clusterNotFound } from '../access/tenancy/clusters.ts';
@@ -50,6 +51,14 @@ export const tenantHandlers = defineHandlers('tenants', {
     const user = await revokeFirstLink(ports, id);
     await recordChange(ports, request.user, 'sign_in_link_created', `${id}/${user}`);
     return { status: 201, body: await createFirstLink(ports, request, id, user) };
+  },
+  'release-subject': async ({ store, clock, site }, request) => {
+    const { id: tenant } = await requireTenant(store, request);
+    const { signIn } = site.getConfig();
+    const issuer = (signIn.kind === 'oidc' ? signIn.issuer : site.sso?.issuer) ?? '';
+    const actor = { kind: 'user', id: request.user.id } as const;
+    const origin = { primary: request.user.tenant, actor, at: clock.now() };
+    return ok({ user: await releaseLink(store, { tenant, issuer, ...request.body }, origin) });
   },
   'update-tenant': async (ports, request) => {
     const input = request.body;

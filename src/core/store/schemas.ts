@@ -233,7 +233,7 @@ export const schemas = {
     order: value.id,
   })),
   user: defineSchema('USER', User, (value) => ({ list: indexes.users(value.tenant), order: value.id })),
-  identity: defineSchema('IDENTITY', OidcIdentity),
+  identity: defineSchema('IDENTITY', OidcIdentity, undefined, 2),
   invitation: defineSchema('INVITATION', Invitation),
   userEmail: defineSchema('USEREMAIL', UserEmail),
   owners: defineSchema('OWNERS', Owners),

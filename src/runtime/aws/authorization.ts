@@ -4,7 +4,8 @@ import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import { authenticateBearer, authorizeRoute } from '../../core/access/auth/authenticate.ts';
-import { acceptInvitation } from '../../core/access/auth/invitations.ts';
+import { loadLink, settleLink } from '../../core/access/auth/identities.ts';
+import { acceptInvitation, isInvitedByPrimary } from '../../core/access/auth/invitations.ts';
 import type { Store } from '../../core/ports.ts';
 import { keys } from '../../core/store/keys.ts';
 import { loadItem } from '../../core/store/read.ts';
@@ -40,7 +41,13 @@ async function authorizeUser(store: Store, route: Route, claims: JwtClaims | und
     subject === ''
   )
     throw new MendgateError('Unauthorized', 'Authentication required', 'Sign in again.');
-  const identity = (await loadItem(store, schemas.identity, keys.identity(issuer, subject)))?.value;
+  let link = await loadLink(store, { issuer, subject });
+  if (link?.value.isUnused) {
+    const now = systemClock.now();
+    await settleLink(store, link, await isInvitedByPrimary(store, claims, now), now);
+    link = await loadLink(store, { issuer, subject });
+  }
+  const identity = link?.value;
   const user =
     identity === undefined
       ? await acceptInvitation(store, { issuer, subject, claims }, systemClock.now())

@@ -8,6 +8,7 @@ import { commit } from '../../store/commit.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';
 import { createItem, deleteItem, type Stored, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
+import { isPrimaryTenant } from '../tenancy/tenants.ts';
 import { buildOwnerWrites } from './owners.ts';
 
 /**
@@ -76,6 +77,18 @@ export async function acceptInvitation(
   return (await loadItem(store, schemas.user, keys.user(tenant, id)))?.value;
 }
 
+/** Whether the primary tenant has invited the verified email address in `claims`. */
+export async function isInvitedByPrimary(
+  store: Store,
+  claims: Readonly<Record<string, unknown>>,
+  now: Instant,
+): Promise<boolean> {
+  const email = getVerifiedEmail(claims);
+  if (email === undefined) return false;
+  const pending = (await loadItem(store, schemas.invitation, keys.invitation(email)))?.value;
+  return pending !== undefined && pending.expiresAt > now && isPrimaryTenant(store, pending.tenant);
+}
+
 async function findUserByIdentity(store: Store, issuer: string, subject: string): Promise<User | undefined> {
   const identity = (await loadItem(store, schemas.identity, keys.identity(issuer, subject)))?.value;
   return identity && (await loadItem(store, schemas.user, keys.user(identity.tenant, identity.user)))?.value;
@@ -91,7 +104,7 @@ const invitationTtlSeconds = 7 * 24 * 3600;
 
 /**
  * Returns the updated user and the invitation writes for a user change. Linked and removed users have no invitation.
- * `renew` starts a new one for the current address.
+ * `renew` starts a new one for the current address. One of the primary tenant replaces that of another tenant.
  *
  * @throws MendgateError `Conflict` if the address has a pending invitation for another user.
  */
@@ -99,7 +112,7 @@ export async function buildInvitationWrites(
   store: Pick<Store, 'get'>,
   before: User | undefined,
   after: User,
-  options: { renew: boolean; now: Instant },
+  options: { renew: boolean; now: Instant; isPrimary: boolean },
 ): Promise<{ user: User; writes: Write[] }> {
   const { now } = options;
   const needsInvitation = after.identity === undefined && after.roles.length > 0 && after.email !== undefined;
@@ -119,7 +132,8 @@ export async function buildInvitationWrites(
   const existing = await loadItem(store, schemas.invitation, key);
   const { tenant, id } = after;
   const isSameUser = existing?.value.tenant === tenant && existing.value.user === id;
-  if (existing !== undefined && !isSameUser && existing.value.expiresAt > now)
+  const hasPrecedence = options.isPrimary && existing?.value.tenant !== tenant;
+  if (existing !== undefined && !isSameUser && !hasPrecedence && existing.value.expiresAt > now)
     throw new MendgateError(
       'Conflict',
       'this email address is already invited as another user',

@@ -10,6 +10,7 @@ import { keys } from '../../store/keys.ts';
 import { loadItem, requireItem } from '../../store/read.ts';
 import { createItem, type Stored, schemas, upsertItem } from '../../store/schemas.ts';
 import { buildEmailWrites, findUsersByEmail } from './email-sign-in.ts';
+import { loadLink, settleLink } from './identities.ts';
 import { normalizeEmail } from './invitations.ts';
 import { buildOwnerWrites } from './owners.ts';
 
@@ -28,6 +29,9 @@ export async function resolveSsoUser(
   profile: SsoProfile,
 ): Promise<User> {
   const identity = { issuer: sso.issuer, subject: profile.subject };
+  const claimed = await loadLink(store, identity);
+  if (claimed?.value.isUnused)
+    await settleLink(store, claimed, await hasPrimaryAccess(store, sso, profile), clock.now());
   const { tenant, id } = await commitWithDynamicScope<{ tenant: string; id: string }>(store, async () => {
     const now = clock.now();
     const stored = await findUser(store, sso, profile);
@@ -49,6 +53,13 @@ export async function resolveSsoUser(
   const { value: user } = await requireItem(store, schemas.user, keys.user(tenant, id), `user ${id}`);
   if (user.roles.length > 0) return user;
   throw noAccessError(user.removedByGroups ? groupHint(profile) : `The user ${id} was removed. Contact an owner.`);
+}
+
+async function hasPrimaryAccess(store: Store, sso: SingleSignOn, profile: SsoProfile): Promise<boolean> {
+  if (mapGroups(sso, profile).length > 0) return true;
+  const email = profile.isEmailVerified ? normalizeEmail(profile.email) : undefined;
+  const users = email === undefined ? [] : await findUsersByEmail(store, email);
+  return users.some(({ user: { value } }) => value.tenant === sso.tenant && value.identity?.issuer !== sso.issuer);
 }
 
 const groupHint = ({ groups }: SsoProfile): string =>

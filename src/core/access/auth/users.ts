@@ -15,7 +15,9 @@ import { commit } from '../../store/commit.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem, requireItem } from '../../store/read.ts';
 import { createItem, type Stored, schemas, updateItem } from '../../store/schemas.ts';
+import { isPrimaryTenant } from '../tenancy/tenants.ts';
 import { buildEmailWrites, requiresSso } from './email-sign-in.ts';
+import { buildLinkWrites } from './identities.ts';
 import { buildInvitationWrites, normalizeEmail } from './invitations.ts';
 import { buildOwnerWrites } from './owners.ts';
 import { recordRedirect, sendRedirectNotice } from './redirects.ts';
@@ -81,6 +83,8 @@ export async function addUser(
         `user ${id} already exists`,
         'Choose another ID, or update the existing user.',
       );
+    // `related` creates a tenant, which is not listed until this transaction ends.
+    const isPrimary = related.length === 0 && (await isPrimaryTenant(store, tenant));
     const draft: User = {
       id,
       tenant,
@@ -92,18 +96,10 @@ export async function addUser(
     };
     const invited = signIn.kind === 'oidc' && identity === undefined;
     const { user, writes } = invited
-      ? await buildInvitationWrites(store, undefined, draft, { renew: true, now })
+      ? await buildInvitationWrites(store, undefined, draft, { renew: true, now, isPrimary })
       : { user: draft, writes: signIn.kind === 'link' ? await buildEmailWrites(store, undefined, draft) : [] };
-    if (identity !== undefined) {
-      const identityKey = keys.identity(identity.issuer, identity.subject);
-      if ((await loadItem(store, schemas.identity, identityKey)) !== undefined)
-        throw new MendgateError(
-          'Conflict',
-          'this subject is already linked to another user',
-          'Run `mendgate users list` to find that user.',
-        );
-      writes.push(createItem(schemas.identity, identityKey, { ...identity, tenant, user: id, at: now }));
-    }
+    if (identity !== undefined)
+      writes.push(...(await buildLinkWrites(store, { ...identity, tenant, user: id, at: now }, isPrimary)));
     return {
       output: null,
       writes: [
@@ -183,7 +179,11 @@ export async function updateUser(
     const renew = (edit.email !== undefined && edit.email !== null) || isRestored;
     const { user, writes } =
       kind === 'oidc'
-        ? await buildInvitationWrites(store, before, draft, { renew, now })
+        ? await buildInvitationWrites(store, before, draft, {
+            renew,
+            now,
+            isPrimary: await isPrimaryTenant(store, tenant),
+          })
         : { user: draft, writes: await buildEmailWrites(store, before, draft) };
     const canSignIn = kind === 'link' || user.identity !== undefined;
     return {

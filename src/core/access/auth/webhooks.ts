@@ -1,3 +1,4 @@
+import { AlertSource } from '../../../contracts/alerts/alert.ts';
 import { type Webhook, webhookSecretPrefix } from '../../../contracts/alerts/webhook.ts';
 import type {
   CreateWebhookRequest,
@@ -14,6 +15,7 @@ import { keys } from '../../store/keys.ts';
 import { loadItem, requireItem } from '../../store/read.ts';
 import { createItem, type Stored, schemas, updateItem } from '../../store/schemas.ts';
 import { assertClusterOwner, listConnectedClusters } from '../tenancy/clusters.ts';
+import { assertPrimaryTenant } from '../tenancy/tenants.ts';
 
 /** Returns the authentication headers that a sender must include. */
 export function buildWebhookHeaders(webhook: Pick<Webhook, 'auth'>, secret: string): Record<string, string> {
@@ -48,6 +50,9 @@ function validateSettings(auth: Webhook['auth'], { mapping, secret }: UpdateWebh
     );
 }
 
+/** Webhook IDs are unique across tenants. These name the default webhooks, and the alerts that have no webhook. */
+const builtInIds: readonly string[] = [...AlertSource.options, 'api', 'probes'];
+
 type WebhookPorts = Pick<Ports, 'store' | 'clock' | 'ids' | 'secretWriter'>;
 
 /** Converts a webhook to its API representation, with its path and without the secret name. */
@@ -60,7 +65,7 @@ export const toWebhookView = ({ secret: _, ...webhook }: Webhook): WebhookView =
  * Creates a webhook and its secret. The record is written first, so that a duplicate ID cannot rotate the secret of an
  * existing webhook.
  *
- * @throws MendgateError `Conflict` if the ID is in use.
+ * @throws MendgateError `Conflict` if the ID is in use, or `Forbidden` if it is reserved for the primary tenant.
  */
 export async function addWebhook(
   ports: WebhookPorts,
@@ -68,6 +73,7 @@ export async function addWebhook(
 ): Promise<WebhookCredentials> {
   const { store, clock } = ports;
   validateSettings(input.auth, input);
+  if (builtInIds.includes(input.id)) await assertPrimaryTenant(store, tenant, `use the webhook ID ${input.id}`);
   await assertClusterOwner(store, tenant, listClusters(input));
   const webhook: Webhook = { ...input, tenant, secret: `${webhookSecretPrefix}${input.id}` };
   await commit(store, { tenant, incident: tenantLogId }, async () => {

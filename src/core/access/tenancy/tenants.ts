@@ -39,13 +39,17 @@ export async function forEachTenant<T>(
   return results;
 }
 
+/** Whether a tenant is the one that runs the deployment. */
+export const isPrimaryTenant = async (store: Reader, tenant: string): Promise<boolean> =>
+  (await loadTenants(store, tenant)).primary === tenant;
+
 /**
  * Guards what belongs to the deployment itself, such as its AWS credentials.
  *
  * @throws MendgateError `Forbidden` for any tenant but the primary one.
  */
 export async function assertPrimaryTenant(store: Reader, tenant: string, action: string): Promise<void> {
-  if ((await loadTenants(store, tenant)).primary !== tenant)
+  if (!(await isPrimaryTenant(store, tenant)))
     throw new MendgateError('Forbidden', `only the primary tenant can ${action}`, 'Ask the team that runs Mendgate.');
 }
 
