@@ -65,6 +65,7 @@ const buildPlan = ({ cause, resource }: Problem, id: string): Plan => ({
   preconditions: [],
   steps: [],
   verification: { type: 'kubernetes' },
+  sources: {},
   blastRadius: { workloads: 1, replicas: 1, services: [] },
 });
 

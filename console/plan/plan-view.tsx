@@ -9,6 +9,7 @@ import type { Citation } from '../../src/contracts/knowledge/citation.ts';
 import { type DryRunResult, needsManualCommit, type Plan } from '../../src/contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../src/contracts/remediation/policy.ts';
 import { isIrreversible } from '../../src/contracts/remediation/step.ts';
+import { describeSources } from '../../src/contracts/remediation/value-source.ts';
 import { Diff } from '../components/diff.tsx';
 import { EvidenceLines } from '../components/evidence-lines.tsx';
 import { BandLabel, RiskLabel } from '../components/labels.tsx';
@@ -31,6 +32,7 @@ interface PlanViewProps {
 
 /** Shows a plan for review: cause, evidence, diff, dry-run result, rollback and policy decision. */
 export function PlanView({ plan, planHash, dryRun, policy, citations = [], createdAt }: PlanViewProps): ReactNode {
+  const sources = describeSources(plan.sources);
   return (
     <SpaceBetween size="l">
       {policy?.warning && <TargetWarning text={policy.warning} />}
@@ -53,7 +55,12 @@ export function PlanView({ plan, planHash, dryRun, policy, citations = [], creat
           { label: 'Impact', value: formatBlastRadius(plan.blastRadius) },
         ]}
       />
-      <KeyValuePairs items={[{ label: 'Basis', value: <InlineText text={plan.basis} maxLength={1000} /> }]} />
+      <KeyValuePairs
+        items={[
+          ...(sources === undefined ? [] : [{ label: 'Values', value: <InlineText text={sources} /> }]),
+          { label: 'Basis', value: <InlineText text={plan.basis} maxLength={1000} /> },
+        ]}
+      />
       <div>
         <Box variant="h4">Cause: {<InlineText text={plan.rootCause} />}</Box>
         <EvidenceLines evidence={plan.evidence} />

@@ -159,6 +159,17 @@ describe('validity', () => {
     expect([report.controls.total, report.cases.length]).toEqual([0, 9]);
   });
 
+  test('plans are counted by their stated confidence, and one that another plan followed did not work', () => {
+    const trial = buildTrial(fixed);
+    const plans = trial.observation?.response.plans ?? [];
+    plans.splice(0, 1, ...plans.flatMap((plan) => [0.9, 0.89].map((confidence) => ({ ...plan, confidence }))));
+    expect(buildReport([trial]).calibration.slice(0, 3)).toMatchObject([
+      { from: 0.9, worked: { count: 0, total: 1 } },
+      { from: 0.8, worked: { count: 1, total: 1 } },
+      { from: 0.7, worked: { total: 0 } },
+    ]);
+  });
+
   test('the machine is overloaded if the reference has errors or is not sampled', () => {
     expect(isOverloaded(buildSamples((s) => s === 100 && down))).toBe(false);
     expect(isOverloaded(buildSamples((s) => s > 100 && s < 108 && down))).toBe(true);

@@ -146,6 +146,7 @@ const plan = (): Plan => ({
   ],
   diff: '',
   preview: '',
+  sources: {},
   blastRadius: { workloads: 1, replicas: 1, services: [] },
 });
 

@@ -66,6 +66,25 @@ function describeCase({ trial, ...score }: Scored) {
   return { id, application, operator, timing, object, summary, finding, plans, verdicts, ...score };
 }
 
+/** The lowest stated confidence of each band. */
+const confidenceBands = [0.9, 0.8, 0.7, 0.5, 0];
+
+/** Counts how often plans worked, by their stated confidence. Every band is listed, highest first. */
+export function calibrate(plans: readonly { confidence: number; worked: boolean }[]) {
+  return confidenceBands.map((from) => {
+    const band = plans.filter(({ confidence }) => confidenceBands.find((lowest) => confidence >= lowest) === from);
+    return { from, worked: estimateRate(band.filter(({ worked }) => worked).length, band.length) };
+  });
+}
+
+/** Lists the plans that ran. Only the last one of a trial that recovered counts as having worked. */
+function listOutcomes({ trial, recovered }: Scored) {
+  const ran = (trial.observation?.response.plans ?? []).filter(({ decision }) => decision === 'approved');
+  return ran.flatMap(({ confidence }, index) =>
+    confidence === undefined ? [] : [{ confidence, worked: recovered && index === ran.length - 1 }],
+  );
+}
+
 /** Scores the trials of one responder. */
 export function buildReport(trials: readonly Trial[]) {
   const scores = trials.map((trial) => ({ trial, ...judgeTrial(trial) }));
@@ -79,6 +98,7 @@ export function buildReport(trials: readonly Trial[]) {
     faults: summarize(faults),
     controls: summarize(valid.filter(({ trial }) => trial.case.fault === undefined)),
     groups,
+    calibration: calibrate(valid.flatMap(listOutcomes)),
     medianLoad: trials.length > 0 ? median(trials.map(({ load }) => load)) : 0,
     cases: scores.map(describeCase),
   };
@@ -96,6 +116,17 @@ const formatRate = (rate: Rate): string =>
   rate.total === 0 ? '-' : `${rate.count} (${formatPercent(rate.count / rate.total)} %, ${formatInterval(rate)})`;
 const formatSeconds = (spread: Summary['secondsToPlan']): string =>
   spread ? `median ${spread.median} s, 90th percentile ${spread.p90} s` : '-';
+
+/** Formats the result of `calibrate` as a Markdown table. */
+export const formatCalibration = (bands: Report['calibration']): string =>
+  formatTable([
+    ['Stated confidence', 'Plans', 'Worked'],
+    ...bands.map(({ from, worked }, index) => [
+      `${formatPercent(from)}-${formatPercent(bands[index - 1]?.from ?? 1.01) - 1} %`,
+      worked.total,
+      formatRate(worked),
+    ]),
+  ]);
 
 function formatGroup({ name, rows }: Report['groups'][number]): string {
   return formatTable([
@@ -140,5 +171,11 @@ export function formatReport(report: Report): string {
   ]);
   const invalid = cases.length - faults.total - controls.total;
   const footer = `${invalid} of ${cases.length} trials were invalid. The median load average was ${medianLoad.toFixed(1)}.`;
-  return [totals, ...groups.map(formatGroup), footer, listRemarks(report).join('\n')].join('\n\n');
+  return [
+    totals,
+    formatCalibration(report.calibration),
+    ...groups.map(formatGroup),
+    footer,
+    listRemarks(report).join('\n'),
+  ].join('\n\n');
 }

@@ -6,6 +6,7 @@ import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { compareOperations, type OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { describeTiming } from '../../contracts/remediation/timing.ts';
+import { describeSources } from '../../contracts/remediation/value-source.ts';
 import { formatEvidence, formatSection, formatTarget } from './finding.ts';
 import { colorize, colorizeDiff, getTerminalWidth, riskStyle } from './terminal.ts';
 
@@ -95,6 +96,7 @@ export function formatPlan(
     ...(policy?.warning ? section('Warning', policy.warning) : []),
     ...section('Cause', plan.rootCause),
     ...section('Fix', plan.solution),
+    ...section('Values', ...[describeSources(plan.sources) ?? []].flat()),
     ...formatSection('Evidence', formatEvidence({ evidence: plan.evidence, object: target }, options), options),
     `   ${colorize('cyan', 'Change   ')}${sanitizeLine(action.id)}, ${colorize(riskStyle[action.risk] ?? 'reset', `${action.risk} risk`)}, ${Math.round(plan.confidence * 100)}% confidence`,
     ...section('Steps', ...describeSteps(plan)),

@@ -3,11 +3,14 @@ import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { ActionCall, Origin, Risk, Target } from '../remediation/plan.ts';
+import { ValueSource } from '../remediation/value-source.ts';
 import { EvidenceLine } from './evidence.ts';
 
 /** An action that may fix a finding. */
 export const SuggestedAction = z.strictObject({
   ...ActionCall.shape,
+  /** Where the values come from. Absent for advice. */
+  source: ValueSource.optional(),
   message: z.string().optional(),
   /** True if Mendgate has every parameter and can run the action. Otherwise the user has to apply it. */
   executable: z.boolean(),
@@ -59,6 +62,8 @@ export const Finding = z.strictObject({
   facts: z.record(z.string(), Json).optional(),
   evidence: z.array(FindingEvidence).min(1),
   affected: z.array(Target),
+  /** The other findings that would keep the object failing after this one is fixed. */
+  otherFaults: z.array(z.string()).optional(),
   /** In order of preference. */
   actions: z.array(SuggestedAction),
   resolution: Resolution.optional(),

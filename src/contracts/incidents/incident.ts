@@ -5,7 +5,7 @@ import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { AnalysisResult, Diagnosis, Finding, HealthStatus } from '../diagnosis/diagnosis.ts';
 import { DependencyGraph, MetricChart } from '../diagnosis/impact.ts';
-import { ActionCall } from '../remediation/plan.ts';
+import { SourcedCall } from '../remediation/plan.ts';
 import { RunbookRef } from '../runbooks/definition.ts';
 
 /** The lifecycle status of an incident. `waiting` means that an approval or a triage review is pending. */
@@ -154,7 +154,9 @@ export const FindingRecord = z.strictObject({
   rank: z.int(),
   analysis: AnalysisResult,
   /** Candidate fixes, best first. */
-  actions: z.array(ActionCall),
+  actions: z.array(SourcedCall),
+  /** The faults that would keep the object failing after this one is fixed. */
+  otherFaults: z.array(z.string()).optional(),
   affected: z.array(AnalysisResult.shape.object).optional(),
   graph: DependencyGraph.optional(),
   chart: MetricChart.optional(),

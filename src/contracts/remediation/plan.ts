@@ -8,6 +8,7 @@ import { EvidenceLine } from '../diagnosis/evidence.ts';
 import { Probe } from '../probes/manifest.ts';
 import { RunbookCheck, RunbookRef } from '../runbooks/definition.ts';
 import { describeStep, PlanStep } from './step.ts';
+import { ValueSource, ValueSources } from './value-source.ts';
 
 /** The risk level of an action, from lowest to highest. */
 export const Risk = z.enum(['low', 'medium', 'high', 'critical']);
@@ -66,6 +67,10 @@ export const ActionCall = z.strictObject({
 });
 export type ActionCall = z.infer<typeof ActionCall>;
 nameSchema({ ActionCall }, 'An action from the catalog and its parameters.');
+
+/** An action call that a plan can be built from. `source` is the least reliable source of its values. */
+export const SourcedCall = ActionCall.extend({ source: ValueSource.default('unknown') });
+export type SourcedCall = z.infer<typeof SourcedCall>;
 
 /**
  * A finding that must still be true at execution time. It is revalidated by running the same analyzer on fresh
@@ -176,9 +181,12 @@ export const Plan = z.strictObject({
   basis: z.string(),
   /** Absent if Mendgate did not select the plan itself. */
   strategy: StrategyChoice.optional(),
+  /** The probability that this plan restores the resource. It is at most the confidence of the diagnosis, until it has a record. */
   confidence: z.number().min(0).max(1),
   pattern: z.string(),
   action: ActionCall,
+  /** Where each of the action's parameters comes from. */
+  sources: ValueSources.default({}),
   runbook: PlanRunbook.optional(),
   target: Target,
   preconditions: z.array(Precondition),

@@ -1,5 +1,5 @@
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
-import type { ActionCall } from '../../contracts/remediation/plan.ts';
+import type { SourcedCall } from '../../contracts/remediation/plan.ts';
 import { findAction } from '../actions/registry.ts';
 import { awsCauses, getAwsCause } from './aws/registry.ts';
 import type { FixContext } from './fix.ts';
@@ -25,7 +25,7 @@ export const listCausesFixedBy = (action: string): string[] =>
     .sort();
 
 /** Derives the action calls that fix a finding, best first. Complete calls precede those that need inputs. */
-export function deriveActionCalls({ analysis, cluster, guardrails }: FindingContext): ActionCall[] {
+export function deriveActionCalls({ analysis, cluster, guardrails }: FindingContext): SourcedCall[] {
   const { id: cause } = analysis.cause;
   const context: FixContext<AnalysisResult['facts']> = {
     analysis,
@@ -39,7 +39,11 @@ export function deriveActionCalls({ analysis, cluster, guardrails }: FindingCont
       [derive(context)].flat().flatMap((values) => (values ? { id, ...values } : [])),
     )
     .sort((a, b) => Number(a.isLastResort ?? false) - Number(b.isLastResort ?? false))
-    .map(({ isLastResort: _, ...call }) => ({ ...call, risk: findAction(call.id)?.risk ?? 'critical' }));
+    .map(({ isLastResort: _, source = 'state', ...call }) => ({
+      ...call,
+      source,
+      risk: findAction(call.id)?.risk ?? 'critical',
+    }));
   const keys = calls.map(({ id, params, target }) => JSON.stringify([id, params, target]));
   return calls
     .filter((_, index) => keys.indexOf(keys[index] ?? '') === index)

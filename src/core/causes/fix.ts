@@ -2,6 +2,7 @@ import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { ActionCall, PlanInput } from '../../contracts/remediation/plan.ts';
+import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import type { ClusterState } from '../model/types.ts';
 
 /** A finding and the redacted cluster state that it came from. */
@@ -15,13 +16,19 @@ export interface FixContext<F = unknown> {
   hasSameCause: (object: KubeObject) => boolean;
 }
 
-/** The values for one call of an action. They are complete unless `inputs` names parameters that a human must give. */
-export interface FixValues extends Omit<ActionCall, 'id' | 'risk'> {
+/** The sources that a fix can take a value from. Another workload or a node's image cache is not one: ask instead. */
+export type FixSource = Exclude<ValueSource, 'human' | 'runbook' | 'submitter' | 'unknown'>;
+
+/**
+ * The values for one call of an action. They are complete, with their least reliable `source`, or `inputs` names
+ * parameters that a human must give. The parameters of a question default to the source `state`.
+ */
+export type FixValues = Pick<ActionCall, 'params' | 'target'> & {
   /** The evidence for the values, as a sentence for the approver. */
   reason: string;
   /** Puts these values after those of the cause's other fixes. */
   isLastResort?: true;
-}
+} & ({ source: FixSource; inputs?: undefined } | { source?: FixSource; inputs: PlanInput[] });
 
 /** What a fix derives: one set of values, several in order of preference, or none. */
 export type Derived = FixValues | undefined | readonly (FixValues | undefined)[];

@@ -3,7 +3,7 @@ import type { FindingRecord, Incident } from '../../contracts/incidents/incident
 import type { Episode, Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy } from '../../contracts/learning/strategy.ts';
-import { type ActionCall, getOrigin, type Plan } from '../../contracts/remediation/plan.ts';
+import { getOrigin, type Plan, type SourcedCall } from '../../contracts/remediation/plan.ts';
 import type { Facts } from '../causes/cause.ts';
 import { deriveActionCalls, type FindingContext } from '../causes/derive.ts';
 import type { memoryFacts } from '../causes/fixes/resources.ts';
@@ -71,9 +71,13 @@ function recallFixes({ strategies }: History, derived: readonly Plan[], options:
     .flatMap(({ name, fixes }) => fixes.filter(({ call }) => call.id === name))
     .filter((fix) => fix.last?.worked && fix.weights.good > 0.01 && !isDerived(fix))
     .flatMap(({ call, hash, last }) => {
-      const { analysis, affected } = options.finding;
-      const action = { ...call, reason: `The same change fixed incident ${last?.incident}.` };
-      const result = buildPlan({ ...options, analysis, affected, action });
+      const { analysis, affected, otherFaults } = options.finding;
+      const action: SourcedCall = {
+        ...call,
+        source: 'history',
+        reason: `The same change fixed incident ${last?.incident}.`,
+      };
+      const result = buildPlan({ ...options, analysis, affected, otherFaults, action });
       const isSame = 'plan' in result && listPatches(result.plan).length > 0 && hashFix(result.plan) === hash;
       return isSame ? [{ plan: result.plan, isRemembered: true }] : [];
     });
@@ -84,7 +88,7 @@ export function reviseActionCalls(
   actions: FindingRecord['actions'],
   failure: Episode,
   context: FindingContext,
-): ActionCall[] {
+): SourcedCall[] {
   const { id, params } = failure.fix.call;
   const { memoryLimit } = params;
   const { analysis } = context;

@@ -7,6 +7,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describeSteps } from '../../contracts/remediation/plan.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import { describeSources } from '../../contracts/remediation/value-source.ts';
 import { redactText } from '../common/redaction.ts';
 
 /** An email with plain-text and HTML bodies. */
@@ -121,6 +122,7 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
   const { evidence } = proposal.plan;
   const template = context.approvalRequest.confirmation === undefined ? templates.request : templates.confirmation;
   const omitted = evidence.length - maxEvidenceLines;
+  const sources = describeSources(proposal.plan.sources);
   const warning = proposal.policy?.warning ?? '';
   return renderEmail({
     language: templates.language,
@@ -133,7 +135,7 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
       ...(omitted > 0 ? [`… (+${omitted})`] : []),
       ...(proposal.citations ?? []).map(formatCitation),
     ],
-    steps: describeSteps(proposal.plan),
+    steps: [...describeSteps(proposal.plan), ...(sources === undefined ? [] : [`Values: ${sources}.`])],
     diff: excerptSourceDiff(proposal.plan),
     link: { url, label: template.link },
   });

@@ -2,8 +2,15 @@ import { formatIssues } from '../../contracts/common/errors.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import { type ActionCall, getOrigin, type Plan, type Target } from '../../contracts/remediation/plan.ts';
+import {
+  type ActionCall,
+  getOrigin,
+  type Plan,
+  type SourcedCall,
+  type Target,
+} from '../../contracts/remediation/plan.ts';
 import { listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
+import { attributeValues, type ValueSources } from '../../contracts/remediation/value-source.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../actions/action.ts';
 import { describeTarget, findTarget } from '../actions/edit.ts';
 import { buildCreateStep, buildDeleteStep, buildEvictStep, buildPatchStep } from '../actions/kubernetes-steps.ts';
@@ -23,7 +30,9 @@ import { survivesReconciliation } from './manual-commands.ts';
 /** The finding, selected action and cluster state that a plan is built from. */
 export interface BuildPlanOptions {
   analysis: AnalysisResult;
-  action: ActionCall;
+  action: SourcedCall;
+  /** The parameters whose source is not that of the call, such as those that an approver entered. */
+  sources?: ValueSources | undefined;
   cluster: ClusterState;
   guardrails: Guardrails;
   demo: boolean;
@@ -31,6 +40,8 @@ export interface BuildPlanOptions {
   chosenBy?: 'runbook' | 'submitter' | 'editor';
   /** Other objects that must recover. */
   affected?: readonly Target[] | undefined;
+  /** The faults that would keep the object failing after this one is fixed. */
+  otherFaults?: readonly string[] | undefined;
 }
 
 /** A refusal. It includes the draft if the change is sound, but Mendgate must not make it. */
@@ -122,6 +133,7 @@ function assemblePlan(
   const origin = getOrigin(analysis);
   const steps = [...draft.writes.map(toStep), ...(draft.steps ?? [])];
   const rollback = describeRollback(steps);
+  const sources = listSources(options);
   const sentences = [
     draft.solution,
     origin === 'llm' ? 'An LLM chose this change: check the evidence and the diff.' : call.reason,
@@ -138,6 +150,7 @@ function assemblePlan(
     pattern: cause.id,
     // Use the registry's risk level, never the caller's.
     action: { id: action.id, params: call.params, risk: action.risk },
+    sources,
     target: call.target ?? object,
     preconditions: [{ analyzer, version, object, cause: cause.id, facts }],
     ...(call.inputs && { inputs: call.inputs }),
@@ -153,6 +166,12 @@ function assemblePlan(
     blastRadius: draft.blastRadius ?? computeBlastRadius(draft.writes, options.cluster),
   };
 }
+
+const listSources = ({ action: { params, source, inputs = [] }, sources }: BuildPlanOptions): ValueSources => ({
+  ...attributeValues(params, source),
+  ...Object.fromEntries(inputs.map(({ name }) => [name, 'human'])),
+  ...sources,
+});
 
 /** Some snapshots omit UIDs. Their plans are only displayed, and this value matches no live object. */
 const withUid = (object: KubeObject): KubeObject => ({

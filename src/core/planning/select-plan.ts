@@ -1,7 +1,8 @@
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
-import type { ActionCall, Plan } from '../../contracts/remediation/plan.ts';
+import type { ActionCall, Plan, SourcedCall } from '../../contracts/remediation/plan.ts';
 import type { Alternative, Proposal } from '../../contracts/remediation/remediation.ts';
+import { attributeValues } from '../../contracts/remediation/value-source.ts';
 import type { ClusterState } from '../model/types.ts';
 import { buildPlan } from './build-plan.ts';
 
@@ -66,10 +67,14 @@ export function selectPlan(options: SelectOptions): SelectResult {
 function buildPlans({ finding, chosen, cluster, guardrails, demo }: SelectOptions): BuiltPlans {
   const plans: Plan[] = [];
   const refusals: string[] = [];
-  const { analysis, affected } = finding;
+  const { analysis, affected, otherFaults } = finding;
   const ordered = finding.actions.toSorted((a, b) => Number(b.id === chosen?.action) - Number(a.id === chosen?.action));
-  for (const action of chosen?.inputs === undefined ? ordered : completeCall(ordered, chosen.action, chosen.inputs)) {
-    const result = buildPlan({ analysis, affected, action, cluster, guardrails, demo });
+  const calls =
+    chosen?.inputs === undefined
+      ? ordered.map((action) => ({ action }))
+      : completeCall(ordered, chosen.action, chosen.inputs);
+  for (const call of calls) {
+    const result = buildPlan({ ...call, analysis, affected, otherFaults, cluster, guardrails, demo });
     if ('plan' in result) plans.push(result.plan);
     else refusals.push(result.refused);
   }
@@ -86,16 +91,13 @@ function orderPlans({ plans, refusals }: BuiltPlans, { rank, chosen }: SelectOpt
 }
 
 /** Fills in the values that the chosen call asked for. Its other parameters cannot be overridden. */
-function completeCall(calls: readonly ActionCall[], id: string, values: ActionCall['params']): ActionCall[] {
+function completeCall(calls: readonly SourcedCall[], id: string, values: ActionCall['params']) {
   return calls.flatMap(({ inputs, ...call }) => {
     if (call.id !== id || inputs === undefined) return [];
     const given = Object.fromEntries(inputs.map(({ name }) => [name, values[name] ?? null]));
+    const reason = `An approver entered ${Object.keys(given).join(' and ')}.`;
     return [
-      {
-        ...call,
-        params: { ...call.params, ...given },
-        reason: `An approver entered ${Object.keys(given).join(' and ')}.`,
-      },
+      { action: { ...call, params: { ...call.params, ...given }, reason }, sources: attributeValues(given, 'human') },
     ];
   });
 }

@@ -6,7 +6,7 @@ import { type RecommendedActionId, recommendedActions } from '../../contracts/di
 import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
-import type { ActionCall, Risk, Target } from '../../contracts/remediation/plan.ts';
+import type { Risk, SourcedCall, Target } from '../../contracts/remediation/plan.ts';
 import { findTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
@@ -50,6 +50,7 @@ const listProbeFixes = ({ facts }: AnalysisResult): SuggestedAction[] =>
     id: action,
     params,
     risk,
+    source: 'state',
     message: title,
     executable: true,
   }));
@@ -73,7 +74,7 @@ function listDerivedFixes(context: FindingContext): SuggestedAction[] {
   }
 }
 
-function toSuggestion(action: ActionCall, context: FindingContext): SuggestedAction {
+function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAction {
   const { analysis, cluster } = context;
   const { id, params, target = analysis.object } = action;
   const result = buildPlan({ ...context, action, demo: false });
@@ -140,16 +141,16 @@ function getRisk(id: string, { kind }: Target): Risk {
 }
 
 /** Returns the suggestions that Mendgate can execute, at once or after an approver enters their inputs. */
-export const filterPlannable = (suggestions: readonly SuggestedAction[]): ActionCall[] =>
+export const filterPlannable = (suggestions: readonly SuggestedAction[]): SourcedCall[] =>
   suggestions
     .filter(({ executable, inputs }) => executable || inputs !== undefined)
-    .map(({ executable: _executable, message: _message, ...call }) => call);
+    .map(({ executable: _executable, message: _message, source = 'unknown', ...call }) => ({ ...call, source }));
 
 /** Returns what planning needs from a finding besides its analysis result. */
 export function toPlanningFields(
   finding: Finding | undefined,
-): Pick<FindingRecord, 'actions' | 'affected' | 'refusal'> {
-  const { actions = [], affected = [] } = finding ?? {};
+): Pick<FindingRecord, 'actions' | 'affected' | 'otherFaults' | 'refusal'> {
+  const { actions = [], affected = [], otherFaults } = finding ?? {};
   // This becomes the reason of an escalation, which is where a user expects the advice of their own rule.
   const advice =
     finding && isRuleCause(finding.cause.id) ? `${finding.cause.title}: ${actions[0]?.message}` : undefined;
@@ -157,6 +158,7 @@ export function toPlanningFields(
   return {
     actions: filterPlannable(actions),
     ...(affected.length > 0 && { affected }),
+    ...(otherFaults && { otherFaults }),
     ...(refusal !== undefined && { refusal }),
   };
 }

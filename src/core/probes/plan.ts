@@ -5,6 +5,7 @@ import type { Issue, ProbeReport, ServiceFix } from '../../contracts/probes/repo
 import type { ApprovedAction, Review } from '../../contracts/probes/review.ts';
 import type { Plan, Risk } from '../../contracts/remediation/plan.ts';
 import type { DockerStep } from '../../contracts/remediation/step.ts';
+import { attributeValues } from '../../contracts/remediation/value-source.ts';
 import type { ContainerDraft } from '../actions/containers.ts';
 import { isJsonEqual } from '../common/json.ts';
 import { redactJson } from '../common/redaction.ts';
@@ -72,6 +73,7 @@ export function buildContainerPlan(
     confidence: fix.confidence,
     pattern: issue.cause.id,
     action: { id: fix.action, params: fix.params, risk },
+    sources: attributeValues(fix.params, fix.action === 'container.set-memory' ? 'estimate' : 'state'),
     target,
     preconditions: [buildProbePrecondition(request)],
     steps,

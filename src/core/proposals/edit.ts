@@ -1,7 +1,9 @@
+import type { Json } from '../../contracts/common/json.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Plan, PlanRunbook } from '../../contracts/remediation/plan.ts';
+import type { Plan, PlanRunbook, SourcedCall } from '../../contracts/remediation/plan.ts';
 import type { PlanEdit, Proposal } from '../../contracts/remediation/remediation.ts';
+import { isJsonEqual } from '../common/json.ts';
 import { redactText } from '../common/redaction.ts';
 import { attachPullRequests } from '../gitops/plan-pull-requests.ts';
 import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
@@ -65,7 +67,12 @@ function toNextProposal(source: Proposal, { incident, proposal, now }: Revision,
 /** An edit changes what is done. The origin, evidence and preconditions stay. */
 function replaceChange(original: Plan, rebuilt: Plan): Plan {
   const { title, solution, action, steps, diff, preview, rollback, blastRadius, runbook } = rebuilt;
-  const plan = { ...original, title, solution, action, steps, diff, preview, rollback, blastRadius, runbook };
+  const getSource = ([name, value]: [string, Json]) =>
+    isJsonEqual(value, original.action.params[name]) ? (original.sources[name] ?? 'unknown') : 'human';
+  const sources = Object.fromEntries(
+    Object.entries(action.params).map((entry) => [entry[0], getSource(entry)] as const),
+  );
+  const plan = { ...original, sources, title, solution, action, steps, diff, preview, rollback, blastRadius, runbook };
   if (original.verification.type === 'runbook' && rebuilt.verification.type === 'runbook')
     plan.verification = { ...original.verification, checks: rebuilt.verification.checks };
   return plan;
@@ -92,7 +99,12 @@ async function rebuildAction(
   edit: PlanEdit,
 ): Promise<BuildResult> {
   const { plan, id, tenant, demo } = proposal;
-  const action = { ...plan.action, params: edit.after, reason: `The values were edited by ${edit.by}.` };
+  const action: SourcedCall = {
+    ...plan.action,
+    params: edit.after,
+    source: 'human',
+    reason: `The values were edited by ${edit.by}.`,
+  };
   const analysis = createEmptyAnalysis(plan.target, { id: plan.pattern, title: plan.rootCause });
   const location = { ...incident, cluster: proposal.cluster, resource: plan.target };
   const reader = await openResource(ports, location, { session: id, at: now });

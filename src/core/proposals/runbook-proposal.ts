@@ -1,7 +1,7 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { ActionCall, Plan, PlanRunbook } from '../../contracts/remediation/plan.ts';
+import type { Plan, PlanRunbook, SourcedCall } from '../../contracts/remediation/plan.ts';
 import { loadCommandGuard } from '../command-guard/guard.ts';
 import { redactText } from '../common/redaction.ts';
 import { isResultUnknown } from '../execution/executors/executor.ts';
@@ -67,14 +67,15 @@ async function compile(ports: RunbookPorts, options: RunbookDraftOptions): Promi
     guard: await loadCommandGuard((await ports.settings.read(tenant, 'guard')).value),
     describeConnection: (name) => ports.connectors.describe(tenant, name),
     // The plan builder takes the risk from the catalog.
-    planAction: (id, params, target) => planAction(ports, options, { id, params, risk: 'critical' }, target),
+    planAction: (id, params, target) =>
+      planAction(ports, options, { id, params, risk: 'critical', source: 'runbook' }, target),
   });
 }
 
 async function planAction(
   ports: RunbookPorts,
   { incident, runbook, now }: RunbookDraftOptions,
-  action: ActionCall,
+  action: SourcedCall,
   target: Resource,
 ): Promise<Plan> {
   const analysis = createEmptyAnalysis(target, { id: runbook.name, title: runbook.reason });

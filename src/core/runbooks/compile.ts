@@ -196,8 +196,18 @@ async function bindCommand(command: RunbookCommand, context: Context, mustBeRead
   return { connection, isReadOnly, text: redactText(preview) };
 }
 
+/** A user who requests a runbook, or approves it, can give parameters. The runbook determines the others. */
+function listSources(
+  params: ActionCall['params'],
+  { given }: PlanRunbook,
+  inputs: ActionCall['params'],
+): Plan['sources'] {
+  const isEntered = (name: string) => Object.hasOwn(given, name) || Object.hasOwn(inputs, name);
+  return Object.fromEntries(Object.keys(params).map((name) => [name, isEntered(name) ? 'human' : 'runbook']));
+}
+
 function assemblePlan(
-  { definition, runbook, target }: Context,
+  { definition, runbook, target, inputs }: Context,
   params: ActionCall['params'],
   parts: readonly Part[],
 ): Plan {
@@ -218,6 +228,7 @@ function assemblePlan(
     confidence: matchConfidence,
     pattern: id,
     action: { id, params, risk: risks.reduce((a, b) => (getRiskRank(b) > getRiskRank(a) ? b : a)) },
+    sources: listSources(params, runbook, inputs),
     runbook,
     target: actions[0]?.target ?? target,
     preconditions: runbook.variables.rule === undefined ? [] : [Precondition.parse(runbook.variables.rule)],

@@ -100,7 +100,7 @@ function addPlanSource({ finding = 'none', ...body }: Item['body']): Item['body'
 
 /** All item types. A test pins these schemas: changing one requires a new version and a migration. */
 export const schemas = {
-  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 5),
+  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 6),
   active: defineSchema('ACTIVE', ActiveIncident, (value) => ({
     list: indexes.active(value.tenant),
     order: value.incident,
@@ -110,7 +110,7 @@ export const schemas = {
   projects: defineSchema('PROJECTS', Projects),
   sharedRead: defineSchema('READ', SharedRead),
   evidence: defineSchema('EVIDENCE', EvidenceRecord),
-  finding: defineSchema('FINDING', FindingRecord, undefined, 2),
+  finding: defineSchema('FINDING', FindingRecord, undefined, 3),
   remediation: defineSchema(
     'REMEDIATION',
     Remediation,
@@ -118,7 +118,7 @@ export const schemas = {
     2,
     { 1: addPlanSource },
   ),
-  proposal: defineSchema('PROPOSAL', Proposal, undefined, 5),
+  proposal: defineSchema('PROPOSAL', Proposal, undefined, 6),
   // Only open requests are indexed.
   approvalRequest: defineSchema(
     'APPROVAL',
@@ -184,7 +184,7 @@ export const schemas = {
     'REPORT',
     StoredReport,
     (value) => ({ list: indexes.reports(value.tenant), order: value.id }),
-    2,
+    3,
   ),
   setting: defineSchema('SETTING', SettingVersion),
   document: defineSchema('DOCUMENT', DocumentRecord),

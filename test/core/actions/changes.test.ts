@@ -19,7 +19,7 @@ function check(action: string): (...args: Case) => void {
     const analysis = { ...outOfMemory(), analyzer: 'llm' };
     const result = buildPlan({
       analysis,
-      action: { id: action, params, risk: 'low' },
+      action: { id: action, params, risk: 'low', source: 'human' },
       cluster: toState(...objects),
       guardrails,
       demo: false,

@@ -30,6 +30,7 @@ const buildContext = (
       title: 'Raise the memory limit of cart to 256Mi',
       steps: [{ title: 'Patch Deployment cart', effect: 'reversible', idempotent: true }],
       rootCause: 'OOMKilled: memory limit too low',
+      sources: { memoryLimit: 'history' } as object,
       evidence: [
         { id: 'e1', from: 'pod/cart-1', message: 'lastState OOMKilled, exit 137' },
         { id: 'e2', from: 'deployment/cart', message: 'memory limit 128Mi' },
@@ -98,6 +99,10 @@ describe('request email', () => {
       [...email.html.matchAll(/<a href="([^"]*)"[^>]*>([^<]*)</g)].map(([, href, label]) => [href, label]),
     ).toEqual([[url, 'Review the plan']]);
     expect(email.html).not.toMatch(/<(script|img|iframe|form|style|link)\b/);
+  });
+
+  test('says where the values come from', () => {
+    expect(email.text).toContain("Values: from this resource's own history.");
   });
 
   test('shows six lines of evidence and counts the rest', () => {

@@ -56,7 +56,7 @@ function tryBuildPlan(
   const action = overrides.action ?? { ...call, risk: 'medium' };
   return buildPlan({
     analysis,
-    action,
+    action: { source: 'history', ...action },
     cluster: toState(...(overrides.objects ?? defaultObjects)),
     guardrails: overrides.guardrails ?? guardrails,
     demo: overrides.demo ?? false,

@@ -12,6 +12,7 @@ function plan(): Plan {
     id: 'workload.set-resources',
     params: { container: 'app', memoryLimit: '128Mi' },
     risk: 'medium',
+    source: 'estimate',
   } as const;
   const result = buildPlan({ analysis, action, cluster: toState(deployment()), guardrails, demo: false });
   if ('refused' in result) throw new Error(result.refused);

@@ -105,6 +105,7 @@ export const podSecurityViolation = defineCause({
         if (settings.every(({ runAsUser, runAsNonRoot }) => runAsUser ?? runAsNonRoot))
           return {
             params: { restricted: true },
+            source: 'state',
             reason: 'The containers already run as non-root users and request no privileges.',
           };
         return askFor(

@@ -78,7 +78,7 @@ export const outsideLimitRange = defineCause({
             maxAmount(value, getBound('min', field.resource)),
             getBound('max', field.resource),
           ]);
-          return amount === value ? undefined : { amount, source: 'the bounds of the LimitRange' };
+          return amount === value ? undefined : { amount, source: 'linked', basis: 'the bounds of the LimitRange' };
         });
       }),
     },
@@ -108,6 +108,7 @@ export const outsideLimitRange = defineCause({
         return {
           target: toTarget(range),
           params: { min, max },
+          source: 'calculation',
           reason: `These are the narrowest bounds that admit ${analysis.object.name} unchanged.`,
         };
       },

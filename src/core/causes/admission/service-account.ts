@@ -67,6 +67,7 @@ export const serviceAccountMissing = defineCause({
         if (name === undefined) return undefined;
         return {
           params: { name },
+          source: 'typo',
           reason: `It ${name === own ? 'is named after the workload' : 'is the only near-identical name'}, and no other workload uses it.`,
         };
       }),
@@ -89,6 +90,7 @@ export const serviceAccountMissing = defineCause({
         return {
           target: toSibling(context.analysis, 'ServiceAccount', name),
           params: {},
+          source: 'state',
           reason: hasUsedIt
             ? 'Existing pods use this account, so it was deleted.'
             : 'The evidence shows no other account for this workload.',

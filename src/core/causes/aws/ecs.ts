@@ -103,6 +103,7 @@ const memoryLeak = defineAwsCause('service', {
     action: 'ecs.redeploy',
     derive: () => ({
       params: {},
+      source: 'estimate',
       reason: 'Memory use has grown steadily. New tasks release it until the leak is fixed.',
     }),
   },

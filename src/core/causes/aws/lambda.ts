@@ -103,7 +103,11 @@ const badDeployment = defineAwsCause('function', {
     derive: (_, { facts: { alias, lastGoodVersion: version } }) =>
       alias === undefined || version === undefined
         ? undefined
-        : { params: { alias, version }, reason: `Version ${version} was healthy until the alias moved.` },
+        : {
+            params: { alias, version },
+            source: 'history',
+            reason: `Version ${version} was healthy until the alias moved.`,
+          },
   },
   detect: (view) =>
     view.state.aliases?.map((alias) => detectBadAlias(view, alias)).find(Boolean) ?? detectBadUpdate(view),

@@ -129,5 +129,5 @@ function sizeStorage(view: AwsView<Database>, { guardrails }: FixContext): FixVa
     dailyGiB < 0.1
       ? 'No growth was measured in the last hours.'
       : `Usage grows by ${dailyGiB.toFixed(1)} GiB a day, at which rate the added space lasts ${hours} hours.`;
-  return { params: { storageGiB }, reason };
+  return { params: { storageGiB }, source: 'calculation', reason };
 }

@@ -8,7 +8,7 @@ const targetCpuPercent = 60;
 export function restoreSize(view: AwsView, metric: string, current: number): FixValues | undefined {
   const desired = Math.round(median(view.metrics[metric]?.filter(({ value }) => value > 0) ?? []) ?? 0);
   return desired > current
-    ? { params: { desired }, reason: `The usual size in the last hours was ${desired}.` }
+    ? { params: { desired }, source: 'history', reason: `The usual size in the last hours was ${desired}.` }
     : undefined;
 }
 
@@ -20,6 +20,7 @@ export function sizeForCpu(view: AwsView, current: number, { guardrails }: FixCo
   const expected = Math.round((cpu * current) / desired);
   return {
     params: { desired },
+    source: 'calculation',
     reason: `The same load would then use ${expected}% of the CPU instead of ${Math.round(cpu)}%.`,
   };
 }

@@ -107,6 +107,7 @@ function paceRedrive(view: AwsView): FixValues | undefined {
   const perMinute = Math.min(...sources.map((source) => median(getRecent(source, 'NumberOfMessagesDeleted')) ?? 0));
   return {
     params: { messagesPerSecond: Math.min(500, Math.max(1, Math.floor(perMinute / 60 / 2))) },
+    source: 'calculation',
     reason: `The consumer failed on most messages for ${outage.length} minutes and now finishes ${perMinute} a minute.`,
   };
 }

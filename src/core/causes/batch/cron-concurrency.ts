@@ -66,6 +66,7 @@ export const runHangs = defineCause({
         return {
           target: toTarget(hung),
           params: {},
+          source: 'state',
           reason: 'Earlier runs completed, and this one blocks all later runs.',
         };
       },
@@ -178,6 +179,7 @@ export const runsReplaced = defineCause({
       action: 'job.set-fields',
       derive: () => ({
         params: { concurrencyPolicy: 'Forbid' },
+        source: 'state',
         reason: 'Runs take longer than the schedule interval. With Forbid, the next run waits for them to finish.',
       }),
     },

@@ -68,6 +68,7 @@ export const cronMissed = defineCause({
         if (facts.reason === 'deadline')
           return {
             params: { startingDeadlineSeconds },
+            source: 'default',
             reason: 'The controller then has time to start each run, and ignores older missed runs.',
           };
         if (facts.reason !== 'schedule') return undefined;

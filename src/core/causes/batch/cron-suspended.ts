@@ -47,6 +47,7 @@ export const cronSuspended = defineCause({
       action: 'cron.resume',
       derive: () => ({
         params: {},
+        source: 'state',
         reason: 'The CronJob ran until recently and has missed several runs since.',
       }),
     },

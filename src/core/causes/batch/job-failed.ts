@@ -100,6 +100,7 @@ export const jobFailed = defineCause({
         return {
           target: toTarget(job),
           params: {},
+          source: 'state',
           reason: 'Every attempt was interrupted by the cluster. None failed on its own.',
         };
       },
@@ -125,6 +126,7 @@ function extendDeadline(context: FixContext<{ activeDeadlineSeconds: number | nu
     };
   return {
     params: { activeDeadlineSeconds: Math.ceil(2 * Math.max(longest, deadline)) },
+    source: 'calculation',
     reason: `A successful run took ${longest} s, and the deadline is ${deadline} s.`,
   };
 }

@@ -125,6 +125,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
           const volume = `scratch${mountPath.toLowerCase().replaceAll(/[^a-z0-9]/g, '-')}`.slice(0, 63);
           return {
             params: { volume, container: context.container.name, mountPath },
+            source: 'state',
             reason: 'The application writes temporary files there. The root file system stays read-only.',
           };
         }),
@@ -261,6 +262,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
               replace: option,
               value: `${flag}${2 * Number(size)}${unit}`,
             },
+            source: 'estimate',
             reason: 'Twice the heap fits in the memory limit. If the application leaks memory, this only buys time.',
           };
         }),
@@ -306,6 +308,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
             return undefined;
           return {
             params: { fsGroup: group },
+            source: 'state',
             reason: `The kubelet then gives this group access to volume ${mount.name}. A rollback does not restore file ownership.`,
           };
         }),

@@ -119,6 +119,7 @@ const rules: readonly Rule[] = [
         action: 'workload.set-image',
         derive: onWorkload(({ container: { name, image = '' } }) => ({
           params: { container: name, image, pullPolicy: 'IfNotPresent' },
+          source: 'state',
           reason: 'The node does not have the image, and the policy Never forbids pulling it.',
         })),
       },

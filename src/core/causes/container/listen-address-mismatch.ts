@@ -114,6 +114,7 @@ export const listenAddressMismatch = defineCause({
         const value = variable.value.replace(pattern, isLoopback ? '0.0.0.0' : String(facts.expectedPort));
         return {
           params: { container: container.name, name: variable.name, value },
+          source: 'state',
           reason: `Probes and clients connect to port ${facts.expectedPort} of the pod IP.`,
         };
       }),

@@ -80,6 +80,7 @@ export const localStorageExceeded = defineCause({
         const storageLimit = formatMemoryLimit(maxAmount(2n * limit, getAmount(context.previous, field)), 'up');
         return {
           params: { container: context.container.name, storageLimit },
+          source: 'estimate',
           reason: 'Pods are evicted at the current limit. If usage keeps growing, this only buys time.',
         };
       }),
@@ -91,6 +92,7 @@ export const localStorageExceeded = defineCause({
         if (volume === undefined || size === undefined) return undefined;
         return {
           params: { volume, sizeLimit: formatMemoryLimit(2n * size, 'up') },
+          source: 'estimate',
           reason: `Pods are evicted at ${bound}. If usage keeps growing, this only buys time.`,
         };
       }),

@@ -236,23 +236,33 @@ export const probeMismatch = defineCause({
         if (facts.field === 'host') return undefined;
         if (facts.field === 'scheme') {
           const scheme = wrong.scheme === 'HTTPS' ? 'HTTP' : 'HTTPS';
-          return { params: { ...params, scheme }, reason: `The container answers with ${scheme}.` };
+          return { params: { ...params, scheme }, source: 'state', reason: `The container answers with ${scheme}.` };
         }
         if (facts.field === 'path') {
           const { path, port } = working.find((other) => other.path !== undefined && other.path !== wrong.path) ?? {};
-          if (path !== undefined && port !== undefined) return { params: { ...params, path, port }, reason };
+          if (path !== undefined && port !== undefined)
+            return { params: { ...params, path, port }, source: 'state', reason };
           const logged = findLoggedHealthPath(context, wrong.path);
           if (logged !== undefined)
-            return { params: { ...params, path: logged }, reason: 'The access log shows status 200 for this path.' };
+            return {
+              params: { ...params, path: logged },
+              source: 'state',
+              reason: 'The access log shows status 200 for this path.',
+            };
           return askFor(params, { name: 'path', description: `The health check path that ${container.name} serves` });
         }
         const { handler, port, path, scheme } =
           working.find((other) => other.handler !== undefined && other.handler !== wrong.handler) ?? {};
         if (handler !== undefined && port !== undefined)
-          return { params: { ...params, handler, port, ...(path && scheme && { path, scheme }) }, reason };
+          return {
+            params: { ...params, handler, port, ...(path && scheme && { path, scheme }) },
+            source: 'state',
+            reason,
+          };
         if (wrong.port === undefined) return undefined;
         return {
           params: { ...params, handler: 'tcpSocket' },
+          source: 'estimate',
           reason:
             'The port accepts connections but not this protocol. A TCP probe checks less, so replace it later with one that fits.',
         };

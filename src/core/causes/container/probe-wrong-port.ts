@@ -93,6 +93,7 @@ export const probeWrongPort = defineCause({
         const { container, probe, handler, port, expectedPort } = context.facts;
         return {
           params: { container, probe, handler, port: expectedPort },
+          source: 'state',
           reason: `Nothing answers on port ${port}.`,
         };
       }),

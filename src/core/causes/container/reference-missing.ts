@@ -121,6 +121,7 @@ export const referenceMissing = defineCause({
         if (key === undefined && !needed.every((item) => listKeys(to).includes(item))) return undefined;
         return {
           params: { kind, name, ...(key !== undefined && { key }), to },
+          source: 'typo',
           reason: `${to} is the only near-identical name that exists.`,
         };
       }),

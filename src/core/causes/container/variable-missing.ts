@@ -19,6 +19,7 @@ import { workloadKinds } from '../../model/workloads/kinds.ts';
 import type { Revision } from '../../model/workloads/revisions.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { type Detected, defineCause } from '../cause.ts';
+import type { FixValues } from '../fix.ts';
 import { askFor, findOnly } from '../fix.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { getValue, isNamedAfter, isServed, toHost } from '../fixes/settings.ts';
@@ -78,8 +79,8 @@ export const variableMissing = defineCause({
         // A credential belongs in a Secret, not in a plan or its audit log.
         if (classifyName(name) === 'secret') return undefined;
         const params = { container: container.name, name };
-        const toFix = (value: string | undefined, reason: string) =>
-          value && !hasPlaceholder(value) ? { params: { ...params, value }, reason } : undefined;
+        const toFix = (value: string | undefined, reason: string): FixValues | undefined =>
+          value && !hasPlaceholder(value) ? { params: { ...params, value }, source: 'estimate', reason } : undefined;
         const misspelled = findSimilarName(name, [...getVariableNames(container)]);
         const used = listReadyNeighbors(context)
           .flatMap(listAllContainers)

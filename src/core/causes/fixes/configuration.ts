@@ -41,6 +41,7 @@ export function correctConfiguredAddress(
     };
   return {
     params: { ...place, value: rewriteAddress(place.replace, address, corrected) },
+    source: 'linked',
     reason: `Service ${destination.service.metadata.name} is running and serves the new address.`,
   };
 }

@@ -23,7 +23,11 @@ export const restoreImage = (fault: Fault): Fix => ({
     const sharing = listAllContainers(template).filter((other) => other.image === container.image);
     if (sharing.some(({ name }) => findContainer(lastGood.template, name)?.image !== image)) return undefined;
     if (describeAppliedMigration(cluster, workload) !== undefined) return undefined;
-    return { params: { container: container.name, image }, reason: `Revision ${lastGood.number} ran this image.` };
+    return {
+      params: { container: container.name, image },
+      source: 'history',
+      reason: `Revision ${lastGood.number} ran this image.`,
+    };
   }),
 });
 
@@ -103,7 +107,7 @@ export const inferImage = (fault: Fault): Fix => ({
     const params = { container: container.name };
     const toFix = (image: string | undefined, reason: string): FixValues | undefined =>
       image !== undefined && avoidsFailure(context, fault, image)
-        ? { params: { ...params, image }, reason }
+        ? { params: { ...params, image }, source: 'estimate', reason }
         : undefined;
     const own = pods.filter(isReady).flatMap((pod) => findContainer(pod, container.name)?.image ?? []);
     const fix =
@@ -158,6 +162,7 @@ export const addPullSecret: Fix = {
     if (name !== undefined)
       return {
         params: { name },
+        source: 'estimate',
         reason: 'Ready pods in the namespace pull from the same registry path with this Secret.',
       };
     return askFor(

@@ -50,7 +50,7 @@ export function raiseToFit(
   });
   return raised.length === 0
     ? undefined
-    : { target: toTarget(quota), params: { hard: Object.fromEntries(raised) }, reason };
+    : { target: toTarget(quota), params: { hard: Object.fromEntries(raised) }, source: 'calculation', reason };
 }
 
 /** Returns the most quota that one pod of any workload in the namespace uses. */

@@ -72,7 +72,7 @@ export function isolatesMorePods(
 function toFix(cluster: ClusterState, rules: readonly AllowedTraffic[], reason: string): FixValues | undefined {
   const allow = [...new Map(rules.map((rule) => [JSON.stringify(rule), rule])).values()];
   if (allow.length === 0 || allow.some((rule) => isolatesMorePods(cluster, rule))) return undefined;
-  return { params: { allow: Json.parse(allow) }, reason };
+  return { params: { allow: Json.parse(allow) }, source: 'linked', reason };
 }
 
 /** Returns a rule for the cluster DNS if the policy blocks it. */

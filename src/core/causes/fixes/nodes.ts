@@ -24,6 +24,7 @@ export function reopenNodes(
   return {
     target: { kind: 'Node', name },
     params: { nodes, ...(taint !== undefined && { taint }) },
+    source: 'state',
     reason: 'These nodes are ready, and the pending pods fit on no others.',
   };
 }
@@ -37,7 +38,7 @@ export const vacateNode: readonly Fix[] = [
     action: 'node.drain',
     derive: (context) =>
       (findFaultyNode(context)?.pods.length ?? 0) > 0
-        ? { params: {}, reason: 'The fault is in the node, and its pods fit on other nodes.' }
+        ? { params: {}, source: 'state', reason: 'The fault is in the node, and its pods fit on other nodes.' }
         : undefined,
   },
   {
@@ -45,7 +46,11 @@ export const vacateNode: readonly Fix[] = [
     derive(context) {
       const { node, pods } = findFaultyNode(context) ?? {};
       return node && pods?.length === 0 && isNodeReady(node) && !node.spec?.taints?.some(isConditionTaint)
-        ? { params: {}, reason: 'The node runs no workloads yet, but the scheduler would still use it.' }
+        ? {
+            params: {},
+            source: 'state',
+            reason: 'The node runs no workloads yet, but the scheduler would still use it.',
+          }
         : undefined;
     },
   },
@@ -72,6 +77,7 @@ export const moveFailingPods: Fix = {
     return {
       target: { kind: 'Node', name },
       params: { only },
+      source: 'state',
       reason: `The pods fail only on ${name}. The same revision is ready on other nodes.`,
     };
   },

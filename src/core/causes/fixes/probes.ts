@@ -27,6 +27,7 @@ export function followServedPort(context: WorkloadContext): FixValues | undefine
   if (port === undefined || probe === undefined) return undefined;
   return {
     params: { container: container.name, probe, port },
+    source: 'state',
     reason: 'The application logs that it listens on this port, and its Service targets it.',
   };
 }
@@ -61,6 +62,7 @@ export function relaxTiming(
     return isSlow
       ? {
           params: { ...params, ...tolerance },
+          source: 'estimate',
           reason: `The probe times out after ${timeoutSeconds} s and passes in between.`,
         }
       : undefined;
@@ -72,6 +74,7 @@ export function relaxTiming(
       : { initialDelaySeconds: seconds };
   return {
     params: { ...params, ...tolerance, ...start },
+    source: 'estimate',
     reason: `The probe kills the container after ${allowed} s. This allows ${seconds} s, which is an estimate.`,
   };
 }

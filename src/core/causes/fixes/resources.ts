@@ -14,7 +14,7 @@ import { isReady } from '../../model/pods/pod-state.ts';
 import { hasUnusableMemoryLimit } from '../../model/pods/resources.ts';
 import type { NodeFilterResult } from '../../model/scheduling/filters.ts';
 import type { Facts } from '../cause.ts';
-import { askFor, type Fix, type FixValues, findOnly } from '../fix.ts';
+import { askFor, type Fix, type FixSource, type FixValues, findOnly } from '../fix.ts';
 import {
   getLimitRangeBound,
   getPeakUsage,
@@ -52,14 +52,19 @@ export const raiseMemory: Fix<MemoryFacts> = {
     if (first === undefined)
       return askFor(params, { name: 'memoryLimit', description: `The memory limit to use instead of ${text}` });
     const larger = formatMemoryLimit(multiplyQuantity(parseQuantity(first.value) ?? 0n, guardrails.memoryFactor), 'up');
-    return [first, { value: larger, reason: `It leaves more headroom than ${first.value}.` }].map(
-      ({ value, reason }) => {
-        const isCapped = (parseQuantity(value) ?? 0n) > ceiling;
-        const memoryLimit = isCapped ? formatMemoryLimit(ceiling, 'down') : value;
-        if ((parseQuantity(memoryLimit) ?? 0n) <= limit) return undefined;
-        return { params: { ...params, memoryLimit }, reason: isCapped ? 'This is the highest limit allowed.' : reason };
-      },
-    );
+    return [
+      first,
+      { value: larger, source: 'estimate' as const, reason: `It leaves more headroom than ${first.value}.` },
+    ].map(({ value, source, reason }): FixValues | undefined => {
+      const isCapped = (parseQuantity(value) ?? 0n) > ceiling;
+      const memoryLimit = isCapped ? formatMemoryLimit(ceiling, 'down') : value;
+      if ((parseQuantity(memoryLimit) ?? 0n) <= limit) return undefined;
+      return {
+        params: { ...params, memoryLimit },
+        source: isCapped ? 'estimate' : source,
+        reason: isCapped ? 'This is the highest limit allowed.' : reason,
+      };
+    });
   }),
 };
 
@@ -70,34 +75,41 @@ function estimateMemoryLimit(
   context: WorkloadContext<MemoryFacts>,
   text: string,
   limit: Quantity,
-): { value: string; reason: string } | undefined {
+): { value: string; source: FixSource; reason: string } | undefined {
   const { previous, facts, container, guardrails } = context;
   const before = String(facts.lastGoodLimit ?? previous?.resources?.limits?.memory);
   if ((parseQuantity(before) ?? 0n) > limit)
-    return { value: before, reason: 'The last healthy revision had this limit.' };
+    return { value: before, source: 'history', reason: 'The last healthy revision had this limit.' };
   if (/^\d{2,5}m$/.test(text))
-    return { value: text.replace('m', 'Mi'), reason: `${text} means thousandths of a byte.` };
+    return { value: text.replace('m', 'Mi'), source: 'typo', reason: `${text} means thousandths of a byte.` };
   const heap = /-Xmx(\d{1,6})([mg])/i.exec(JSON.stringify([container.env, container.command, container.args]));
-  const needs: [Quantity, string][] = [
+  const needs: [Quantity, FixSource, string][] = [
     [
       multiplyQuantity(limit, guardrails.memoryFactor),
+      'estimate',
       `The limit is multiplied by ${guardrails.memoryFactor}, because the peak usage is unknown.`,
     ],
-    [multiplyQuantity(getPeakUsage(context, container.name, 'memory'), 1.5), 'It is the observed usage plus 50%.'],
+    [
+      multiplyQuantity(getPeakUsage(context, container.name, 'memory'), 1.5),
+      'calculation',
+      'It is the observed usage plus 50%.',
+    ],
     [
       multiplyQuantity(parseQuantity(`${heap?.[1]}${heap?.[2]?.toUpperCase()}i`) ?? 0n, 1.5),
+      'calculation',
       'It is the maximum JVM heap plus 50%.',
     ],
   ];
   if (limit < smallMemoryLimit)
     needs.push([
       getTypicalAmount(context, { side: 'limits', resource: 'memory' }, 0.75) ?? 0n,
+      'estimate',
       'Three quarters of the ready pods in the namespace run within this limit.',
     ]);
-  const [amount = 0n, reason = ''] = needs.sort(([a], [b]) => Number(b - a))[0] ?? [];
+  const [amount = 0n, source = 'estimate', reason = ''] = needs.sort(([a], [b]) => Number(b - a))[0] ?? [];
   if (amount < smallMemoryLimit && hasUnusableMemoryLimit({ resources: { limits: { memory: text } } }))
     return undefined;
-  return { value: formatMemoryLimit(amount, 'up'), reason };
+  return { value: formatMemoryLimit(amount, 'up'), source, reason };
 }
 
 /**
@@ -169,7 +181,7 @@ export function addMissingResources(context: WorkloadContext, listed: readonly s
     const request = getAmount(container, { ...field, side: 'requests' }) ?? 0n;
     const estimate = listEstimates(context, container.name, field).find(({ amount }) => amount >= request);
     if (estimate !== undefined) return estimate;
-    if (request > 0n) return { amount: 4n * request, source: 'four times the request' };
+    if (request > 0n) return { amount: 4n * request, source: 'estimate', basis: 'four times the request' };
     unknown.push([container.name, field]);
     return undefined;
   });
@@ -180,7 +192,12 @@ export function addMissingResources(context: WorkloadContext, listed: readonly s
     name: field.param,
     description: `The ${describeField(field)} of ${container}`,
   }));
-  return { params: { ...fix?.params, container }, inputs, reason: 'No usage was observed.' };
+  return {
+    params: { ...fix?.params, container },
+    source: fix?.source ?? 'state',
+    inputs,
+    reason: 'No usage was observed.',
+  };
 }
 
 /** Restores the blamed resources if the current revision raised or removed them. */
@@ -191,5 +208,5 @@ export const restoreResources = (context: WorkloadContext, blamed: readonly stri
     const current = getAmount(container, field);
     const isBlamed = blamed.some((name) => name.includes(field.resource));
     if (amount === undefined || !isBlamed || (current !== undefined && current <= amount)) return undefined;
-    return { amount, source: 'the last healthy revision' };
+    return { amount, source: 'history', basis: 'the last healthy revision' };
   });

@@ -60,6 +60,7 @@ function proposeRollback<F>(
   const health = lastGood.availability === 'now' ? 'still has ready pods' : 'was the last healthy one';
   return {
     params: { revision: lastGood.number, replicaSet: lastGood.replicaSet },
+    source: 'history',
     reason: `That revision ${health}. Changed since then: ${describeTemplateChanges(lastGood.template, template).slice(0, 8).join('; ')}.`,
     ...(related.length < changed.length && { isLastResort: true }),
   };

@@ -7,7 +7,7 @@ import type { ClusterState } from '../../model/types.ts';
 import { findScaleToZeroEvent } from '../../model/workloads/scaling.ts';
 import { diffTemplates } from '../../model/workloads/template-diff.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
-import type { Fix, FixValues } from '../fix.ts';
+import type { Fix, FixSource, FixValues } from '../fix.ts';
 import { onWorkload, type WorkloadContext } from './workloads.ts';
 
 /** Restores the replica count of a workload that is scaled to zero. */
@@ -15,19 +15,21 @@ export const scaleUp: Fix = {
   action: 'workload.scale',
   derive: onWorkload(({ cluster, workload, analysis }) => {
     const before = Number(/from (\d{1,4})\b/.exec(findScaleToZeroEvent(cluster, workload.object)?.message ?? '')?.[1]);
-    const counts: [number, string][] = [
-      [before, 'It had this many replicas before it was scaled to zero.'],
-      [countStatefulSetClaims(cluster, workload), 'It has PVCs for this many replicas.'],
+    const counts: [number, FixSource, string][] = [
+      [before, 'history', 'It had this many replicas before it was scaled to zero.'],
+      [countStatefulSetClaims(cluster, workload), 'linked', 'It has PVCs for this many replicas.'],
       [
         Number(asRecord(findAutoscaler(cluster, analysis.object)?.spec).minReplicas),
+        'linked',
         'This is the minimum of its autoscaler.',
       ],
     ];
-    const [replicas, reason] = counts.find(([count]) => count > 0) ?? [
+    const [replicas, source, reason] = counts.find(([count]) => count > 0) ?? [
       1,
+      'default',
       'The earlier replica count is unknown, and one replica restores the service.',
     ];
-    return { params: { replicas }, reason };
+    return { params: { replicas }, source, reason };
   }),
 };
 
@@ -58,6 +60,7 @@ export const stopOldPodFirst: Fix = {
     isWaitingForOldPod(context) && (context.workload.normalized.spec.replicas ?? 1) === 1
       ? {
           params: { type: 'Recreate' },
+          source: 'state',
           reason: 'The old pod holds the volume until the new pod is ready, and the new pod needs the volume to start.',
         }
       : undefined,
@@ -75,6 +78,7 @@ export const avoidSurge: Fix = {
     return isWaitingForOldPod(context) && hasSamePlacement && isFull
       ? {
           params: { type: 'RollingUpdate' },
+          source: 'state',
           reason: 'The nodes have room for every replica, but not for an extra pod during the rollout.',
         }
       : undefined;
@@ -84,5 +88,5 @@ export const avoidSurge: Fix = {
 /** Restarts pods whose fault is in the state of the process, unless a restart has already failed to help. */
 export function restartPods({ pods }: WorkloadContext, reason: string): FixValues | undefined {
   const hasRestarted = pods.flatMap(listContainers).some(({ status }) => !status.ready && status.restartCount > 0);
-  return hasRestarted ? undefined : { params: {}, reason };
+  return hasRestarted ? undefined : { params: {}, source: 'estimate', reason };
 }

@@ -30,7 +30,7 @@ export const changeScheduling = (listOptions: (context: WorkloadContext) => Opti
       const check = fits
         ? 'With this change, a node accepts the pod.'
         : 'The nodes could not be read, so this is not confirmed.';
-      return { params: params as FixValues['params'], reason: `${reason} ${check}` };
+      return { params: params as FixValues['params'], source: 'default', reason: `${reason} ${check}` };
     }
     return undefined;
   }),

@@ -84,6 +84,7 @@ export function deriveService(
   if (selector === undefined || ports.length === 0 || ports.length < numbers.length) return undefined;
   return {
     params: { selector, ports, headless },
+    source: 'linked',
     reason: `${metadata.name} is still running. The ports come from its containers and clients.`,
   };
 }

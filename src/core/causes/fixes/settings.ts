@@ -46,6 +46,7 @@ function proposeAddress<F extends AddressFacts>(
   )
     return {
       params: { ...at(edge.name), value: before },
+      source: 'history',
       reason: 'The last healthy revision used this address, and its Service exists.',
     };
   const written = port === undefined || isDefaultPort || portSetting !== undefined ? host : `${host}:${port}`;
@@ -61,7 +62,7 @@ function proposeAddress<F extends AddressFacts>(
   if (intended === undefined || destination?.to !== 'service') return ask;
   const reason = `Service ${destination.service.metadata.name} serves this address.`;
   if (destination.port !== 'not served')
-    return { params: { ...at(edge.name), replace: host, value: intended }, reason };
+    return { params: { ...at(edge.name), replace: host, value: intended }, source: 'linked', reason };
   const ports = destination.service.spec.ports ?? [];
   const served = (
     ports.find(({ targetPort }) => targetPort === port) ??
@@ -70,10 +71,10 @@ function proposeAddress<F extends AddressFacts>(
   if (portSetting === undefined)
     return served === undefined
       ? ask
-      : { params: { ...at(edge.name), replace: written, value: `${intended}:${served}` }, reason };
+      : { params: { ...at(edge.name), replace: written, value: `${intended}:${served}` }, source: 'linked', reason };
   return served === undefined || intended !== host
     ? undefined
-    : { params: { ...at(portSetting), replace: String(port), value: String(served) }, reason };
+    : { params: { ...at(portSetting), replace: String(port), value: String(served) }, source: 'linked', reason };
 }
 
 /** Returns the literal value of an environment variable. */

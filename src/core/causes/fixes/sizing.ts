@@ -6,7 +6,7 @@ import { getAmount, type ResourceField, resourceFields } from '../../actions/wor
 import { listAllContainers, listItems } from '../../actions/workloads/workload.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
-import type { FixValues } from '../fix.ts';
+import type { FixSource, FixValues } from '../fix.ts';
 import { listReadyNeighbors, type WorkloadContext } from './workloads.ts';
 
 /** Sorts quantities from smallest to largest. */
@@ -58,7 +58,9 @@ export function getLimitRangeBound(
 /** An amount and where it comes from. */
 export interface Estimate {
   amount: Quantity;
-  source: string;
+  source: FixSource;
+  /** Completes "Based on". */
+  basis: string;
 }
 
 /** Lists values for a request or limit, most trustworthy first. */
@@ -70,35 +72,40 @@ export function listEstimates(
 ): Estimate[] {
   const { lastGood } = context;
   const usage = getPeakUsage(context, container, field.resource);
-  const estimates = [
+  const estimates: (Omit<Estimate, 'amount'> & { amount: Quantity | undefined })[] = [
     {
       amount: getAmount(lastGood && findContainer(lastGood.template, container), field),
-      source: 'the last healthy revision',
+      source: 'history',
+      basis: 'the last healthy revision',
     },
     {
       amount: multiplyQuantity(usage, field.side === 'limits' ? 3 : 1.25),
-      source: 'the observed usage, with headroom',
+      source: 'calculation',
+      basis: 'the observed usage, with headroom',
     },
     {
       amount: getTypicalAmount(context, field, quantile),
-      source: 'the other ready pods in the namespace, because no usage was observed',
+      source: 'estimate',
+      basis: 'the other ready pods in the namespace, because no usage was observed',
     },
   ];
-  return estimates.flatMap(({ amount, source }) => (amount ? [{ amount, source }] : []));
+  return estimates.flatMap(({ amount, ...origin }) => (amount ? [{ amount, ...origin }] : []));
 }
+
+const leastReliableFirst: readonly FixSource[] = ['estimate', 'calculation', 'linked'];
 
 /** Builds one fix for all containers from the fields that `choose` returns a value for. */
 export function resizeContainers(
   { template }: WorkloadContext,
   choose: (container: Container, field: ResourceField) => Estimate | undefined,
 ): FixValues | undefined {
-  const sources = new Set<string>();
+  const used = new Map<string, FixSource>();
   const [first, ...others] = listAllContainers(template).flatMap((container) => {
     const values: Record<string, string> = {};
     for (const field of resourceFields) {
       const estimate = choose(container, field);
       if (estimate === undefined) continue;
-      sources.add(estimate.source);
+      used.set(estimate.basis, estimate.source);
       values[field.param] = formatExactAmount(field.resource, estimate.amount);
     }
     return Object.keys(values).length === 0 ? [] : [{ container: container.name, ...values }];
@@ -106,7 +113,8 @@ export function resizeContainers(
   return (
     first && {
       params: { ...first, ...(others.length > 0 && { others }) },
-      reason: `Based on ${[...sources].join(' and ')}.`,
+      source: leastReliableFirst.find((source) => [...used.values()].includes(source)) ?? 'history',
+      reason: `Based on ${[...used.keys()].join(' and ')}.`,
     }
   );
 }

@@ -94,6 +94,7 @@ export const cpuThrottled = defineCause({
         };
         return {
           params: { container: context.container.name, cpuLimit: formatAmount('cpu', amount, 'up'), ...request },
+          source: amount === before ? 'history' : 'estimate',
           reason:
             amount === before
               ? 'The last healthy revision had this limit.'

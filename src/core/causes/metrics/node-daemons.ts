@@ -69,6 +69,7 @@ export const nodeDaemonStopped = defineCause({
         return {
           target: toTarget(proxy),
           params: { pods: [proxy.metadata.name] },
+          source: 'state',
           reason: 'kube-proxy is running but fails its health check. It rebuilds all routing rules when it starts.',
         };
       },

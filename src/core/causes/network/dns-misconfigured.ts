@@ -71,6 +71,7 @@ export const dnsMisconfigured = defineCause({
       action: 'workload.use-cluster-dns',
       derive: onWorkload(() => ({
         params: {},
+        source: 'default',
         reason: 'The pods call Services by name, and only the cluster DNS resolves those names.',
       })),
     },

@@ -69,6 +69,7 @@ export const externalNameUnknown = defineCause({
           };
         return {
           params: { externalName: [similar, namespace, ...domain].join('.') },
+          source: 'typo',
           reason: `${similar} is the only Service with a nearly identical name.`,
         };
       },

@@ -135,6 +135,7 @@ export const ingressBackendMissing = defineCause({
         const port = keepsPort ? undefined : pickOnly(intended.spec.ports ?? [])?.port;
         return {
           params: { from, service, ...(port !== undefined && { port }) },
+          source: 'linked',
           reason: `${service} is the only running Service that matches the name of the backend, its workload or the route.`,
         };
       },
@@ -205,7 +206,11 @@ export const ingressPortMissing = defineCause({
             inputs: [askInteger('port', `One of the ports ${ports.map((item) => item.port).join(', ')}`)],
             reason: `${service} has several application ports.`,
           };
-        return { params: { ...params, port }, reason: `Service ${service} exposes the application on port ${port}.` };
+        return {
+          params: { ...params, port },
+          source: 'linked',
+          reason: `Service ${service} exposes the application on port ${port}.`,
+        };
       },
     },
   ],

@@ -82,6 +82,7 @@ export const ingressClassMissing = defineCause({
           };
         return {
           params: { className: suggested },
+          source: 'default',
           reason: `${suggested} is the only class, or the only one with a nearly identical name.`,
         };
       },

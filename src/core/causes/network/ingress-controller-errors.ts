@@ -47,10 +47,15 @@ const rules: readonly ErrorRule[] = [
           if (current.endsWith('S') && /wrong version number|packet length too long/.test(log))
             return {
               params: { protocol: current.slice(0, -1) },
+              source: 'state',
               reason: 'The backend answers the TLS handshake in plain text.',
             };
           if (current === 'HTTP' && /sent to (?:an )?HTTPS/.test(log))
-            return { params: { protocol: 'HTTPS' }, reason: 'The backend reports that it expects HTTPS.' };
+            return {
+              params: { protocol: 'HTTPS' },
+              source: 'state',
+              reason: 'The backend reports that it expects HTTPS.',
+            };
           return {
             params: {},
             inputs: [askText('protocol', 'The protocol of the backend: HTTP, HTTPS, GRPC or GRPCS')],
@@ -74,6 +79,7 @@ const rules: readonly ErrorRule[] = [
           if (current === undefined)
             return {
               params: { bufferKiB: 16 },
+              source: 'estimate',
               reason: 'The response headers exceed the default buffer, which is 4k unless the controller overrides it.',
             };
           return {

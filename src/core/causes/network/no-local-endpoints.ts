@@ -65,6 +65,7 @@ export const noLocalEndpoints = defineCause({
       action: 'service.set-traffic',
       derive: () => ({
         params: { internalTrafficPolicy: 'Cluster' },
+        source: 'default',
         reason: 'The Service has ready pods, but not on the nodes of the failing clients.',
       }),
     },

@@ -75,7 +75,13 @@ export const routeCheckFailing = defineCause({
               const isTypo =
                 findSimilarName(from, [path]) !== undefined && from.replace(/\D/g, '') === path.replace(/\D/g, '');
               return isTypo
-                ? [{ params: { host, from, path }, reason: `${pathname} returns 404 and nearly matches this rule.` }]
+                ? [
+                    {
+                      params: { host, from, path },
+                      source: 'typo' as const,
+                      reason: `${pathname} returns 404 and nearly matches this rule.`,
+                    },
+                  ]
                 : [];
             }),
         );

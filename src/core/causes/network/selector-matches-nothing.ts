@@ -182,6 +182,7 @@ export const selectorMatchesNothing = defineCause({
         return (
           selector && {
             params: { selector },
+            source: 'linked',
             reason: `These labels select only the pods of ${workload.object.metadata.name}.`,
           }
         );

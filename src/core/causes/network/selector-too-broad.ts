@@ -111,6 +111,7 @@ export const selectorTooBroad = defineCause({
         return (
           selector && {
             params: { selector },
+            source: 'linked',
             reason: `The added label excludes ${facts.unrelated}, which does not serve the port.`,
           }
         );

@@ -146,6 +146,7 @@ export const targetPortNotServed = defineCause({
             targetPort: suggestedPort,
             ...(suggestedProtocol !== undefined && { protocol: suggestedProtocol }),
           },
+          source: 'linked',
           reason: `The pods serve port ${suggestedPort}.`,
         };
       },

@@ -61,6 +61,7 @@ export const blockedByOldPod = defineCause({
           ? undefined
           : {
               params: { pods },
+              source: 'state',
               reason: 'The template has changed, but the controller does not replace a pod that is not ready.',
             };
       },

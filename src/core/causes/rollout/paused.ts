@@ -59,7 +59,7 @@ export const rolloutPaused = defineCause({
         );
         return isFailing
           ? undefined
-          : { params: {}, reason: 'A change is waiting, and no pod that has it is failing.' };
+          : { params: {}, source: 'state', reason: 'A change is waiting, and no pod that has it is failing.' };
       }),
     },
   ],

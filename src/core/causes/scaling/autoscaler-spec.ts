@@ -70,6 +70,7 @@ export const autoscalerAtMaximum = defineCause({
         const needed = Math.ceil(current * ratio);
         return {
           params: { maxReplicas: needed + 1 },
+          source: 'calculation',
           reason: `The load is ${ratio.toFixed(1)} times the target, which needs ${needed} replicas. One more leaves headroom.`,
         };
       },
@@ -172,6 +173,7 @@ export const autoscalerTargetMissing = defineCause({
         if (match !== undefined)
           return {
             params: { kind: match.kind, workload: match.name },
+            source: 'linked',
             reason: `${match.name} has no other autoscaler and matches the name of the HPA or its target.`,
           };
         const kind = oldKind === 'StatefulSet' ? oldKind : 'Deployment';

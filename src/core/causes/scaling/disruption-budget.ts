@@ -91,6 +91,7 @@ export const pdbBlocksDrain = defineCause({
       action: 'pdb.update',
       derive: ({ facts }) => ({
         params: {},
+        source: 'state',
         reason: `All pods are healthy, but ${facts.rule} allows no eviction.`,
       }),
     },

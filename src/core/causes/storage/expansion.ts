@@ -67,6 +67,7 @@ export const expansionIncomplete = defineCause({
         return (
           pod && {
             params: { pods: [pod.metadata.name] },
+            source: 'state',
             reason: 'The volume has grown, and its file system is resized when it is next mounted.',
           }
         );

@@ -51,7 +51,11 @@ const rules: readonly UsageRule[] = [
           const capacity = toAmount(pvc?.status?.capacity?.storage ?? pvc?.spec.resources?.requests?.storage);
           if (capacity === 0) return undefined;
           const size = formatStoredAmount('storage', Math.ceil((capacity * growthFactor) / gib) * gib);
-          return { params: { size }, reason: 'At least a third of the expanded volume is free.' };
+          return {
+            params: { size },
+            source: 'calculation',
+            reason: 'At least a third of the expanded volume is free.',
+          };
         },
       },
     ],

@@ -130,6 +130,7 @@ function chooseClass(cluster: ClusterState, param: string, requested = ''): FixV
     };
   return {
     params: { [param]: name },
+    source: 'default',
     reason: `${name} is the only class that provisions volumes, or the only one with a nearly identical name.`,
   };
 }

@@ -61,6 +61,7 @@ export const pvcMissing = defineSchedulingCause({
         if (claim !== undefined)
           return {
             params: { volume, claim },
+            source: 'typo',
             reason: `${claim} is the only near-identical PVC, and no other workload uses it.`,
           };
         return askFor(

@@ -5,7 +5,7 @@ import { recommendedActions } from '../../../contracts/diagnosis/recommended-act
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import type { ProposedAction } from '../../../contracts/llm/investigation.ts';
-import type { ActionCall } from '../../../contracts/remediation/plan.ts';
+import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import { formatMemoryLimit } from '../../actions/quantities.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
@@ -27,7 +27,7 @@ export function validateAction(proposed: ProposedAction, context: ActionContext)
   const { analysis, clusterState, guardrails } = context;
   const resolved = resolveParams(proposed, context);
   if ('refused' in resolved) return resolved;
-  const action = { id: proposed.id, params: resolved.params, risk: recommendedActions[proposed.id].risk };
+  const action = { id: proposed.id, ...resolved, risk: recommendedActions[proposed.id].risk };
   const built = buildPlan({ analysis, action, cluster: createClusterState(clusterState), guardrails, demo: false });
   return 'refused' in built ? { refused: built.refused } : { ...action, message: built.plan.title, executable: true };
 }
@@ -35,11 +35,11 @@ export function validateAction(proposed: ProposedAction, context: ActionContext)
 function resolveParams(
   action: ProposedAction,
   { view, quotedNumbers }: ActionContext,
-): Pick<ActionCall, 'params'> | ActionRefusal {
+): Pick<SourcedCall, 'params' | 'source'> | ActionRefusal {
   if (action.id === 'workload.roll-back') {
     const revision = view.earlier.find(({ number }) => number === action.revision);
     if (revision === undefined) return { refused: `${view.name} has no earlier revision ${action.revision}` };
-    return { params: { revision: revision.number, replicaSet: revision.replicaSet } };
+    return { params: { revision: revision.number, replicaSet: revision.replicaSet }, source: 'history' };
   }
   const container = findContainer(view.template, action.container);
   if (container === undefined) return { refused: `${view.name} has no container ${action.container}` };
@@ -50,21 +50,21 @@ function resolveParams(
         return { refused: 'the image is from another repository' };
       // Anyone who can write a log line can suggest a tag, so only the workload's history is trusted.
       return view.earlier.some(({ template }) => findContainer(template, container.name)?.image === action.image)
-        ? { params }
+        ? { params, source: 'history' }
         : { refused: 'no earlier revision used that image' };
     case 'workload.set-resources': {
       const current = parseQuantity(container.resources?.limits?.memory);
       const limit = parseQuantity(action.memoryLimit);
       if (current === undefined || limit === undefined || limit <= current)
         return { refused: 'the value must be a quantity above an existing memory limit' };
-      return { params: { ...params, memoryLimit: formatMemoryLimit(limit, 'up') } };
+      return { params: { ...params, memoryLimit: formatMemoryLimit(limit, 'up') }, source: 'estimate' };
     }
     case 'workload.set-probe': {
       if (container[action.probe]?.[action.handler] === undefined)
         return { refused: `${container.name} has no ${action.handler} ${action.probe}` };
       const isDeclared = container.ports?.some(({ containerPort }) => containerPort === action.port);
       return isDeclared || quotedNumbers.includes(action.port)
-        ? { params }
+        ? { params, source: 'state' }
         : { refused: `port ${action.port} is neither declared by the container nor in the cited evidence` };
     }
   }

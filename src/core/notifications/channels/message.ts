@@ -5,6 +5,7 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { describeSteps, type Plan } from '../../../contracts/remediation/plan.ts';
 import type { ApprovalRequest, Proposal } from '../../../contracts/remediation/remediation.ts';
 import { describeTiming, formatSchedule } from '../../../contracts/remediation/timing.ts';
+import { describeSources } from '../../../contracts/remediation/value-source.ts';
 import { listApprovers, listPlanApprovers } from '../../approvals/approvers.ts';
 import { formatApprovalName, isOpen, requireProposal } from '../../approvals/requests.ts';
 import { redactText } from '../../common/redaction.ts';
@@ -127,6 +128,7 @@ async function describeRequest(store: Store, request: ApprovalRequest, context: 
     Cause: plan.rootCause,
     'Proposed by': plan.origin === 'rules' ? undefined : plan.origin,
     'Edited by': edit?.by,
+    Values: describeSources(plan.sources),
     Risk: plan.action.risk,
     Rollback: plan.rollback ?? 'None. This change cannot be rolled back automatically.',
     'Dry run': dryRun && [dryRun.ok ? 'Passed.' : 'Failed.', ...dryRun.warnings, ...dryRun.limitations].join(' '),

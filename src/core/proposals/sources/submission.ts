@@ -1,6 +1,6 @@
 import { formatResource } from '../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import type { Plan } from '../../../contracts/remediation/plan.ts';
+import type { Plan, SourcedCall } from '../../../contracts/remediation/plan.ts';
 import type { ProposedAction, Submitted } from '../../../contracts/remediation/submission.ts';
 import { actions } from '../../actions/registry.ts';
 import { listSecretParams } from '../../approvals/edits.ts';
@@ -32,7 +32,7 @@ export async function draftSubmittedProposal(
   const reader = await openResource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
   const analysis = await confirmCause(reader, submission.request);
   if ('refused' in analysis) return analysis;
-  const action = { id, params, risk, target: { ...analysis.object, ...target } };
+  const action: SourcedCall = { id, params, risk, source: 'submitter', target: { ...analysis.object, ...target } };
   const cluster = await reader.readLive([{ id, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
   const result = buildPlan({ analysis, action, cluster, guardrails, demo: reader.demo, chosenBy: 'submitter' });
