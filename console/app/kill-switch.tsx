@@ -48,8 +48,8 @@ export function KillSwitchDialog({ stopped, onClose }: { stopped: boolean; onClo
       }
     >
       {stopped
-        ? 'Newly approved plans will run. Stopped plans do not restart automatically.'
-        : 'No new plans will run, and running plans stop before their next operation. Alert intake, investigation and approval requests continue.'}
+        ? 'Newly approved plans will run. Stopped plans wait for a decision, and plans that were approved earlier ask again.'
+        : 'No new plans will run, and running plans stop before their next operation. Nothing is rolled back. Alert intake, investigation and approval requests continue.'}
     </Modal>
   );
 }

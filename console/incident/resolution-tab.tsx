@@ -7,6 +7,7 @@ import type { ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import {
   compareOperations,
+  getAnswer,
   type OperationRecord,
   type Proposal,
   type Remediation,
@@ -122,9 +123,9 @@ function describeDecision(
   { verdict, approvalRequest }: IncidentDetails['decisions'][number],
   requests: IncidentDetails['approvalRequests'],
 ): string {
-  const confirmation = requests.find(({ id }) => id === approvalRequest)?.confirmation;
+  const { confirmation, keepsChanges } = requests.find(({ id }) => id === approvalRequest) ?? {};
   if (confirmation === undefined || verdict === 'need_more_info') return verdictLabels[verdict];
-  return `chose "${confirmation[verdict].label}"`;
+  return `chose "${getAnswer(confirmation, { status: verdict, keepsChanges }).label}"`;
 }
 
 function Decisions({ details, proposal }: { details: IncidentDetails; proposal: Proposal }): ReactNode {

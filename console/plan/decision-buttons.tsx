@@ -4,7 +4,8 @@ import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { lazy, type ReactNode, Suspense, useState } from 'react';
-import { type ApprovalDetails, isCompletePlan } from '../../src/contracts/api/approvals.ts';
+import { type ApprovalDetails, isCompletePlan, toDecisionFields } from '../../src/contracts/api/approvals.ts';
+import { getKeepChoice } from '../../src/contracts/remediation/remediation.ts';
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
@@ -60,7 +61,7 @@ export function DecisionButtons({
         params: { approvalRequest: draft.approvalRequest.name },
         idempotencyKey: draft.idempotencyKey,
         body: {
-          verdict: draft.verdict,
+          ...toDecisionFields(draft.verdict),
           planHash: draft.approvalRequest.planHash,
           runAt,
           ...(reason !== '' && { reason }),
@@ -92,6 +93,7 @@ export function DecisionButtons({
         <PlanForm approvalRequest={approvalRequest} onClose={() => setEditing(false)} />
       </Suspense>
     );
+  const keep = getKeepChoice(approvalRequest.confirmation);
   const hasParams = isCompletePlan(approvalRequest) && Object.keys(approvalRequest.plan.action.params).length > 0;
   return (
     <>
@@ -109,6 +111,7 @@ export function DecisionButtons({
           </Button>
         )}
         <Button onClick={() => openDialog('rejected')}>{getVerdictLabels(approvalRequest, 'rejected').button}</Button>
+        {keep && <Button onClick={() => openDialog('kept')}>{keep.label}</Button>}
         <Button onClick={() => openDialog('need_more_info')}>Ask</Button>
         {canEdit && hasParams && <Button onClick={() => setEditing(true)}>Edit</Button>}
       </SpaceBetween>

@@ -14,7 +14,7 @@ import { parseInstant } from '../../src/contracts/common/time.ts';
 import { formatSchedule } from '../../src/contracts/remediation/timing.ts';
 import { Diff } from '../components/diff.tsx';
 import { LlmLabel, RiskLabel } from '../components/labels.tsx';
-import { InlineText } from '../components/untrusted-text.tsx';
+import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
 import { formatBlastRadius, formatTarget } from '../view-models/format.ts';
 import { IrreversibleWarning } from './steps.tsx';
 import { TargetWarning } from './target-warning.tsx';
@@ -48,6 +48,7 @@ export function DecisionDialog({
   const runAt = parseInstant(startTime);
   const isBadTime = startTime !== undefined && (runAt === undefined || runAt <= new Date().toISOString());
   const labels = getVerdictLabels(approvalRequest, verdict);
+  const command = approvalRequest.confirmation?.command;
   const missing = labels.needsReason && reason.trim() === '';
   const tooLong = reason.length > maxReasonLength;
   const errorText = tooLong
@@ -102,6 +103,7 @@ export function DecisionDialog({
           <Diff diff={approvalRequest.plan.diff} label="Diff" />
         )}
         <Box>{labels.description}</Box>
+        {verdict === 'approved' && command && <TextBlock text={command} label="Command to run" />}
         {approvalRequest.policy?.warning && <TargetWarning text={approvalRequest.policy.warning} />}
         {verdict === 'approved' && approvalRequest.dryRun?.rollback.ok !== true && (
           <Alert type="warning">This plan has no verified rollback.</Alert>

@@ -1,8 +1,8 @@
-import type { ApprovalDetails, DecisionRequest } from '../../src/contracts/api/approvals.ts';
+import type { ApprovalDetails, DecisionChoice } from '../../src/contracts/api/approvals.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 /** An approver's response to an approval request. */
-export type Verdict = DecisionRequest['verdict'];
+export type Verdict = DecisionChoice;
 
 interface VerdictLabels {
   title: string;
@@ -12,7 +12,7 @@ interface VerdictLabels {
   needsReason: boolean;
 }
 
-const verdictLabels: Readonly<Record<Verdict, VerdictLabels>> = {
+const verdictLabels: Readonly<Record<Exclude<Verdict, 'kept'>, VerdictLabels>> = {
   approved: {
     title: 'Approve this plan?',
     button: 'Approve',
@@ -39,8 +39,9 @@ const verdictLabels: Readonly<Record<Verdict, VerdictLabels>> = {
 
 /** Returns the wording for a verdict. For a question about a running plan, it names what the answer does. */
 export function getVerdictLabels({ confirmation }: ApprovalDetails, verdict: Verdict): VerdictLabels {
-  if (confirmation === undefined || verdict === 'need_more_info') return verdictLabels[verdict];
-  const { label } = confirmation[verdict];
+  if (confirmation === undefined || verdict === 'need_more_info')
+    return verdictLabels[verdict === 'kept' ? 'rejected' : verdict];
+  const { label } = confirmation[verdict === 'kept' ? 'expired' : verdict];
   return {
     title: `${label}?`,
     button: label,

@@ -46,7 +46,8 @@ describe('a scheduled plan', () => {
       headers: { 'if-match': String(headers.etag) },
     });
     await server.pass(600);
-    expect((await server.reach('escalated')).reason).toContain('no longer an approver');
+    expect(JSON.stringify(await server.get('approvals'))).toContain('ada is no longer an approver');
+    expect(server.appliedCount()).toBe(0);
   });
 
   test('does not run if the problem was fixed in the meantime', async () => {

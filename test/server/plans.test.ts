@@ -82,8 +82,9 @@ describe('a plan with several steps', () => {
     expect((await server.send('PUT', '/api/v1/kill-switch', { as: 'owner', body: { stopped: true } })).status).toBe(
       200,
     );
-    expect((await finish(server)).reason).toMatch(/kill switch is on; rolled back.*"Evict a pod"/);
-    expect(listWrites(server)).not.toContain('patch Deployment');
+    const writes = listWrites(server);
+    expect((await finish(server)).reason).toMatch(/kill switch was turned on.*Nobody answered.*"Evict a pod"/);
+    expect(listWrites(server)).toEqual(writes);
   });
 });
 

@@ -127,3 +127,11 @@ test('Socket Mode reports a bad token, then connects and takes a decision', asyn
   expect(JSON.parse((await once(socket, 'message'))[0])).toMatchObject({ envelope_id: 'e1' });
   await expect.poll(() => slack.received.at(-1)?.body.text, { timeout: 20_000 }).toContain('is rejected');
 });
+
+test('an approval from Slack stops counting when the account is unlinked', async () => {
+  const { server, request, approve, click } = await setUp();
+  await click('UADA', (await click('UADA', approve)).confirm);
+  await server.send('DELETE', '/api/v1/slack-link', { as: 'ada' });
+  const second = await server.decide(request, { as: 'bob', body: { verdict: 'approved', planHash: request.planHash } });
+  expect(second.body).toMatchObject({ status: 'pending', approvals: 1 });
+});

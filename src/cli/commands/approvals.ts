@@ -7,6 +7,7 @@ import {
   isCompletePlan,
 } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
 import type { ApiClient } from '../client/api-client.ts';
@@ -26,6 +27,7 @@ interface DecisionOptions {
   reason?: string;
   at?: string;
   before?: string;
+  keepChanges?: boolean;
 }
 
 const decisionOptions = [
@@ -150,8 +152,8 @@ export const approveCommand = defineCommand({
 /** The `reject` command. */
 export const rejectCommand = defineCommand({
   usage: 'reject [ids...]',
-  options: decisionOptions,
-  examples: ['reject k7m2q --reason "Will be fixed in the Helm chart"'],
+  options: [...decisionOptions, new Option('--keep-changes', 'Stop a running plan without rolling it back')],
+  examples: ['reject k7m2q --reason "Will be fixed in the Helm chart"', 'reject k7m2q --keep-changes'],
   run: ({ args, ...session }, options: DecisionOptions) => decide(session, 'rejected', args.ids, options),
 });
 
@@ -172,7 +174,7 @@ async function decide(
   session: Session,
   verdict: Verdict,
   ids: string[],
-  { all = false, reason, at, before }: DecisionOptions,
+  { all = false, reason, at, before, keepChanges }: DecisionOptions,
 ) {
   const { client, format, commandPrefix } = session;
   const runAt = at === undefined ? undefined : parseRunTime(at, new Date());
@@ -180,7 +182,10 @@ async function decide(
   const items: DecisionResponse[] = [];
   for (const request of await selectRequests(client, ids, all)) {
     if (format === 'table') printLine(formatRequest(request, commandPrefix));
-    if (!(await confirmDecision(session, request, verdict))) {
+    const { confirmation } = request;
+    const isAnswer = confirmation !== undefined && verdict !== 'need_more_info';
+    const answer = isAnswer ? getAnswer(confirmation, { status: verdict, keepsChanges: keepChanges }).label : undefined;
+    if (!(await confirmDecision(session, verdict, answer))) {
       printLine('Canceled.');
       continue;
     }
@@ -191,12 +196,13 @@ async function decide(
         verdict,
         planHash: request.planHash,
         reason,
+        keepChanges,
         runAt: runAt?.toISOString(),
         runBefore: runBefore?.toISOString(),
       },
     });
     items.push(decision);
-    if (format === 'table') printLine(formatDecision(decision, request, commandPrefix));
+    if (format === 'table') printLine(formatDecision(decision, request, commandPrefix, answer));
   }
   return format === 'json' ? { items, cursor: null } : undefined;
 }
@@ -248,11 +254,7 @@ const confirmationPrompts: Record<Verdict, string> = {
  *
  * @throws MendgateError `InvalidInput` if a decision needs confirmation and no prompt can be shown.
  */
-async function confirmDecision(
-  session: Session,
-  { confirmation }: ApprovalDetails,
-  verdict: Verdict,
-): Promise<boolean> {
+async function confirmDecision(session: Session, verdict: Verdict, choice: string | undefined): Promise<boolean> {
   if (session.yes) return true;
   if (session.format === 'json' || !process.stdin.isTTY) {
     if (verdict === 'need_more_info') return true;
@@ -263,16 +265,20 @@ async function confirmDecision(
     );
   }
   const prompt = createInterface({ input: process.stdin, output: process.stdout });
-  const choice = verdict === 'need_more_info' ? undefined : confirmation?.[verdict];
-  const answer = await prompt.question(`${choice ? `${choice.label}?` : confirmationPrompts[verdict]} [y/N] `);
+  const answer = await prompt.question(`${choice ? `${choice}?` : confirmationPrompts[verdict]} [y/N] `);
   prompt.close();
   return /^y(es)?$/i.test(answer.trim());
 }
 
-function formatDecision(decision: DecisionResponse, request: ApprovalDetails, commandPrefix: string): string {
+function formatDecision(
+  decision: DecisionResponse,
+  request: ApprovalDetails,
+  commandPrefix: string,
+  answer?: string,
+): string {
   const watchHint = `To follow progress: ${commandPrefix} watch ${request.incident.slice(0, 12)}`;
-  if (request.confirmation !== undefined && (decision.status === 'approved' || decision.status === 'rejected'))
-    return `${decision.by} chose "${request.confirmation[decision.status].label}". ${watchHint}`;
+  if (answer !== undefined && (decision.status === 'approved' || decision.status === 'rejected'))
+    return `${decision.by} chose "${answer}". ${watchHint}`;
   if (decision.status === 'approved' && decision.schedule)
     return `${colorize('green', 'Approved')} to start ${formatSchedule(decision.schedule)}. To cancel: ${commandPrefix} approvals cancel ${request.incident}`;
   if (decision.status === 'approved') return `${colorize('green', 'Approved')} by ${decision.by}. ${watchHint}`;

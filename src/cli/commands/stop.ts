@@ -20,7 +20,7 @@ export const stopCommand = defineCommand({
   },
   print: (_, { commandPrefix }) =>
     printLine(
-      `${colorize('red', 'Stopped')}: no operations will run until \`${commandPrefix} resume\`. Approved plans that become due in the meantime are replanned and need a new approval.`,
+      `${colorize('red', 'Stopped')}: nothing is changed or rolled back until \`${commandPrefix} resume\`. Running plans ask what to do, and approved plans need a new approval.`,
     ),
 });
 
@@ -30,5 +30,8 @@ export const resumeCommand = defineCommand({
   options,
   examples: ['resume'],
   run: ({ client }) => client.call('put-kill-switch', { body: { stopped: false } }),
-  print: () => printLine(`${colorize('green', 'Resumed')}: approved plans can run.`),
+  print: (_, { commandPrefix }) =>
+    printLine(
+      `${colorize('green', 'Resumed')}: plans can be approved again. Stopped plans wait for a decision: ${commandPrefix} approvals list`,
+    ),
 });

@@ -3,7 +3,7 @@ import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import { type DryRunResult, describeSteps, needsManualCommit, type Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
-import { compareOperations, type OperationRecord } from '../../contracts/remediation/remediation.ts';
+import { compareOperations, getKeepChoice, type OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { describeTiming } from '../../contracts/remediation/timing.ts';
 import { describeSources } from '../../contracts/remediation/value-source.ts';
@@ -19,12 +19,14 @@ export function formatChoices(
   commandPrefix: string,
 ): string {
   const { confirmation, plan, inputError, code } = request;
+  const keep = getKeepChoice(confirmation);
   if (confirmation !== undefined)
     return [
       `   ${colorize('yellow', sanitizeLine(confirmation.message))}`,
       ...(confirmation.command === undefined ? [] : [sanitizeText(confirmation.command).replace(/^/gm, '     > ')]),
       `   ${confirmation.approved.label}: ${commandPrefix} approve ${code}`,
       `   ${confirmation.rejected.label}: ${commandPrefix} reject ${code}`,
+      ...(keep ? [`   ${keep.label}: ${commandPrefix} reject ${code} --keep-changes`] : []),
       `   Without an answer: ${confirmation.expired.label}`,
     ].join('\n');
   const values = plan.inputs?.map(({ name }) => `${name}=VALUE`).join(' ');

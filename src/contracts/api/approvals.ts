@@ -42,6 +42,8 @@ export const DecisionRequest = z
     verdict: Decision.shape.verdict,
     planHash: PlanHash,
     reason: z.string().max(2000).optional(),
+    /** With a rejection, stops a running plan and keeps its changes instead of rolling them back. */
+    keepChanges: z.boolean().optional(),
     /** When an approved plan starts. Its preconditions are checked then. */
     runAt: Timestamp.optional(),
     /** The plan does not start after this time. Defaults to an hour after `runAt`. */
@@ -55,6 +57,10 @@ export const DecisionRequest = z
     path: ['runAt'],
     message: 'only an approval can have a time',
   })
+  .refine(({ verdict, keepChanges }) => !keepChanges || verdict === 'rejected', {
+    path: ['keepChanges'],
+    message: 'only a rejection can keep the changes',
+  })
   .refine(({ runAt, runBefore }) => runBefore === undefined || runAt !== undefined, {
     path: ['runBefore'],
     message: 'requires runAt',
@@ -65,6 +71,13 @@ export const DecisionRequest = z
   });
 export type DecisionRequest = z.infer<typeof DecisionRequest>;
 nameSchema({ DecisionRequest }, 'An approval, rejection or question for the plan with the given hash.');
+
+/** What an approver can choose. `kept` stops a running plan and keeps its changes. */
+export type DecisionChoice = DecisionRequest['verdict'] | 'kept';
+
+/** Converts a choice to the fields of a decision. */
+export const toDecisionFields = (choice: DecisionChoice): Pick<DecisionRequest, 'verdict' | 'keepChanges'> =>
+  choice === 'kept' ? { verdict: 'rejected', keepChanges: true } : { verdict: choice };
 
 export const DecisionResponse = z.strictObject({
   approvalRequest: z.string(),

@@ -59,7 +59,7 @@ export type CreateTokenRequest = z.infer<typeof CreateTokenRequest>;
 nameSchema({ CreateTokenRequest }, 'A request to create a service token.');
 
 /** The metadata of a token or browser session. */
-export const TokenView = Token.omit({ sha256: true }).extend({ id: z.string() });
+export const TokenView = Token.omit({ sha256: true, revocations: true, wasRevoked: true }).extend({ id: z.string() });
 export type TokenView = z.infer<typeof TokenView>;
 nameSchema({ TokenView }, 'The metadata of a token or session.');
 export const TokenList = pageSchema(TokenView);

@@ -68,7 +68,7 @@ const KillSwitchRequest = z.strictObject({ stopped: z.boolean() });
 nameSchema({ KillSwitchRequest }, 'The desired state of the kill switch.');
 
 /** The state of the kill switch. `by` and `at` are omitted if it has never been changed. */
-const KillSwitchState = KillSwitch.partial({ by: true, at: true });
+const KillSwitchState = KillSwitch.omit({ stops: true }).partial({ by: true, at: true });
 nameSchema({ KillSwitchState }, 'The state of the kill switch and its last change.');
 
 /** Routes for reading and replacing settings, and for trying out a policy. */

@@ -81,7 +81,11 @@ export const SignInState = z.enum(['link', 'active', 'invited', 'expired', 'remo
 export type SignInState = z.infer<typeof SignInState>;
 
 /** A user as returned to owners. */
-export const UserView = User.omit({ tokensValidAfter: true, accessChanges: true }).extend({
+export const UserView = User.omit({
+  revocations: true,
+  tokensValidAfter: true,
+  accessChanges: true,
+}).extend({
   signIn: SignInState,
   /** The value to send, in quotes, in `If-Match`. */
   version: z.int().min(1),

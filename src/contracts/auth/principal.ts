@@ -10,7 +10,7 @@ export type AuthMethod = z.infer<typeof AuthMethod>;
 /** Describes the credential of a request. It contains no secret. */
 export const CallerCredential = z.strictObject({
   method: AuthMethod,
-  /** The ID of the token or session, if Mendgate issued it. */
+  /** The ID of the token or session, if Mendgate issued it, or of the Slack account. */
   id: z.string().optional(),
   name: z.string().optional(),
   /** Set only for service tokens. */

@@ -33,6 +33,10 @@ export const Token = z.strictObject({
   /** A user-supplied label. */
   name: z.string().optional(),
   at: Instant.optional(),
+  /** The user's `revocations` when it was issued. */
+  revocations: z.int().optional(),
+  /** Set if it was revoked on its own. The record stays until `expiresAt`, to void the approvals given with it. */
+  wasRevoked: z.literal(true).optional(),
   /** The approximate time at which a session was last used. */
   lastUsedAt: Instant.optional(),
   expiresAt: Instant.optional(),
@@ -59,7 +63,8 @@ export const Ticket = z.strictObject({
   email: z.string().optional(),
   /** The other users who could see a sign-in link. */
   issuedBy: z.array(z.string()).optional(),
-  /** The creation time. Revoking the user's tokens after this time also revokes the ticket. */
+  /** The user's `revocations` when it was issued. */
+  revocations: z.int().optional(),
   at: Instant.optional(),
   expiresAt: Instant,
   ...Subscription.shape,

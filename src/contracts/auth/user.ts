@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { Instant } from '../common/time.ts';
+import { Instant, toInstant, toMillis } from '../common/time.ts';
 import { ProjectIds } from '../tenancy/project.ts';
 
 /** In order of privilege: viewers read, approvers also decide on plans, and owners also administer the tenant. */
@@ -20,7 +20,9 @@ export const User = z.strictObject({
   identity: z.strictObject({ issuer: z.string(), subject: z.string() }).optional(),
   /** Until this time, the first sign-in with the verified `email` is linked to this user. */
   invitedUntil: Instant.optional(),
-  /** Tokens and sessions created at or before this time are revoked. */
+  /** How often all of the user's credentials were revoked. A credential records this count when it is issued. */
+  revocations: z.int().optional(),
+  /** The time of the last revocation, for credentials that have no count, such as an identity provider's. */
   tokensValidAfter: Instant.optional(),
   /** When each other user last added this one or changed their address, roles or projects. It limits who can vote. */
   accessChanges: z.array(z.strictObject({ by: z.string(), at: Instant })).optional(),
@@ -30,6 +32,26 @@ export const User = z.strictObject({
   removedByGroups: z.literal(true).optional(),
 });
 export type User = z.infer<typeof User>;
+
+/** Returns the user with every session, token, sign-in link, Slack link and approval revoked. */
+export function revokeCredentials(user: User, now: Instant): User {
+  const { revocations = 0, tokensValidAfter = now } = user;
+  return {
+    ...user,
+    revocations: revocations + 1,
+    tokensValidAfter: toInstant(Math.max(toMillis(tokensValidAfter), toMillis(now))),
+  };
+}
+
+/** Whether a credential or approval was revoked. It compares counts, because the clock can step back. */
+export function isRevoked(
+  user: User,
+  { revocations, at }: { revocations?: number | undefined; at?: Instant | undefined },
+): boolean {
+  if (revocations !== undefined) return revocations < (user.revocations ?? 0);
+  // The startup token has neither field. Anything else without a count is older than every counted revocation.
+  return at !== undefined && (user.revocations !== undefined || at <= (user.tokensValidAfter ?? ''));
+}
 
 /** Maps an OIDC subject to a user, until the primary tenant releases it. */
 export const OidcIdentity = z.strictObject({

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { isRevoked, type User } from '../auth/user.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 
@@ -7,6 +8,9 @@ export interface SlackApp {
   tenant: string;
   credential: string;
 }
+
+/** `kept` is a rejection that keeps the changes of a running plan. */
+const SlackVerdict = z.enum(['approved', 'rejected', 'kept']);
 
 const SlackId = z.string().regex(/^[A-Z0-9]{3,30}$/);
 
@@ -23,7 +27,7 @@ export const SlackClick = z.object({
   container: z.object({ thread_ts: z.string().max(32).optional() }).optional(),
   actions: z.tuple([
     z.object({
-      action_id: z.enum(['approved', 'rejected', 'confirm']),
+      action_id: z.enum([...SlackVerdict.options, 'confirm']),
       action_ts: z.string().max(32),
       value: z.string().max(300),
     }),
@@ -40,20 +44,25 @@ export interface SlackReply {
 /** A Slack user who has clicked a button. `id` is `WORKSPACE-MEMBER`. */
 export const SlackAccount = z.strictObject({
   id: z.string(),
-  link: z.strictObject({ user: z.string(), at: Instant }).optional(),
+  link: z.strictObject({ user: z.string(), revocations: z.int().optional(), at: Instant }).optional(),
   recentClicks: z.array(z.string()),
   /** The single-use code that was last shown to this account. It confirms `vote`, or else links the account. */
   challenge: z
     .strictObject({
       sha256: z.string(),
       expiresAt: Instant,
-      vote: z
-        .strictObject({ name: z.string(), planHash: z.string(), verdict: z.enum(['approved', 'rejected']) })
-        .optional(),
+      vote: z.strictObject({ name: z.string(), planHash: z.string(), verdict: SlackVerdict }).optional(),
     })
     .optional(),
 });
 export type SlackAccount = z.infer<typeof SlackAccount>;
+
+/**
+ * A link ends when the user's tokens are revoked or their access changes. Otherwise an owner could change a user's email
+ * address, sign in, link an account and keep it after changing the address back.
+ */
+export const isLinkedTo = ({ link }: SlackAccount, user: User): boolean =>
+  link?.user === user.id && !isRevoked(user, link) && (user.accessChanges ?? []).every(({ at }) => at < link.at);
 
 export const LinkSlackRequest = z.strictObject({ code: z.string().trim().min(1).max(200) });
 nameSchema({ LinkSlackRequest }, 'The code that Slack showed to the caller.');

@@ -85,8 +85,31 @@ export const Confirmation = z.strictObject({
   rejected: ConfirmationChoice,
   /** Without an answer, nothing more may be changed. */
   expired: ConfirmationChoice.extend({ next: z.enum(['verify', 'close']) }),
+  /** Set if approving it replaces the plan's approval, and so needs as many approvers. */
+  needsQuorum: z.literal(true).optional(),
 });
 export type Confirmation = z.infer<typeof Confirmation>;
+
+/** The answers that end a running plan. */
+export const stopChoices = {
+  rejected: { label: 'Stop and roll back', next: 'roll_back' },
+  expired: { label: 'Stop and keep the changes', next: 'close' },
+} as const;
+
+/** Returns the third answer to a question whose rejection rolls back: to stop and keep the changes. */
+export const getKeepChoice = (confirmation: Confirmation | undefined): Confirmation['expired'] | undefined =>
+  confirmation?.rejected.next === 'roll_back' && confirmation.expired.next === 'close'
+    ? confirmation.expired
+    : undefined;
+
+/** Returns the answer that a request's status stands for, which is the default if nobody has answered. */
+export function getAnswer(
+  confirmation: Confirmation,
+  { status, keepsChanges }: { status: string; keepsChanges?: boolean | undefined },
+): Confirmation['approved'] {
+  if (status === 'approved') return confirmation.approved;
+  return status === 'rejected' && !keepsChanges ? confirmation.rejected : confirmation.expired;
+}
 
 /** An approver's change to the parameters of a plan. */
 export const PlanEdit = z.strictObject({
@@ -148,6 +171,14 @@ export const Proposal = z.strictObject({
   edit: PlanEdit.optional(),
   /** The latest question asked during execution or verification. */
   confirmation: Confirmation.optional(),
+  /** The kill switch's `stops` when the policy was evaluated. */
+  stops: z.int().optional(),
+  /** Why its approval stopped counting before the plan started. The same plan is then proposed again. */
+  lapse: z.string().optional(),
+  /** The `lapse` of the proposal that this one repeats. It always requires approval. */
+  previousLapse: z.string().optional(),
+  /** How often the running plan had to ask, because the kill switch was used or its approval stopped counting. */
+  interruptions: z.int().optional(),
 });
 export type Proposal = z.infer<typeof Proposal>;
 nameSchema({ Proposal }, 'One attempt to fix a finding.');
@@ -195,6 +226,8 @@ export const ApprovalRequest = z.strictObject({
   /** How many levels of the escalation chain have been asked. */
   escalationLevel: z.int().min(1).optional(),
   schedule: Schedule.optional(),
+  /** Set if the rejection chose to stop and keep the changes. */
+  keepsChanges: z.boolean().optional(),
   /** The edit that superseded this request. */
   replacedBy: PlanEdit.optional(),
   generation: z.int().min(1),
@@ -220,6 +253,12 @@ export const Decision = z.strictObject({
   credential: z.string().optional(),
   /** The other users who could have cast this vote. They cannot add another approval. */
   countsAs: z.array(z.string()).optional(),
+  /** The session, CLI login or Slack account that was used. */
+  credentialId: z.string().optional(),
+  isFromSlack: z.boolean().optional(),
+  /** The user's `revocations` and the kill switch's `stops` at the time. The decision counts until either changes. */
+  revocations: z.int().optional(),
+  stops: z.int().optional(),
   verdict: z.enum(['approved', 'rejected', 'need_more_info']),
   planHash: z.string(),
   reason: z.string().optional(),

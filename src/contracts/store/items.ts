@@ -208,8 +208,14 @@ export type IdempotencyRecord = z.infer<typeof IdempotencyRecord>;
 /** Marks an incident that has not ended. */
 export const ActiveIncident = z.strictObject({ tenant: z.string(), incident: z.string(), since: Instant });
 
-/** The kill switch. While `stopped` is true, no new operation starts in the tenant. */
-export const KillSwitch = z.strictObject({ tenant: z.string(), stopped: z.boolean(), by: z.string(), at: Instant });
+/** The kill switch. While `stopped` is true, nothing is written to the tenant's targets. `stops` counts its uses. */
+export const KillSwitch = z.strictObject({
+  tenant: z.string(),
+  stopped: z.boolean(),
+  stops: z.int().optional(),
+  by: z.string(),
+  at: Instant,
+});
 export type KillSwitch = z.infer<typeof KillSwitch>;
 
 /** One saved version of a setting. */

@@ -1,6 +1,6 @@
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listSubmitters } from '../../contracts/remediation/submission.ts';
 import { coversPlan } from '../access/tenancy/plans.ts';
 import type { Attribution, Store } from '../ports.ts';
@@ -25,19 +25,6 @@ export async function requireApprover(store: Pick<Store, 'get'>, { tenant, id }:
     `${id} no longer has permission to approve or reject plans`,
     'Ask an owner for the approver role.',
   );
-}
-
-/** Lists the users who approved a request and still have permission to approve. Other approvals no longer count. */
-export async function listValidApprovers(
-  store: Pick<Store, 'get'>,
-  approvalRequest: ApprovalRequest,
-): Promise<Stored<User>[]> {
-  const users = await Promise.all(
-    approvalRequest.approvals.map((id) => loadItem(store, schemas.user, keys.user(approvalRequest.tenant, id))),
-  );
-  const approvers = users.filter((user) => user !== undefined).filter((user) => canApprove(user.value));
-  const covered = await Promise.all(approvers.map((user) => coversPlan(store, user.value, approvalRequest)));
-  return approvers.filter((_, index) => covered[index]);
 }
 
 /**

@@ -7,8 +7,13 @@ import { schemas } from '../store/schemas.ts';
 import { deriveApprovalId } from './requests.ts';
 
 /** Derives the id of the request that a proposal waits for: its latest confirmation, or else its plan approval. */
-export const deriveCurrentRequestId = ({ id, confirmation }: Pick<Proposal, 'id' | 'confirmation'>): string =>
-  confirmation === undefined ? deriveApprovalId(id) : deriveId(id, 'confirmation', confirmation.topic);
+export const deriveCurrentRequestId = ({
+  id,
+  confirmation,
+}: {
+  id: string;
+  confirmation?: Pick<Confirmation, 'topic'> | undefined;
+}): string => (confirmation === undefined ? deriveApprovalId(id) : deriveId(id, 'confirmation', confirmation.topic));
 
 /** Returns the user who approved a confirmation, or undefined if nobody has. */
 export async function findConfirmer(

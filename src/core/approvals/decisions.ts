@@ -1,7 +1,13 @@
 import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { ApprovalRequest, Decision, Proposal } from '../../contracts/remediation/remediation.ts';
+import {
+  type ApprovalRequest,
+  type Decision,
+  getAnswer,
+  getKeepChoice,
+  type Proposal,
+} from '../../contracts/remediation/remediation.ts';
 import { parseInputs } from './inputs.ts';
 import { resolveSchedule } from './schedule.ts';
 
@@ -125,7 +131,7 @@ export function selectAlternative(options: {
  * the request is open.
  *
  * @throws MendgateError `Forbidden` if the decision names another user; `Conflict` for a second approval by the same
- * user, or an approval while the kill switch is on.
+ * user, or a decision that would change a target while the kill switch is on.
  * @see assertDecidable for the other errors.
  */
 export function applyDecision(options: {
@@ -152,12 +158,13 @@ export function applyDecision(options: {
       `this plan needs a value for ${proposal.plan.inputs.map(({ name }) => name).join(', ')}`,
       `Run \`mendgate approvals supply ${approvalRequest.code} NAME=VALUE\`, then review the completed plan.`,
     );
-  if (stopped && request.verdict === 'approved')
+  if (request.keepChanges && getKeepChoice(approvalRequest.confirmation) === undefined)
     throw new MendgateError(
-      'Conflict',
-      'the kill switch is on, so plans cannot be approved',
-      'The request is still pending. Run `mendgate resume` first, or reject the plan.',
+      'InvalidInput',
+      'this request does not offer to stop and keep the changes',
+      'Approve it or reject it.',
     );
+  if (stopped) assertChangesNothing(approvalRequest, request);
   if (request.verdict === 'approved' && approvalRequest.approvals.includes(user.id))
     throw new MendgateError(
       'Conflict',
@@ -181,10 +188,27 @@ export function applyDecision(options: {
       ...clearPreviousAnswer(approvalRequest, request),
       approvals,
       ...(schedule && { schedule }),
+      ...(request.keepChanges && { keepsChanges: true }),
       ...getNextStatus(request, approvals.length, approvalRequest),
     },
     decision,
   };
+}
+
+function assertChangesNothing({ confirmation }: ApprovalRequest, { verdict, keepChanges }: DecisionRequest): void {
+  if (confirmation === undefined && verdict === 'approved')
+    throw new MendgateError(
+      'Conflict',
+      'the kill switch is on, so plans cannot be approved',
+      'The request is still pending. Run `mendgate resume` first, or reject the plan.',
+    );
+  const next = confirmation && getAnswer(confirmation, { status: verdict, keepsChanges: keepChanges }).next;
+  if (next === 'execute' || next === 'roll_back')
+    throw new MendgateError(
+      'Conflict',
+      'the kill switch is on, so this plan can neither continue nor roll back',
+      'The request is still pending. Run `mendgate resume` first, or keep the changes.',
+    );
 }
 
 /** Removes the previous answer when a new question is asked. */

@@ -1,15 +1,10 @@
 import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
-import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { formatSchedule, type Schedule } from '../../contracts/remediation/timing.ts';
 import { getEarliestRunTime } from '../policy/maintenance-window.ts';
-import type { Ports, Store } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
-import { listValidApprovers } from './approvers.ts';
-import { deriveApprovalId } from './requests.ts';
+import type { Ports } from '../ports.ts';
 
 const defaultPeriodSeconds = 3600;
 const minPeriodSeconds = 60;
@@ -85,17 +80,4 @@ export async function assertWithinWindows(
       `no maintenance window is open ${formatSchedule(schedule)}`,
       `The next one opens at ${opensAt}.`,
     );
-}
-
-/** Returns why an approval no longer holds. A schedule, window, freeze or lock can delay a plan for hours or days. */
-export async function findApprovalLapse(store: Store, proposal: Proposal, now: Instant): Promise<string | undefined> {
-  const key = keys.approvalRequest(proposal.tenant, proposal.incident, deriveApprovalId(proposal.id));
-  const request = (await loadItem(store, schemas.approvalRequest, key))?.value;
-  if (request === undefined || (request.status !== 'approved' && !request.schedule)) return undefined;
-  if (request.schedule && now >= request.schedule.runBefore)
-    return `the plan could not start ${formatSchedule(request.schedule)}`;
-  const approvers = await listValidApprovers(store, request);
-  return approvers.length < request.approvals.length
-    ? 'a user who approved the plan is no longer an approver'
-    : undefined;
 }

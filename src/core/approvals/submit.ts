@@ -17,20 +17,21 @@ import type { ApprovalRequest, Proposal } from '../../contracts/remediation/reme
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { assertCoversPlan } from '../access/tenancy/plans.ts';
 import { redactText } from '../common/redaction.ts';
-import { isKillSwitchOn } from '../policy/kill-switch.ts';
+import { readKillSwitch } from '../policy/kill-switch.ts';
 import type { Ports, Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { deriveId, hashJson } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem, requireItem } from '../store/read.ts';
 import { checkUnchanged, createItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
-import { listValidApprovers, requireApprover } from './approvers.ts';
+import { requireApprover } from './approvers.ts';
 import { applyDecision, assertReplaceable, selectAlternative } from './decisions.ts';
 import { checkEdit } from './edits.ts';
 import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
 import { buildNotificationUpdate, getNotificationKey } from './notification-records.ts';
 import { queueFollowUpEmails } from './outbox.ts';
 import { deriveCallbackId, formatApprovalName, getApprovalRequest, requireProposal } from './requests.ts';
+import { countVotes } from './validity.ts';
 import { verifyVote } from './voters.ts';
 
 /**
@@ -75,14 +76,10 @@ export async function submitDecision(
         user,
         notification: notification?.value,
       });
-    // A user can approve or reject once per request, but can ask several questions.
-    const id = deriveId(
-      approvalRequest.value.id,
-      user.id,
-      request.verdict === 'need_more_info' ? `question ${approvalRequest.rev}` : request.verdict,
-    );
-    const killSwitchOn = await isKillSwitchOn(store, tenant);
-    const approvers = await listValidApprovers(store, approvalRequest.value);
+    // A user can ask several questions, and approve again if their approval has lapsed.
+    const id = deriveId(approvalRequest.value.id, user.id, `${request.verdict} ${approvalRequest.rev}`);
+    const { stopped, stops } = await readKillSwitch(store, tenant);
+    const { voters: approvers } = await countVotes(store, approvalRequest.value);
     const decided = applyDecision({
       approvalRequest: { ...approvalRequest.value, approvals: approvers.map((approver) => approver.value.id) },
       proposal: proposal.value,
@@ -90,7 +87,7 @@ export async function submitDecision(
       user,
       id,
       now,
-      stopped: killSwitchOn,
+      stopped,
     });
     const proof = await verifyVote(store, {
       approvalRequest: approvalRequest.value,
@@ -128,7 +125,12 @@ export async function submitDecision(
         // The current user may have approved earlier, and a transaction cannot include an item twice.
         ...approvers.filter((approver) => approver.value.id !== user.id).map(checkUnchanged),
         updateItem(schemas.approvalRequest, approvalRequest, decided.approvalRequest),
-        createItem(schemas.decision, keys.decision(tenant, incident, id), { ...decided.decision, ...proof }),
+        createItem(schemas.decision, keys.decision(tenant, incident, id), {
+          ...decided.decision,
+          ...proof,
+          ...describeSignIn(user),
+          stops,
+        }),
         ...(status === proposal.value.status
           ? []
           : [updateItem(schemas.proposal, proposal, { ...proposal.value, status })]),
@@ -151,6 +153,7 @@ export async function submitDecision(
             verdict: request.verdict,
             planHash: request.planHash,
             reason: request.reason ?? '',
+            ...(request.keepChanges && { keepChanges: true }),
             ...decided.approvalRequest.schedule,
             status: decided.approvalRequest.status,
             ...proof,
@@ -161,6 +164,13 @@ export async function submitDecision(
     };
   });
 }
+
+/** Uses the user as authenticated, so that a revocation during the request also applies to its decision. */
+const describeSignIn = ({ credential, revocations = 0 }: Principal) => ({
+  revocations,
+  credentialId: credential?.id,
+  ...(credential?.method === 'slack' && { isFromSlack: true }),
+});
 
 /**
  * Submits one user's decision on several approval requests, each in its own transaction. Requests that were already

@@ -4,9 +4,10 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
 import { listSubmitters, type Submitted } from '../../contracts/remediation/submission.ts';
 import type { Store } from '../ports.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
+import { loadDecisions } from './validity.ts';
 
 /** How a vote was authenticated. It is stored with the decision and its audit entry. */
 export type VoteProof = { credential?: string; countsAs?: string[] };
@@ -35,10 +36,7 @@ export async function verifyVote(store: Store, vote: Vote): Promise<VoteProof> {
   if (verdict === 'approved') assertNotSubmitter(vote, possibleVoters);
   const countsAs = possibleVoters.filter((id) => id !== voter.id);
   if (verdict === 'approved' && approvers.length > 0) {
-    const pk = incidentPartition(approvalRequest.tenant, approvalRequest.incident);
-    const approvals = (await loadItems(store, schemas.decision, pk, prefixes.decision))
-      .map(({ value }) => value)
-      .filter((decision) => decision.approvalRequest === approvalRequest.id && decision.verdict === 'approved');
+    const approvals = (await loadDecisions(store, approvalRequest)).filter((item) => item.verdict === 'approved');
     for (const approver of approvers) assertIndependent(vote, possibleVoters, approver, approvals);
   }
   return {
@@ -100,7 +98,7 @@ function assertIndependent(
       `${approver.id} has the same email address as you and has already approved this plan`,
       'A different user must give the remaining approval.',
     );
-  const earlier = [approver.id, ...(approvals.find(({ by }) => by === approver.id)?.countsAs ?? [])];
+  const earlier = [approver.id, ...approvals.flatMap(({ by, countsAs = [] }) => (by === approver.id ? countsAs : []))];
   const shared = possibleVoters.find((id) => earlier.includes(id));
   if (shared === undefined) return;
   if (voter.credential?.issuedBy?.includes(shared))

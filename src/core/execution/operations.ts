@@ -14,6 +14,7 @@ import { loadItem, requireItem } from '../store/read.ts';
 import { createItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
 import { type ExecutionContext, type ExecutorPorts, isResultUnknown, type StepResult } from './executors/executor.ts';
 import { getExecutor } from './executors/registry.ts';
+import { guardWrites } from './write-guard.ts';
 
 /** The execution or rollback of one step. */
 export interface Operation {
@@ -68,7 +69,7 @@ export async function executeOperation(
   const step = getStep(operation);
   const attribution = await getExecutionAttribution(store, proposal);
   const reportProgress = (output: StepOutput) => recordProgress(store, operation, output);
-  const context = { ports, proposal, index, now, attribution, reportProgress };
+  const context = { ports: guardWrites(ports, proposal.tenant), proposal, index, now, attribution, reportProgress };
   const isFirst = await recordIntent(store, operation, now);
   const record = (await requireRecord(store, operation)).value;
   if (!isOpen(record)) return record;

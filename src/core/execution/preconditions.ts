@@ -20,18 +20,14 @@ export function checkPreconditions(options: {
   policy: Pick<PolicyDecision, 'verdict' | 'reason'>;
   approved: string | undefined;
   stopped: boolean;
-}): { verdict: PreconditionVerdict; message: string } {
-  const { plan, results, policy, approved, stopped } = options;
+  /** Why the approval, by users or by the policy, no longer counts. */
+  lapse?: string | undefined;
+}): { verdict: PreconditionVerdict; message: string; hasLapsed?: true } {
+  const { plan, results, policy, approved, stopped, lapse = stopped ? 'the kill switch is on' : undefined } = options;
   const awaitsApproval = policy.verdict === 'needs_approval' && approved === undefined;
   // The kill switch blocks execution but leaves pending approval requests open.
-  if (stopped && !awaitsApproval)
-    return approved === undefined
-      ? { verdict: 'stopped', message: 'the kill switch is on' }
-      : // An approval given before an emergency stop is no longer valid, so request a new one.
-        {
-          verdict: 'changed',
-          message: 'the kill switch was on at execution time; a new plan and approval are required',
-        };
+  if (stopped && !awaitsApproval && approved === undefined)
+    return { verdict: 'stopped', message: 'the kill switch is on' };
   if (policy.verdict === 'refuse')
     return { verdict: 'refused', message: `the current policy does not allow this plan. ${policy.reason}` };
   if (approved !== undefined && approved !== computePlanHash(plan))
@@ -46,6 +42,7 @@ export function checkPreconditions(options: {
   }
   // Enforce the approval requirement regardless of how the workflow reached this step.
   if (awaitsApproval) return { verdict: 'needs_approval', message: 'the policy requires approval of this plan' };
+  if (lapse !== undefined) return { verdict: 'changed', message: lapse, hasLapsed: true };
   return { verdict: 'valid', message: 'all preconditions are met' };
 }
 

@@ -1,12 +1,16 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import type { Confirmation, OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
+import {
+  type Confirmation,
+  type OperationRecord,
+  type Proposal,
+  stopChoices,
+} from '../../contracts/remediation/remediation.ts';
 import { listRollbackOrder } from '../../contracts/remediation/step.ts';
 import { findConfirmer } from '../approvals/confirmations.ts';
 import { redactText } from '../common/redaction.ts';
-import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import type { Store } from '../ports.ts';
-import { loadActiveVersion } from '../runbooks/store.ts';
+import { askToContinue, findRollbackLapse, type Lapse } from './authorization.ts';
 import { type DryRunContext, type ExecutorPorts, isResultUnknown } from './executors/executor.ts';
 import { getExecutor } from './executors/registry.ts';
 import {
@@ -27,31 +31,37 @@ export type Continuation = { verdict: 'continue'; waitSeconds: number };
 /** How an execution ended. `partial` needs a rollback; `refused` and `stopped` changed nothing. */
 export type ExecutionEnd = { verdict: 'done' | 'partial' | 'refused' | 'stopped'; message: string; done: number };
 
+/** A running plan needs an answer. After an interruption, the answer replaces the plan's approval. */
+export type Question =
+  | { verdict: 'confirm'; confirmation: Confirmation }
+  | { verdict: 'interrupted'; question: Omit<Confirmation, 'topic'> };
+
 /**
- * Starts or polls the first unfinished step of a plan, unless the kill switch is on.
+ * Starts or polls the first unfinished step of a plan.
  *
- * @param freeze - Describes a freeze. It stops only a plan that has not changed anything yet.
+ * @param obstacles - `freeze` describes a freeze, which stops only a plan that has not changed anything yet. A `lapse`
+ * stops any plan.
  */
 export async function executeNextStep(
   ports: ExecutorPorts,
   proposal: Proposal,
   now: Instant,
-  freeze?: string,
-): Promise<Continuation | ExecutionEnd | { verdict: 'confirm'; confirmation: Confirmation }> {
+  { freeze, lapse }: { freeze: string | undefined; lapse: Lapse | undefined },
+): Promise<Continuation | ExecutionEnd | Question> {
   const { store } = ports;
   const records = await loadOperations(store, proposal, 'forward');
   const finished: ExecutionEnd = { verdict: 'done', message: 'all steps were executed', done: records.length };
   const index = records.findIndex((record) => !hasSucceeded(record));
   if (index === -1) return finished;
-  if (await isKillSwitchOn(store, proposal.tenant))
-    return {
-      verdict: records.some(mayHaveChanged) ? 'partial' : 'stopped',
-      message: 'the kill switch is on',
-      done: index,
-    };
   const hasChanges = proposal.plan.steps.some(
     ({ effect }, at) => effect !== 'read_only' && mayHaveChanged(records[at]),
   );
+  if (lapse?.isFinal && !hasChanges)
+    return { verdict: index > 0 ? 'partial' : 'refused', message: lapse.message, done: index };
+  if (lapse !== undefined)
+    return records.some(mayHaveChanged)
+      ? { verdict: 'interrupted', question: askToContinue(proposal, index, lapse) }
+      : { verdict: 'stopped', message: lapse.message, done: index };
   if (freeze !== undefined && !hasChanges) return { verdict: 'refused', message: freeze, done: index };
 
   const obstacle = records[index] === undefined ? await findObstacle({ ports, proposal, index, now }) : undefined;
@@ -83,13 +93,10 @@ export async function executeNextStep(
 /** Returns the checkpoint that a step still waits for, or the reason that it must not start. */
 async function findObstacle(context: DryRunContext): Promise<Confirmation | string | undefined> {
   const { ports, proposal, index } = context;
-  const { runbook, steps } = proposal.plan;
-  if (runbook && (await loadActiveVersion(ports.store, proposal.tenant, runbook.name))?.version !== runbook.version)
-    return `version ${runbook.version} of runbook ${runbook.name} is no longer active`;
   const afterRestore = index === 0 ? await findRestoreCheckpoint(ports.store, proposal) : undefined;
   if (afterRestore !== undefined) return afterRestore;
   try {
-    const step = steps[index];
+    const step = proposal.plan.steps[index];
     const checkpoint = step && (await getExecutor(step).getCheckpoint?.(step, context));
     return checkpoint && (await findConfirmer(ports.store, proposal, checkpoint)) === undefined
       ? checkpoint
@@ -105,8 +112,7 @@ const askForResult = (record: OperationRecord): Confirmation => ({
   topic: `result of step ${record.step}`,
   message: `The result of ${formatStep(record)} is unknown, and it is not safe to repeat. Check the target: did it take effect?`,
   approved: { label: 'It took effect: continue', next: 'execute' },
-  rejected: { label: 'Stop and roll back', next: 'roll_back' },
-  expired: { label: 'Stop and leave everything as it is', next: 'close' },
+  ...stopChoices,
 });
 
 /** How a rollback ended. `undone` has the result of each reverted step. */
@@ -120,7 +126,7 @@ export async function rollBackNextStep(
   ports: ExecutorPorts,
   proposal: Proposal,
   now: Instant,
-): Promise<Continuation | RollbackEnd> {
+): Promise<Continuation | RollbackEnd | { verdict: 'interrupted'; lapse: Lapse }> {
   const end: RollbackEnd = { verdict: 'ended', undone: [] };
   // A call that timed out must not start a restart while the steps before it are being rolled back.
   for (const [index, step] of proposal.plan.steps.entries())
@@ -130,7 +136,11 @@ export async function rollBackNextStep(
     if (step.effect !== 'reversible' || !mayHaveChanged(forward)) continue;
     const operation: Operation = { proposal, index, direction: 'rollback' };
     const record = await loadOperation(ports.store, operation);
-    if (record?.completedAt === undefined) return continueAfter(await executeOperation(ports, operation, now), now);
+    if (record?.completedAt === undefined) {
+      const lapse = await findRollbackLapse(ports, proposal);
+      if (lapse !== undefined) return { verdict: 'interrupted', lapse };
+      return continueAfter(await executeOperation(ports, operation, now), now);
+    }
     if (!hasSucceeded(record)) return { ...end, problem: `rollback failed: ${record.message}` };
     // The target is unchanged, but the request that got no response may still be in flight.
     if (forward.outcome === 'unknown' && record.outcome === 'already_done')

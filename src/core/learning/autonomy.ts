@@ -42,7 +42,8 @@ export async function decideApproval(
   return applyFreezes(await evaluateWithAutonomy(ports, proposal, facts, policy), policy.value, facts, now);
 }
 
-async function evaluateWithAutonomy(
+/** Like `decideApproval`, without freezes. */
+export async function evaluateWithAutonomy(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
   proposal: Proposal,
   facts: PolicyFacts,

@@ -29,7 +29,7 @@ export interface Attempt {
   verification: Verification | undefined;
   /** The durations of the strategy's earlier successes. */
   durations: readonly number[];
-  /** Whether the kill switch is on. It fails a pending step. */
+  /** Whether the plan was interrupted, as by the kill switch. Rolling it back then fails a pending step. */
   isStopped: boolean;
   now: Instant;
 }

@@ -8,6 +8,7 @@ import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describeSteps } from '../../contracts/remediation/plan.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import { describeSources } from '../../contracts/remediation/value-source.ts';
+import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { redactText } from '../common/redaction.ts';
 
 /** An email with plain-text and HTML bodies. */
@@ -98,7 +99,7 @@ export interface ApprovalEmailContext {
   templates: EmailTemplates;
   user: Pick<User, 'name'>;
   incident: Pick<Incident, 'id' | 'title' | 'cluster'>;
-  approvalRequest: Pick<ApprovalRequest, 'code' | 'expiresAt' | 'confirmation'>;
+  approvalRequest: Pick<ApprovalRequest, 'code' | 'expiresAt' | 'confirmation' | 'keepsChanges'>;
   proposal: Pick<Proposal, 'plan' | 'cluster' | 'citations' | 'policy'>;
 }
 
@@ -150,8 +151,8 @@ export function renderOutcomeEmail(
   result: { outcome: ApprovalOutcome; by: string; at: string },
 ): RenderedEmail {
   const { templates } = context;
-  const answer = result.outcome === 'approved' || result.outcome === 'rejected' ? result.outcome : 'expired';
-  const choice = context.approvalRequest.confirmation?.[answer].label;
+  const { confirmation, keepsChanges } = context.approvalRequest;
+  const choice = confirmation && getAnswer(confirmation, { status: result.outcome, keepsChanges }).label;
   const hasChoice = choice !== undefined && result.outcome !== 'withdrawn';
   const outcome = (hasChoice ? templates.confirmation.outcome : templates.ended.outcomes[result.outcome])
     .replaceAll('{choice}', () => choice ?? '')

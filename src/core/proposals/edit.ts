@@ -26,7 +26,7 @@ interface Revision {
 
 /**
  * Drafts the proposal that follows an approver's edit. A refused edit does not end the remediation: the plan from
- * before it is proposed again with the reason.
+ * before it is proposed again with the reason. So is a plan whose approval has lapsed.
  *
  * @param edit - The edit that superseded the proposal's approval request, if any.
  * @returns Undefined if the proposal is being replaced for another reason.
@@ -37,7 +37,8 @@ export async function draftRevision(
   edit: PlanEdit | undefined,
 ): Promise<Proposal | undefined> {
   if (edit !== undefined) return draftEdit(ports, revision, edit);
-  const { tenant, incident, edit: applied, policy, dryRun } = revision.proposal;
+  const { tenant, incident, edit: applied, policy, dryRun, lapse } = revision.proposal;
+  if (lapse !== undefined) return { ...toNextProposal(revision.proposal, revision), previousLapse: lapse };
   if (applied === undefined || policy?.verdict !== 'refuse') return undefined;
   const key = keys.proposal(tenant, incident, applied.proposal);
   const original = await requireItem(ports.store, schemas.proposal, key, `proposal ${applied.proposal}`);

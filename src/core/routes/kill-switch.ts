@@ -1,17 +1,21 @@
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import type { KillSwitch } from '../../contracts/store/items.ts';
 import { assertTenantWide } from '../access/tenancy/projects.ts';
+import { countStops } from '../policy/kill-switch.ts';
 import { commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas, upsertItem } from '../store/schemas.ts';
 import { assertIfMatch, defineHandlers, ok } from './handler.ts';
 
-/** Handlers for the kill switch, which is checked during revalidation and before every operation. */
+const toState = ({ stops: _, ...state }: KillSwitch) => state;
+
+/** Handlers for the kill switch, which is checked before every write to a target. */
 export const killSwitchHandlers = defineHandlers('kill-switch', {
   'get-kill-switch': async ({ store }, { user }) => {
     const { tenant } = user;
     const stored = await loadItem(store, schemas.killSwitch, keys.killSwitch(tenant));
-    return ok(stored?.value ?? { tenant, stopped: false }, { etag: `"${stored?.rev ?? 0}"` });
+    return ok(stored ? toState(stored.value) : { tenant, stopped: false }, { etag: `"${stored?.rev ?? 0}"` });
   },
   /** `If-Match` is optional, so that a concurrent change cannot block an emergency stop. */
   'put-kill-switch': async ({ store, clock }, request) => {
@@ -23,11 +27,11 @@ export const killSwitchHandlers = defineHandlers('kill-switch', {
       const stored = await loadItem(store, schemas.killSwitch, keys.killSwitch(tenant));
       const rev = stored?.rev ?? 0;
       assertIfMatch(request, `"${rev}"`, 'optional');
-      if (stored?.value.stopped === stopped) return { output: { state: { ...stored.value }, rev } };
+      if (stored?.value.stopped === stopped) return { output: { state: toState(stored.value), rev } };
       const at = clock.now();
-      const next = { tenant, stopped, by: user.id, at };
+      const next = { tenant, stopped, stops: countStops(stored?.value) + Number(stopped), by: user.id, at };
       return {
-        output: { state: next, rev: rev + 1 },
+        output: { state: toState(next), rev: rev + 1 },
         writes: [upsertItem(schemas.killSwitch, keys.killSwitch(tenant), stored, next)],
         log: [
           {

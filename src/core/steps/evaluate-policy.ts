@@ -1,4 +1,5 @@
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { warnOfQuorum } from '../approvals/approvers.ts';
 import { getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
 import {
@@ -10,6 +11,7 @@ import {
 import { decideApproval } from '../learning/autonomy.ts';
 import { isAllowedBySeverity } from '../policy/evaluate.ts';
 import { getProposalFacts } from '../policy/facts.ts';
+import { readKillSwitch } from '../policy/kill-switch.ts';
 import { getEarliestRunTime } from '../policy/maintenance-window.ts';
 import { applySafeguards } from '../proposals/safeguards.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
@@ -72,6 +74,7 @@ export const evaluatePolicyStep = defineStep({
             updateItem(schemas.proposal, context.proposal, {
               ...context.proposal.value,
               policy: decision,
+              stops: (await readKillSwitch(store, tenant)).stops,
               approvalTimeoutSeconds,
             }),
             ...(await buildRemediationUpdate(store, context, now, next)),
@@ -93,7 +96,7 @@ async function decide(
   now: string,
 ): Promise<PolicyDecision> {
   const facts = getProposalFacts(context);
-  const decision = await decideApproval(ports, context.proposal.value, facts, now);
+  const decision = askAgain(await decideApproval(ports, context.proposal.value, facts, now), context.proposal.value);
   const policy = await ports.settings.read(context.incident.value.tenant, 'policy');
   const guarded = await applySafeguards(
     ports.store,
@@ -104,4 +107,15 @@ async function decide(
   const warning =
     guarded.verdict === 'needs_approval' && (await warnOfQuorum(ports.store, context.proposal.value, quorum));
   return warning ? { ...guarded, warning: [guarded.warning, warning].filter(Boolean).join(' ') } : guarded;
+}
+
+/** A plan whose approval has lapsed needs a new one from users, who must see why. */
+function askAgain(decision: PolicyDecision, { previousLapse }: Proposal): PolicyDecision {
+  if (previousLapse === undefined || decision.verdict === 'refuse') return decision;
+  const notice = `This plan needs a new approval, because ${previousLapse}.`;
+  return {
+    ...decision,
+    ...(decision.verdict === 'allow' && { verdict: 'needs_approval', reason: notice }),
+    warning: [notice, decision.warning].filter(Boolean).join(' '),
+  };
 }

@@ -1,6 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import { type Continuation, type ExecutionEnd, executeNextStep } from '../execution/run-steps.ts';
+import { buildInterruption, findStepLapse } from '../incidents/interruptions.ts';
 import {
   buildConfirmationWrites,
   buildRemediationUpdate,
@@ -42,18 +43,16 @@ export const executePlan = defineStep({
     // A checkpoint or a restart can delay the first change until a freeze has begun.
     const policy = (await ports.settings.read(tenant, 'policy')).value;
     const freeze = findBlockingFreeze(policy, getProposalFacts(context), ports.clock.now());
-    const result = await executeNextStep(ports, proposal, now, freeze);
+    const result = await executeNextStep(ports, proposal, now, { freeze, lapse: await findStepLapse(ports, context) });
     if (result.verdict === 'continue') return result;
-    if (result.verdict !== 'confirm') return commit(store, endScope, () => buildEnding(store, input, result));
-    return commit<Output>(store, { tenant, incident }, async () => ({
-      output: { verdict: 'confirm' },
-      writes: await buildConfirmationWrites(
-        store,
-        await loadRemediationContext(store, input),
-        now,
-        result.confirmation,
-      ),
-    }));
+    if ('done' in result) return commit(store, endScope, () => buildEnding(store, input, result));
+    return commit<Output>(store, { tenant, incident }, async () => {
+      const latest = await loadRemediationContext(store, input);
+      const writes = await (result.verdict === 'confirm'
+        ? buildConfirmationWrites(store, latest, now, result.confirmation)
+        : buildInterruption(store, latest, now, result.question));
+      return { output: { verdict: 'confirm' }, writes };
+    });
   },
 });
 
@@ -65,7 +64,7 @@ async function buildEnding(store: Store, input: RemediationInput, end: Execution
     done: ['executed', { status: 'verifying', reason: 'executed; verifying recovery' }],
     partial: ['executed', { reason: `partially executed: ${message}` }],
     refused: [proposal.status, { outcome: 'refused', reason: `${message}; nothing was changed` }],
-    // The workflow replans and requests approval again if required.
+    // The workflow proposes the plan again.
     stopped: ['invalidated', { status: 'planning', reason: message }],
   };
   const [status, next] = updates[verdict];
@@ -74,7 +73,11 @@ async function buildEnding(store: Store, input: RemediationInput, end: Execution
     output: { verdict },
     writes: [
       ...(await buildRemediationUpdate(store, context, input.now, next)),
-      updateItem(schemas.proposal, context.proposal, { ...proposal, status }),
+      updateItem(schemas.proposal, context.proposal, {
+        ...proposal,
+        status,
+        ...(verdict === 'stopped' && { lapse: message }),
+      }),
       ...(verdict === 'partial' ? await buildSuspension(store, proposal) : []),
     ],
     log: [buildSystemEntry('execute-plan', input.now, event, proposal.id, end)],

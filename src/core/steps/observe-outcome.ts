@@ -4,7 +4,6 @@ import { loadRemediationContext, type RemediationContext, RemediationInput } fro
 import { getProblem, getStrategyName } from '../learning/fixes.ts';
 import { loadStrategies } from '../learning/memory.ts';
 import { type Attempt, observeAttempt } from '../learning/observe.ts';
-import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import type { Store } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
@@ -69,7 +68,7 @@ async function loadAttempt(store: Store, context: RemediationContext, now: strin
       .map(({ value }) => value)
       .filter((item) => item.proposal === id && item.direction === 'forward'),
     verification: verification?.value,
-    isStopped: await isKillSwitchOn(store, tenant),
+    isStopped: proposal.interruptions !== undefined,
     durations: strategies.find(({ name }) => name === getStrategyName(proposal.plan))?.durations ?? [],
     now,
   };

@@ -1,5 +1,10 @@
 import type { Instant } from '../../contracts/common/time.ts';
-import type { ApprovalRequest, Confirmation, Remediation } from '../../contracts/remediation/remediation.ts';
+import {
+  type ApprovalRequest,
+  type Confirmation,
+  getAnswer,
+  type Remediation,
+} from '../../contracts/remediation/remediation.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
 import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { buildFollowUps, getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
@@ -73,7 +78,7 @@ async function settle(store: Store, context: RemediationContext, request: Stored
   const { verdict, update } =
     confirmation === undefined
       ? { verdict: result, update: planUpdates[result] }
-      : followConfirmation(confirmation, result);
+      : followConfirmation(confirmation, settled);
   const schedule = result === 'approved' ? settled.schedule : undefined;
   const reason = schedule ? `approved: scheduled to start ${formatSchedule(schedule)}` : update.reason;
   const writes = [
@@ -101,9 +106,9 @@ function getResult({ status, selectedAlternative, replacedBy }: ApprovalRequest)
   return selectedAlternative || replacedBy ? 'superseded' : 'withdrawn';
 }
 
-function followConfirmation(confirmation: Confirmation, result: Result) {
-  const isAnswered = result === 'approved' || result === 'rejected';
-  const { label, next } = confirmation[isAnswered ? result : 'expired'];
+function followConfirmation(confirmation: Confirmation, request: ApprovalRequest) {
+  const isAnswered = request.status === 'approved' || request.status === 'rejected';
+  const { label, next } = getAnswer(confirmation, request);
   const source = isAnswered ? 'An approver chose' : 'Nobody answered, so the default applies:';
   return { verdict: next, update: { reason: `${confirmation.message} ${source} "${label}"` } };
 }

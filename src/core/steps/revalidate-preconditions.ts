@@ -1,11 +1,12 @@
 import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import { formatSchedule } from '../../contracts/remediation/timing.ts';
 import { queueFollowUpEmails } from '../approvals/outbox.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
-import { findApprovalLapse } from '../approvals/schedule.ts';
 import { isJsonEqual } from '../common/json.ts';
+import { findApprovalLapse } from '../execution/authorization.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import { getPollDelay } from '../execution/operations.ts';
 import { checkPreconditions, type PreconditionVerdict, toRemediationUpdate } from '../execution/preconditions.ts';
@@ -37,7 +38,7 @@ type Output = { verdict: PreconditionVerdict } | { verdict: 'blocked'; notBefore
 
 /**
  * Runs the final checks before execution: no other plan is changing the same resources, the preconditions are met, the
- * current policy allows the plan, the approval matches the plan hash and the kill switch is off. It waits for
+ * current policy allows the plan, the approval matches the plan hash and still counts, and the kill switch is off. It waits for
  * freezes and hourly limits, then takes the locks and stores the baseline for verification.
  */
 export const revalidatePreconditions = defineStep({
@@ -50,9 +51,9 @@ export const revalidatePreconditions = defineStep({
     const initial = await loadRemediationContext(store, input);
     const proposal = initial.proposal.value;
     const scope = { tenant, incident, receipt: `${getStepIdempotencyKey(id, input)}#${proposal.id}` };
-    // `now` stays the same across retries and restarts, so a deadline needs the clock.
-    const lapse = await findApprovalLapse(store, proposal, ports.clock.now());
-    if (lapse !== undefined) return commit(store, scope, () => refuseLapsedPlan(store, input, lapse));
+    const delay = await checkStartTime(ports, proposal);
+    if (typeof delay === 'string') return commit(store, scope, () => refuseLatePlan(store, input, delay));
+    if (delay !== undefined) return { verdict: 'blocked', notBefore: delay.until } satisfies Output;
     const locks = await prepareLocks(store, proposal);
     if ('blocked' in locks) return commit(store, scope, () => holdPlan(ports, input, locks.blocked));
     // A plan that is still held does not need new evidence.
@@ -70,12 +71,13 @@ export const revalidatePreconditions = defineStep({
       const decision = await reevaluatePolicy(ports, context);
       const requestKey = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal.id));
       const request = await loadItem(store, schemas.approvalRequest, requestKey);
-      const { verdict, message } = checkPreconditions({
+      const { verdict, message, hasLapsed } = checkPreconditions({
         plan: context.proposal.value.plan,
         results,
         policy: decision,
         approved: request?.value.status === 'approved' ? request.value.planHash : undefined,
         stopped: await isKillSwitchOn(store, tenant),
+        lapse: (await findApprovalLapse(ports, context.proposal.value))?.message,
       });
       const start = verdict === 'valid' ? await checkStart(ports, context) : { writes: [] };
       if ('blocked' in start) return holdPlan(ports, input, start.blocked);
@@ -89,7 +91,10 @@ export const revalidatePreconditions = defineStep({
       const log = [buildSystemEntry(id, now, 'preconditions_revalidated', proposal.id, detail)];
       return {
         output: { verdict },
-        ...combine({ writes, log }, await retireIfObsolete(store, context, request, detail, now)),
+        ...combine(
+          { writes, log },
+          await retireIfObsolete(store, context, request, { verdict, message, hasLapsed }, now),
+        ),
       };
     });
   },
@@ -141,23 +146,40 @@ async function holdPlan(
   };
 }
 
-async function refuseLapsedPlan(store: Store, input: RemediationInput, lapse: string): Promise<ChangeSet<Output>> {
+/**
+ * Returns why it is too late to start, or the time to wait for. A Wait state can end at the wrong time, after downtime
+ * or a clock step, and the step's `now` stays the same across retries. So this reads the clock.
+ */
+async function checkStartTime({ store, settings, clock }: StepPorts<typeof id>, proposal: Proposal) {
+  const { tenant, incident } = proposal;
+  const key = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal.id));
+  const schedule = (await loadItem(store, schemas.approvalRequest, key))?.value.schedule;
+  const now = clock.now();
+  if (schedule && now >= schedule.runBefore) return `the plan could not start ${formatSchedule(schedule)}`;
+  if (schedule && now < schedule.runAt) return { until: schedule.runAt };
+  const until = getEarliestRunTime((await settings.read(tenant, 'workflow')).value.windows, now);
+  return until > now ? { until } : undefined;
+}
+
+async function refuseLatePlan(store: Store, input: RemediationInput, reason: string): Promise<ChangeSet<Output>> {
   const context = await loadRemediationContext(store, input);
-  const update = toRemediationUpdate('refused', `${lapse}; nothing was changed`);
+  const update = toRemediationUpdate('refused', `${reason}; nothing was changed`);
   return { output: { verdict: 'refused' }, writes: await buildRemediationUpdate(store, context, input.now, update) };
 }
 
-/** Closes the proposal and its approval request if the problem has resolved or changed. */
+/** Closes the proposal and its approval request if the problem has resolved or changed, or the approval has lapsed. */
 async function retireIfObsolete(
   store: Store,
   { proposal }: RemediationContext,
   request: Stored<ApprovalRequest> | undefined,
-  { verdict, message }: { verdict: PreconditionVerdict; message: string },
+  { verdict, message, hasLapsed }: { verdict: PreconditionVerdict; message: string; hasLapsed: boolean | undefined },
   now: Instant,
 ): Promise<Partial<Transition>> {
   if (verdict !== 'gone' && verdict !== 'changed') return {};
   const status = verdict === 'gone' ? 'withdrawn' : 'invalidated';
-  const writes = [updateItem(schemas.proposal, proposal, { ...proposal.value, status })];
+  const writes = [
+    updateItem(schemas.proposal, proposal, { ...proposal.value, status, ...(hasLapsed && { lapse: message }) }),
+  ];
   if (request?.value.status === 'pending' || request?.value.status === 'info_needed') {
     const closed = { status: verdict === 'gone' ? 'withdrawn' : 'superseded', acknowledged: true } as const;
     writes.push(

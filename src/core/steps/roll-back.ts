@@ -1,15 +1,18 @@
 import * as z from 'zod';
+import { truncateText } from '../../contracts/common/text.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { askToRollBack } from '../execution/authorization.ts';
 import { type Continuation, listRemainingChanges, type RollbackEnd, rollBackNextStep } from '../execution/run-steps.ts';
+import { buildInterruption } from '../incidents/interruptions.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { defineStep } from './step.ts';
 
-type Output = Continuation | { verdict: 'ended' };
+type Output = Continuation | { verdict: 'ended' | 'confirm' };
 
-/** Rolls back one step, last first. The workflow repeats this until none is left. The kill switch does not block it. */
+/** Rolls back one step, last first. The workflow repeats this until none is left. It asks a human if it may not run. */
 export const rollBack = defineStep({
   id: 'roll-back',
   name: 'Roll back',
@@ -25,6 +28,16 @@ export const rollBack = defineStep({
     }));
     const result = await rollBackNextStep(ports, proposal, now);
     if (result.verdict === 'continue') return result;
+    if (result.verdict === 'interrupted')
+      return commit<Output>(store, { tenant, incident }, async () => {
+        const latest = await loadRemediationContext(store, input);
+        const cause = truncateText(describeWorkflowFailure(state) ?? latest.remediation.value.reason, 1000);
+        const message = `The rollback is paused, because ${result.lapse.message}. It was started after: ${cause.replace(/\.$/, '')}.`;
+        return {
+          output: { verdict: 'confirm' },
+          writes: await buildInterruption(store, latest, now, askToRollBack(message)),
+        };
+      });
     const hasRemainingChanges = (await listRemainingChanges(store, proposal)).length > 0;
     return commit<Output>(store, { tenant, incident, receipt: `rollback-ended#${proposal.id}` }, async () => {
       const latest = await loadRemediationContext(store, input);

@@ -79,8 +79,9 @@ export const waitForApproval = defineStep({
           generation: 1,
           encryptedToken,
           acknowledged: false,
+          ...(confirmation && { kind: 'confirmation', confirmation }),
           // The plan already has its approvals, so one approver can answer.
-          ...(confirmation && { kind: 'confirmation', confirmation, requiredApprovals: 1 }),
+          ...(confirmation && !confirmation.needsQuorum && { requiredApprovals: 1 }),
         };
         return {
           output: { approvalRequest: id },

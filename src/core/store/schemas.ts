@@ -130,7 +130,7 @@ export const schemas = {
             order: `${approvalOrderPrefix(value.risk, value.project)}${value.openedAt}:${value.id}`,
           }
         : undefined,
-    2,
+    3,
   ),
   episode: defineSchema('EPISODE', Episode, ({ tenant, dataset, at, id }) => ({
     list: indexes.episodes(tenant, dataset),
@@ -148,7 +148,7 @@ export const schemas = {
   llmTriage: defineSchema('LLMTRIAGE', LlmTriageResult),
   summary: defineSchema('SUMMARY', CitedText),
   question: defineSchema('QUESTION', Question),
-  decision: defineSchema('DECISION', Decision),
+  decision: defineSchema('DECISION', Decision, undefined, 2),
   operation: defineSchema('OPERATION', OperationRecord, undefined, 2),
   lock: defineSchema('LOCK', ResourceLock),
   recentExecutions: defineSchema('RECENTEXECUTIONS', RecentExecutions),
@@ -201,7 +201,7 @@ export const schemas = {
   channelThread: defineSchema('CHANNELTHREAD', ChannelThread, ({ tenant, incident, channel, dueAt }) =>
     dueAt === undefined ? undefined : { list: indexes.dueThreads(tenant, channel), order: `${dueAt}#${incident}` },
   ),
-  slackAccount: defineSchema('SLACKACCOUNT', SlackAccount),
+  slackAccount: defineSchema('SLACKACCOUNT', SlackAccount, undefined, 2),
   credential: defineSchema('CREDENTIAL', Credential),
   credentialValue: defineSchema('CREDENTIALVALUE', EncryptedValue),
   embeddingRun: defineSchema('EMBEDDINGRUN', EmbeddingRun),
@@ -223,7 +223,7 @@ export const schemas = {
   draftJob: defineSchema('DRAFTJOB', DraftJob),
   runbook: defineSchema('RUNBOOK', Runbook),
   runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion),
-  killSwitch: defineSchema('KILLSWITCH', KillSwitch),
+  killSwitch: defineSchema('KILLSWITCH', KillSwitch, undefined, 2),
   idempotency: defineSchema('IDEM', IdempotencyRecord, (value) => ({
     list: indexes.idempotency(value.tenant),
     order: `${value.until}#${value.id}`,
@@ -232,21 +232,31 @@ export const schemas = {
     list: indexes.deadLetters(value.tenant),
     order: value.id,
   })),
-  user: defineSchema('USER', User, (value) => ({ list: indexes.users(value.tenant), order: value.id })),
+  user: defineSchema('USER', User, (value) => ({ list: indexes.users(value.tenant), order: value.id }), 2),
   identity: defineSchema('IDENTITY', OidcIdentity, undefined, 2),
   invitation: defineSchema('INVITATION', Invitation),
   userEmail: defineSchema('USEREMAIL', UserEmail),
   owners: defineSchema('OWNERS', Owners),
   webhook: defineSchema('WEBHOOK', Webhook, (value) => ({ list: indexes.webhooks(value.tenant), order: value.id }), 2),
-  token: defineSchema('TOKEN', Token, (value) => ({
-    list: indexes.tokens(value.tenant),
-    order: `${value.expiresAt ?? 'never'}#${value.sha256}`,
-  })),
+  token: defineSchema(
+    'TOKEN',
+    Token,
+    (value) => ({
+      list: indexes.tokens(value.tenant),
+      order: `${value.expiresAt ?? 'never'}#${value.sha256}`,
+    }),
+    2,
+  ),
   // Indexed by expiry, so that the sweep can delete expired tickets.
-  ticket: defineSchema('TICKET', Ticket, (value) => ({
-    list: indexes.tickets(value.tenant),
-    order: `${value.expiresAt}#${value.sha256}`,
-  })),
+  ticket: defineSchema(
+    'TICKET',
+    Ticket,
+    (value) => ({
+      list: indexes.tickets(value.tenant),
+      order: `${value.expiresAt}#${value.sha256}`,
+    }),
+    2,
+  ),
   connection: defineSchema('CONN', Connection),
   socket: defineSchema('SOCKET', ConnectionLookup),
 } as const;

@@ -140,7 +140,7 @@ const table: Row[] = [
     },
     {
       verdict: 'changed',
-      message: /kill switch was on.*new plan and approval are required/,
+      message: /kill switch was turned on/,
       proposal: 'invalidated',
       remediation: { status: 'planning', outcome: 'pending' },
       event: 'plan_invalidated',

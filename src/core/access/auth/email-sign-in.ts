@@ -64,7 +64,17 @@ export async function sendSignInEmail(
     if (stored.value.roles.length === 0 || requiresSso(site, stored.value)) continue;
     if (sentAt !== undefined && addSeconds(sentAt, resendSeconds) > at) continue;
     const code = ids.secret();
-    const ticket: Ticket = { sha256: hashSecret(code), purpose: 'sign-in', tenant, user, email, at, expiresAt };
+    const { revocations = 0 } = stored.value;
+    const ticket: Ticket = {
+      sha256: hashSecret(code),
+      purpose: 'sign-in',
+      tenant,
+      user,
+      email,
+      revocations,
+      at,
+      expiresAt,
+    };
     const { ok } = await store.write([
       updateItem(schemas.userEmail, entry, { ...entry.value, sentAt: at }),
       createItem(schemas.ticket, keys.ticket(ticket.sha256), ticket),

@@ -1,5 +1,5 @@
+import { revokeCredentials } from '../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import type { Ports } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
@@ -24,8 +24,7 @@ export function revokeFirstLink({ store, clock }: Pick<Ports, 'store' | 'clock'>
         'Its users can sign in by email or single sign-on, or get a link from one of its owners.',
       );
     const owner = await requireItem(store, schemas.user, keys.user(tenant, first.subject), `user ${first.subject}`);
-    // The new link can be created within the same millisecond.
-    const tokensValidAfter = toInstant(toMillis(clock.now()) - 1);
-    return { output: owner.value.id, writes: [updateItem(schemas.user, owner, { ...owner.value, tokensValidAfter })] };
+    const revoked = revokeCredentials(owner.value, clock.now());
+    return { output: owner.value.id, writes: [updateItem(schemas.user, owner, revoked)] };
   });
 }

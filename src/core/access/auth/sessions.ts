@@ -1,5 +1,5 @@
 import type { SessionMethod, Ticket, Token } from '../../../contracts/auth/token.ts';
-import type { User } from '../../../contracts/auth/user.ts';
+import { isRevoked, type User } from '../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
@@ -35,7 +35,7 @@ export async function startSession(
   { method, issuedBy: linkCreators = [] }: { method: SessionMethod; issuedBy?: string[] | undefined },
   consume: () => Promise<Write[]> = async () => [],
 ): Promise<Session> {
-  const { tenant, id } = user;
+  const { tenant, id, revocations = 0 } = user;
   const secret = ids.secret();
   const sha256 = hashSecret(secret);
   const at = clock.now();
@@ -43,7 +43,18 @@ export async function startSession(
   const issuedBy = holders.size > 0 ? [...holders] : undefined;
   const seconds = getSessionTtlSeconds(method);
   const expiresAt = addSeconds(at, seconds);
-  const token: Token = { sha256, tenant, user: id, origin: 'sign-in', method, issuedBy, at, lastUsedAt: at, expiresAt };
+  const token: Token = {
+    sha256,
+    tenant,
+    user: id,
+    origin: 'sign-in',
+    method,
+    issuedBy,
+    revocations,
+    at,
+    lastUsedAt: at,
+    expiresAt,
+  };
   const detail = { session: sha256.slice(0, 12), method, expiresAt, ...(issuedBy && { issuedBy }) };
   await deleteExpiredTokens(store, tenant, at);
   await commit(store, { tenant, incident: tenantLogId }, async () => ({
@@ -80,11 +91,11 @@ async function requireTicket({ store, clock }: SessionPorts, code: string) {
   );
 }
 
-function isTicketValid({ purpose, expiresAt, email, at }: Ticket, user: User, now: Instant): boolean {
+function isTicketValid(ticket: Ticket, user: User, now: Instant): boolean {
+  const { purpose, expiresAt, email } = ticket;
   if (purpose !== 'sign-in' || expiresAt <= now || user.roles.length === 0) return false;
   if (email !== undefined && email !== user.email?.toLowerCase()) return false;
-  // Revoking a user's tokens also revokes their unused sign-in links.
-  return user.tokensValidAfter === undefined || (at !== undefined && at > user.tokensValidAfter);
+  return !isRevoked(user, ticket);
 }
 
 /** Resets a session's idle timeout. A write conflict is ignored: the session was used or ended concurrently. */

@@ -1,4 +1,4 @@
-import { Role, type User } from '../../../contracts/auth/user.ts';
+import { Role, revokeCredentials, type User } from '../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
@@ -78,7 +78,7 @@ function applyGroups(user: User, sso: SingleSignOn, profile: SsoProfile, now: In
   const isRemovedByOwner = user.roles.length === 0 && !removedByGroups;
   if (sso.groupRoles.length === 0 || user.tenant !== sso.tenant || isRemovedByOwner) return user;
   const roles = mapGroups(sso, profile);
-  return { ...rest, roles, ...(roles.length === 0 && { removedByGroups: true, tokensValidAfter: now }) };
+  return roles.length > 0 ? { ...rest, roles } : revokeCredentials({ ...rest, roles, removedByGroups: true }, now);
 }
 
 async function findUser(store: Store, sso: SingleSignOn, profile: SsoProfile): Promise<Stored<User> | undefined> {

@@ -9,7 +9,7 @@ import type {
 } from '../../../contracts/api/auth.ts';
 import type { AuthMethod, Principal } from '../../../contracts/auth/principal.ts';
 import { formatLoginCode, SessionMethod, type Token, tokenPrefix } from '../../../contracts/auth/token.ts';
-import type { User } from '../../../contracts/auth/user.ts';
+import { isRevoked, type User } from '../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import { type Actor, tenantLogId } from '../../../contracts/incidents/audit-log.ts';
@@ -18,13 +18,15 @@ import { commit } from '../../store/commit.ts';
 import { sha256Hex } from '../../store/hash.ts';
 import { indexes, keys } from '../../store/keys.ts';
 import { loadItem, requireItem } from '../../store/read.ts';
-import { checkUnchanged, createItem, deleteItem, parseItem, schemas } from '../../store/schemas.ts';
+import { checkUnchanged, createItem, deleteItem, parseItem, schemas, updateItem } from '../../store/schemas.ts';
 import { assertProjects } from '../tenancy/projects.ts';
 
 type TokenPorts = Pick<Ports, 'store' | 'clock' | 'ids'>;
 
 const hourSeconds = 3600;
 const daySeconds = 24 * hourSeconds;
+/** Longer than an approved plan can wait and run. */
+const revokedRecordSeconds = 90 * daySeconds;
 const idleTimeoutSeconds = 12 * hourSeconds;
 
 /** Lifetime of a code that users request for themselves. */
@@ -40,12 +42,13 @@ export const getSessionTtlSeconds = (method: AuthMethod): number =>
 export const hashSecret = (secret: string): string => sha256Hex(utf8ToBytes(secret));
 
 /** Returns the reason why a token or session is no longer valid, if there is one. */
-export function findTokenProblem(token: Token, { tokensValidAfter }: User, now: Instant): string | undefined {
+export function findTokenProblem(token: Token, user: User, now: Instant): string | undefined {
   const { origin, at, lastUsedAt = at, expiresAt } = token;
   const isIdle = lastUsedAt === undefined || addSeconds(lastUsedAt, idleTimeoutSeconds) <= now;
+  if (token.wasRevoked) return 'this token was revoked';
   if (origin === 'sign-in' && isIdle) return 'this session has ended';
   if (expiresAt !== undefined && expiresAt <= now) return 'this token has expired';
-  if (tokensValidAfter !== undefined && at !== undefined && at <= tokensValidAfter) return 'this token was revoked';
+  if (isRevoked(user, token)) return 'this token was revoked';
   return undefined;
 }
 
@@ -69,7 +72,8 @@ export async function createSignInCode(
     if (stored.value.roles.length === 0)
       throw new MendgateError('Unprocessable', `${user} was removed`, 'Assign a role to the user first.');
     const expiresAt = addSeconds(at, seconds);
-    const ticket = { sha256, tenant, user, at, expiresAt, ...(issuedBy.length > 0 && { issuedBy }) };
+    const { revocations = 0 } = stored.value;
+    const ticket = { sha256, tenant, user, revocations, at, expiresAt, ...(issuedBy.length > 0 && { issuedBy }) };
     return {
       output: expiresAt,
       writes: [
@@ -83,7 +87,10 @@ export async function createSignInCode(
 }
 
 /** The hash of a random 256-bit value is safe to expose as the ID. */
-const toTokenView = ({ sha256: id, ...token }: Token): TokenView => ({ id, ...token });
+const toTokenView = ({ sha256: id, revocations: _count, wasRevoked: _flag, ...token }: Token): TokenView => ({
+  id,
+  ...token,
+});
 
 const canManage = (caller: User, token: Token): boolean =>
   token.tenant === caller.tenant && (token.user === caller.id || caller.roles.includes('owner'));
@@ -142,12 +149,12 @@ export async function confirmLogin(
 
 async function storeToken(
   { store, clock }: TokenPorts,
-  { tenant, id: user, credential }: Principal,
+  { tenant, id: user, credential, revocations = 0 }: Principal,
   draft: Pick<Token, 'sha256' | 'origin' | 'scopes' | 'projects'> & { name: string; expiresAt: Instant },
 ): Promise<Token> {
   const { sha256, name, scopes, projects = null, expiresAt } = draft;
   const at = clock.now();
-  const token: Token = { ...draft, tenant, user, at, issuedBy: credential?.issuedBy };
+  const token: Token = { ...draft, tenant, user, revocations, at, issuedBy: credential?.issuedBy };
   const detail = {
     token: sha256.slice(0, 12),
     name,
@@ -179,18 +186,19 @@ export async function deleteExpiredTokens(store: Store, tenant: string, now: Ins
 }
 
 /**
- * Revokes a token or session immediately. Only owners can revoke those of other users.
+ * Revokes a token or session immediately. Only owners can revoke those of other users. The approvals that were given
+ * with it no longer count, unless it ends itself, as in an ordinary sign-out.
  *
  * @throws MendgateError `NotFound` if the caller cannot see the token, or `Unprocessable` for the startup token.
  */
 export async function revokeToken(
   { store, clock }: TokenPorts,
-  caller: User,
+  caller: Principal,
   id: string,
 ): Promise<RevokeTokenResponse> {
   return commit<RevokeTokenResponse>(store, { tenant: caller.tenant, incident: tenantLogId }, async () => {
     const stored = await loadItem(store, schemas.token, keys.token(id));
-    if (stored === undefined || !canManage(caller, stored.value))
+    if (stored === undefined || stored.value.wasRevoked || !canManage(caller, stored.value))
       throw new MendgateError(
         'NotFound',
         'token not found',
@@ -205,9 +213,15 @@ export async function revokeToken(
       );
     const event = origin === 'service' ? 'token_revoked' : 'signed_out';
     const actor: Actor = { kind: 'user', id: caller.id };
+    const expiresAt = addSeconds(clock.now(), revokedRecordSeconds);
+    const hasVotes = origin !== 'service' && id !== caller.credential?.id;
     return {
       output: { id, user },
-      writes: [deleteItem(stored)],
+      writes: [
+        hasVotes
+          ? updateItem(schemas.token, stored, { ...stored.value, wasRevoked: true, expiresAt })
+          : deleteItem(stored),
+      ],
       log: [{ at: clock.now(), actor, event, subject: user, detail: { token: id.slice(0, 12), name } }],
     };
   });

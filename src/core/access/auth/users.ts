@@ -6,7 +6,7 @@ import type {
   UserView,
 } from '../../../contracts/api/users.ts';
 import { listCredentialHolders, type Principal } from '../../../contracts/auth/principal.ts';
-import type { User } from '../../../contracts/auth/user.ts';
+import { revokeCredentials, type User } from '../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { type Instant, toMillis } from '../../../contracts/common/time.ts';
 import { type Actor, tenantLogId } from '../../../contracts/incidents/audit-log.ts';
@@ -30,7 +30,7 @@ export function toUserView(
   kind: SignInKind,
   now: Instant,
 ): UserView {
-  const { tokensValidAfter: _, accessChanges: __, ...user } = value;
+  const { revocations: _count, tokensValidAfter: _at, accessChanges: _changes, ...user } = value;
   return { ...user, signIn: getSignInState(value, kind, now), version: rev };
 }
 
@@ -221,13 +221,13 @@ function applyUpdate(before: User, { name, email, roles, projects, signOut }: Up
   const { email: _, ...rest } = before;
   const nextEmail = email === null ? undefined : (email ?? before.email);
   const removed = roles?.length === 0 && before.roles.length > 0;
-  return {
+  const user = {
     ...rest,
     ...(nextEmail !== undefined && { email: nextEmail }),
     ...(name !== undefined && { name }),
     ...(roles !== undefined && { roles, removedByGroups: undefined }),
     ...(projects !== undefined && { projects: projects ?? undefined }),
-    // Revoke tokens on removal, so that they do not become valid again if the user is restored.
-    ...((signOut === true || removed) && { tokensValidAfter: now }),
   };
+  // Revoke tokens on removal, so that they do not become valid again if the user is restored.
+  return signOut === true || removed ? revokeCredentials(user, now) : user;
 }

@@ -55,7 +55,7 @@ function guardTargets({ clusters, aws, docker, prober }: Partial<Ports>, store: 
 }
 
 /** Returns a copy of a port whose listed methods first run `check` with the same arguments. */
-function guard<Method extends string, Port extends Record<Method, (...args: never[]) => Promise<unknown>>>(
+export function guard<Method extends string, Port extends Record<Method, (...args: never[]) => Promise<unknown>>>(
   port: Port,
   methods: readonly Method[],
   check: (...args: unknown[]) => Promise<void>,

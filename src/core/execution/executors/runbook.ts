@@ -1,5 +1,5 @@
 import { normalizeLine } from '../../../contracts/common/text.ts';
-import type { Confirmation } from '../../../contracts/remediation/remediation.ts';
+import { type Confirmation, stopChoices } from '../../../contracts/remediation/remediation.ts';
 import type { RunbookPlanStep } from '../../../contracts/remediation/step.ts';
 import { redactText } from '../../common/redaction.ts';
 import { type BoundCommand, loadVariables, prepareCommand } from '../../runbooks/commands/prepare.ts';
@@ -25,7 +25,8 @@ export const runbookExecutor: Executor<RunbookPlanStep> = {
     const variables = await loadVariables(ports.store, proposal);
     if (isSkipped(step, variables)) return undefined;
     const note = manual ?? (typeof checkpoint === 'string' ? checkpoint : '');
-    const question = `${name}. ${normalizeLine(redactText(renderText(note, createResolver(variables))), 4000)}`.trim();
+    const detail = normalizeLine(redactText(renderText(note, createResolver(variables))), 4000);
+    const question = detail.startsWith(name) ? detail : `${name}. ${detail}`.trim();
     if (manual !== undefined) return ask(index, `Manual step: ${question}`, 'Done: continue');
     const command = bind(step);
     const text = command ? (await prepareCommand(ports, proposal.tenant, command, variables)).text : step.preview;
@@ -61,8 +62,7 @@ const ask = (index: number, message: string, label: string): Confirmation => ({
   topic: getCheckpointTopic(index),
   message,
   approved: { label, next: 'execute' },
-  rejected: { label: 'Stop and roll back', next: 'roll_back' },
-  expired: { label: 'Stop and leave everything as it is', next: 'close' },
+  ...stopChoices,
 });
 
 async function runCommand(command: BoundCommand, variables: Variables, context: ExecutionContext): Promise<StepResult> {

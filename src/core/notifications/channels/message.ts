@@ -4,6 +4,7 @@ import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/com
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { describeSteps, type Plan } from '../../../contracts/remediation/plan.ts';
 import type { ApprovalRequest, Proposal } from '../../../contracts/remediation/remediation.ts';
+import { getAnswer, getKeepChoice } from '../../../contracts/remediation/remediation.ts';
 import { describeTiming, formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { describeSources } from '../../../contracts/remediation/value-source.ts';
 import { listApprovers, listPlanApprovers } from '../../approvals/approvers.ts';
@@ -113,7 +114,12 @@ export function listChoices(request: ApprovalRequest, plan: Plan): NonNullable<C
   const approve = { verdict: 'approved', label: request.confirmation?.approved.label ?? 'Approve' } as const;
   const reject = { verdict: 'rejected', label: request.confirmation?.rejected.label ?? 'Reject' } as const;
   const isReviewable = plan.inputs === undefined && formatChange(request, plan).length <= maxChangeLength;
-  return isReviewable ? [approve, reject] : [reject];
+  const keep = getKeepChoice(request.confirmation);
+  return [
+    ...(isReviewable ? [approve] : []),
+    reject,
+    ...(keep ? [{ verdict: 'kept', label: keep.label } as const] : []),
+  ];
 }
 
 async function describeRequest(store: Store, request: ApprovalRequest, context: Facts) {
@@ -166,6 +172,7 @@ async function describeVotes(store: Store, request: ApprovalRequest, proposal: P
   return {
     ...approved,
     Starts: request.status === 'approved' ? request.schedule && formatSchedule(request.schedule) : undefined,
+    Answer: confirmation && request.status !== 'withdrawn' ? getAnswer(confirmation, request).label : undefined,
     'Rejected by': rejection && getName(rejection.value.by),
     Reason: rejection?.value.reason,
   };

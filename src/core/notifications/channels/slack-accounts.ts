@@ -1,6 +1,6 @@
 import type { Principal } from '../../../contracts/auth/principal.ts';
 import type { User } from '../../../contracts/auth/user.ts';
-import type { SlackAccount, SlackLink } from '../../../contracts/channels/slack.ts';
+import { isLinkedTo, type SlackAccount, type SlackLink } from '../../../contracts/channels/slack.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import type { Ports, Store } from '../../ports.ts';
@@ -11,13 +11,6 @@ import { loadItem, loadItems } from '../../store/read.ts';
 import { type Stored, schemas, updateItem } from '../../store/schemas.ts';
 
 type LinkPorts = Pick<Ports, 'store' | 'clock'>;
-
-/**
- * A link ends when the user's tokens are revoked or their access changes. Otherwise an owner could change a user's email
- * address, sign in, link an account and keep it after changing the address back.
- */
-const isLinkedTo = ({ link }: SlackAccount, { id, tokensValidAfter = '', accessChanges = [] }: User): boolean =>
-  link?.user === id && link.at > tokensValidAfter && accessChanges.every(({ at }) => at < link.at);
 
 const listAccounts = (store: Store, tenant: string) =>
   loadItems(store, schemas.slackAccount, slackAccountPartition(tenant), prefixes.slackAccount);
@@ -51,7 +44,7 @@ export async function linkSlackAccount(
   caller: Principal,
   code: string,
 ): Promise<SlackLink> {
-  const { tenant, id: user, credential } = caller;
+  const { tenant, id: user, credential, revocations = 0 } = caller;
   if (credential?.scopes !== undefined || (credential?.issuedBy?.length ?? 0) > 0)
     throw new MendgateError(
       'Forbidden',
@@ -73,7 +66,11 @@ export async function linkSlackAccount(
       output: { account },
       writes: [
         ...accounts.filter(({ value }) => value.link?.user === user && value.id !== account).map(unlink),
-        updateItem(schemas.slackAccount, stored, { ...stored.value, link: { user, at }, challenge: undefined }),
+        updateItem(schemas.slackAccount, stored, {
+          ...stored.value,
+          link: { user, revocations, at },
+          challenge: undefined,
+        }),
       ],
       log: [{ at, actor: { kind: 'user', id: user }, event: 'slack_linked', subject: user, detail: { account } }],
     };

@@ -1,3 +1,4 @@
+import { toDecisionFields } from '../../../contracts/api/approvals.ts';
 import { describeCredential } from '../../../contracts/auth/principal.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import { type SlackAccount, type SlackApp, SlackClick, type SlackReply } from '../../../contracts/channels/slack.ts';
@@ -122,14 +123,15 @@ async function confirmVote(ports: ClickPorts, user: User, account: SlackAccount,
       'this confirmation is used or expired',
       'Click the button on the request again.',
     );
-  const { name, ...request } = vote;
-  const principal = { ...user, credential: { method: 'slack' as const } };
+  const { name, planHash, verdict } = vote;
+  const request = { planHash, ...toDecisionFields(verdict) };
+  const principal = { ...user, credential: { method: 'slack' as const, id: account.id } };
   const store = { ...ports.store, via: describeCredential(principal.credential) };
   const { status } = await submitDecision(
     { ...ports, store, secrets: noSecrets },
     { user: principal, name, request, key: undefined },
   );
   return {
-    text: `Your decision was recorded. The request ${status === vote.verdict ? `is ${status}` : 'needs more approvals'}.`,
+    text: `Your decision was recorded. The request ${status === request.verdict ? `is ${status}` : 'needs more approvals'}.`,
   };
 }

@@ -1,4 +1,4 @@
-import type { User } from '../../../contracts/auth/user.ts';
+import { isRevoked, type User } from '../../../contracts/auth/user.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Connection } from '../../../contracts/store/items.ts';
 import { getProjectLimit } from '../../../contracts/tenancy/project.ts';
@@ -49,5 +49,6 @@ export async function isAuthorized(store: Store, connection: Connection, user: U
   if (connection.until <= now || !canSubscribe(user, connection.since)) return false;
   if (connection.token === undefined) return true;
   const token = (await loadItem(store, schemas.token, keys.token(connection.token)))?.value;
-  return token !== undefined && (token.expiresAt === undefined || token.expiresAt > now);
+  if (token === undefined || token.wasRevoked || isRevoked(user, token)) return false;
+  return token.expiresAt === undefined || token.expiresAt > now;
 }

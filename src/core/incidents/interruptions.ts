@@ -1,0 +1,43 @@
+import type { Confirmation } from '../../contracts/remediation/remediation.ts';
+import { isOpen } from '../approvals/requests.ts';
+import {
+  findApprovalLapse,
+  findRunbookLapse,
+  getInterruptionTopic,
+  type Lapse,
+  type LapsePorts,
+  loadStandingRequest,
+} from '../execution/authorization.ts';
+import { evaluateWithAutonomy } from '../learning/autonomy.ts';
+import { getProposalFacts } from '../policy/facts.ts';
+import type { Store, Write } from '../ports.ts';
+import { buildConfirmationWrites, type RemediationContext } from './remediation.ts';
+
+/** Checks everything that allowed a plan to start, before one of its steps. Freezes have their own rule. */
+export async function findStepLapse(ports: LapsePorts, context: RemediationContext): Promise<Lapse | undefined> {
+  const proposal = context.proposal.value;
+  const lapse = (await findRunbookLapse(ports.store, proposal)) ?? (await findApprovalLapse(ports, proposal));
+  if (lapse !== undefined) return lapse;
+  const policy = await ports.settings.read(proposal.tenant, 'policy');
+  const { verdict, reason } = await evaluateWithAutonomy(ports, proposal, getProposalFacts(context), policy);
+  const why = reason.replace(/\.$/, '');
+  if (verdict === 'refuse') return { message: `the current policy does not allow this plan. ${why}`, isFinal: true };
+  if (verdict === 'allow' || (await loadStandingRequest(ports.store, proposal))?.status === 'approved')
+    return undefined;
+  return { message: `the plan is no longer auto-approved. ${why}` };
+}
+
+/** Builds the writes that pause a plan for a question. A retry finds its question unanswered and writes nothing. */
+export async function buildInterruption(
+  store: Store,
+  context: RemediationContext,
+  now: string,
+  question: Omit<Confirmation, 'topic'>,
+): Promise<Write[]> {
+  const { interruptions = 0 } = context.proposal.value;
+  const latest = await loadStandingRequest(store, context.proposal.value);
+  if (interruptions > 0 && (latest === undefined || isOpen(latest))) return [];
+  const proposal = { ...context.proposal, value: { ...context.proposal.value, interruptions: interruptions + 1 } };
+  const confirmation = { ...question, topic: getInterruptionTopic(interruptions + 1) };
+  return buildConfirmationWrites(store, { ...context, proposal }, now, confirmation);
+}
