@@ -92,6 +92,8 @@ export interface Ports {
 /** The source of the current time. */
 export interface Clock {
   now(): Instant;
+  /** The host's own time, if `now` can differ from it after a clock step. Another system may agree with either. */
+  readHostTime?(): Instant;
 }
 
 /** Pauses a request that waits for a workflow. Workflows use Wait states instead. */

@@ -41,4 +41,5 @@ export const migrations: readonly string[] = [
      name TEXT NOT NULL, labels TEXT NOT NULL, bucket INTEGER NOT NULL, count INTEGER NOT NULL, sum REAL NOT NULL,
      PRIMARY KEY (name, labels, bucket)
    ) STRICT`,
+  'CREATE TABLE clock (id INTEGER PRIMARY KEY, ms INTEGER NOT NULL) STRICT',
 ];

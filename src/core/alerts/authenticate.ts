@@ -21,7 +21,7 @@ export async function verifyWebhookSecret(
 ): Promise<boolean> {
   const validSecrets = await secrets.read(webhook.secret);
   return webhook.auth.kind === 'signature'
-    ? hasValidSignature(webhook.source, request, validSecrets, clock.now())
+    ? hasValidSignature(webhook.source, request, validSecrets, clock.now(), clock.readHostTime?.())
     : isWebhookAuthenticated(webhook, request.headers, validSecrets, request.query);
 }
 

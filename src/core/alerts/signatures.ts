@@ -19,6 +19,10 @@ function computeSignature(secret: string, body: Uint8Array, timestamp: string | 
     .digest('hex');
 }
 
+/** Whether a signed Unix timestamp, in seconds, is within five minutes of one of the times. */
+export const isRecentTimestamp = (timestamp: string, times: readonly Instant[]): boolean =>
+  times.some((time) => Math.abs(toMillis(time) / 1000 - Number(timestamp)) <= maxAgeSeconds);
+
 /** Returns the headers with which the source would sign a body. */
 export function signPayload(
   source: AlertSource,
@@ -45,6 +49,7 @@ export function hasValidSignature(
   { headers, body }: { headers: Readonly<Record<string, string | undefined>>; body: Uint8Array },
   secrets: readonly string[],
   now: Instant,
+  hostTime = now,
 ): boolean {
   const { header, prefix = '', timestampHeader } = schemes[source] ?? {};
   if (header === undefined) return false;
@@ -56,7 +61,7 @@ export function hasValidSignature(
     const expected = Buffer.from(prefix + computeSignature(secret, body, timestamp));
     return received.some((signature) => signature.length === expected.length && timingSafeEqual(signature, expected));
   });
-  if (isValid && timestamp && Math.abs(toMillis(now) / 1000 - Number(timestamp)) > maxAgeSeconds)
+  if (isValid && timestamp && !isRecentTimestamp(timestamp, [now, hostTime]))
     throw new MendgateError(
       'Unauthorized',
       `the signed timestamp is more than ${maxAgeSeconds} seconds from the current time, so the request may be a replay`,

@@ -7,8 +7,8 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describeSteps } from '../../contracts/remediation/plan.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
-import { describeSources } from '../../contracts/remediation/value-source.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
+import { describeSources } from '../../contracts/remediation/value-source.ts';
 import { redactText } from '../common/redaction.ts';
 
 /** An email with plain-text and HTML bodies. */

@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { toMillis } from '../../contracts/common/time.ts';
 import { assertProjects } from '../access/tenancy/projects.ts';
+import { isRecentTimestamp } from '../alerts/signatures.ts';
 import { parseUntrustedJson } from '../common/parse-json.ts';
 import {
   deleteChannel,
@@ -15,8 +15,6 @@ import { handleSlackInteraction } from '../notifications/channels/slack-clicks.t
 import { parseChange, withEtag } from './connections.ts';
 import { defineHandlers, ok } from './handler.ts';
 
-/** From Slack's "Verifying requests from Slack". */
-const maxRequestAgeSeconds = 300;
 const payloadLimits = { bytes: 256 * 1024, depth: 32, nodes: 10_000 };
 
 /** Handlers that manage and test channels. */
@@ -50,8 +48,7 @@ export const slackHandlers = defineHandlers('slack', {
     if (tooLarge) throw tooLarge;
     const app = { tenant: params.tenant, credential: params.credential };
     const { 'x-slack-request-timestamp': timestamp = '', 'x-slack-signature': signature = '' } = headers;
-    const isRecent = Math.abs(toMillis(ports.clock.now()) / 1000 - Number(timestamp)) <= maxRequestAgeSeconds;
-    if (!isRecent)
+    if (!isRecentTimestamp(timestamp, [ports.clock.now(), ports.clock.readHostTime?.() ?? ports.clock.now()]))
       throw new MendgateError(
         'Unauthorized',
         'the Slack timestamp is missing or more than five minutes off',

@@ -135,7 +135,7 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
   const basePorts: Ports = {
     clock,
     timer: { sleep: (seconds) => wait(seconds * 1000) },
-    ids: dependencies.ids ?? createIdGenerator(),
+    ids: dependencies.ids ?? createIdGenerator(clock),
     store: withLockRetries(store, (error, attempt) => telemetry && recordStoreFailure(telemetry, error, attempt)),
     objects,
     uploads,

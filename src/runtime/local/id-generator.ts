@@ -1,12 +1,14 @@
 import { randomBytes, randomFillSync } from 'node:crypto';
 import { ulid } from 'ulid';
-import type { IdGenerator } from '../../core/ports.ts';
+import { systemClock } from '../../adapters/shared/system-clock.ts';
+import { toMillis } from '../../contracts/common/time.ts';
+import type { Clock, IdGenerator } from '../../core/ports.ts';
 
 /**
  * Creates a generator of ULIDs and secrets. ULIDs use a pool of random numbers, because sixteen separate calls to the
  * system generator per ID take longer than inserting the alert.
  */
-export function createIdGenerator(): IdGenerator {
+export function createIdGenerator(clock: Clock = systemClock): IdGenerator {
   const pool = new Uint32Array(1024);
   let next = pool.length;
   const random = (): number => {
@@ -17,5 +19,5 @@ export function createIdGenerator(): IdGenerator {
     return (pool[next++] ?? 0) / 2 ** 32;
   };
   // Secrets never come from the pool.
-  return { next: () => ulid(undefined, random), secret: () => randomBytes(32).toString('base64url') };
+  return { next: () => ulid(toMillis(clock.now()), random), secret: () => randomBytes(32).toString('base64url') };
 }

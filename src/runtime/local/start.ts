@@ -6,11 +6,12 @@ import { assertConfigDirectory, readDefaultConfig } from '../../adapters/filesys
 import { getDataLayout } from '../../adapters/filesystem/layout.ts';
 import { createFileSecrets } from '../../adapters/filesystem/secrets.ts';
 import { createFileUploadStore } from '../../adapters/filesystem/upload-store.ts';
-import { systemClock } from '../../adapters/shared/system-clock.ts';
 import { type Database, openDatabase } from '../../adapters/sqlite/database.ts';
 import { createSqliteKnowledgeIndex } from '../../adapters/sqlite/knowledge-index.ts';
+import { openSteadyClock } from '../../adapters/sqlite/steady-clock.ts';
 import { createSocketRegistry } from '../../adapters/websocket/connections.ts';
 import type { SiteConfig } from '../../contracts/api/system.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
 import { getIdentityName, redactionSecretName } from '../../contracts/deployment/clusters.ts';
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
@@ -22,7 +23,7 @@ import { assertValidRules } from '../../core/causes/user-rules/validate.ts';
 import { withRedactionKey } from '../../core/common/evidence-redactor.ts';
 import { requestEmbedding } from '../../core/knowledge/ingestion/embedding.ts';
 import { removeAllConnections } from '../../core/notifications/event-stream/connections.ts';
-import type { Store } from '../../core/ports.ts';
+import type { Clock, Store } from '../../core/ports.ts';
 import { keys } from '../../core/store/keys.ts';
 import { loadItem } from '../../core/store/read.ts';
 import { schemas } from '../../core/store/schemas.ts';
@@ -56,6 +57,8 @@ import { createSignInMailer, createSingleSignOn, type OidcOptions } from './sign
 import { formatEvent } from './terminal-output.ts';
 import { createBurstDetector, withWakeOnWrite } from './wake-on-write.ts';
 import { restrictWorker } from './worker.ts';
+
+const clockSyncMs = 5000;
 
 /** Options of `mendgate start`. */
 export interface StartOptions extends EmailOptions {
@@ -141,12 +144,11 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
   try {
     const database = openDatabase(directory.databasePath);
     cleanups.push(() => database.close());
-    const { telemetry, onError } = await openTelemetry(database, options);
+    const clock = startClock(database, options, cleanups);
+    const { telemetry, onError } = await openTelemetry(database, clock, options);
     const knowledge = createSqliteKnowledgeIndex(getDataLayout(directory.path).knowledge);
     cleanups.push(() => knowledge.close());
-    const demo = options.demo
-      ? openDemoCluster({ path: join(directory.path, 'demo.db'), clock: systemClock })
-      : undefined;
+    const demo = options.demo ? openDemoCluster({ path: join(directory.path, 'demo.db'), clock }) : undefined;
     if (demo !== undefined) cleanups.push(() => demo.close());
     if (options.demoReset) demo?.reset();
     const monitor = demo && openDemoMonitor(demo, directory.path);
@@ -175,7 +177,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     let scheduler: Scheduler | undefined;
     const disk = startDiskMonitor(directory.path, options, () => scheduler?.wake());
     cleanups.push(disk.stop);
-    const sockets = createSocketRegistry({ clock: systemClock });
+    const sockets = createSocketRegistry({ clock });
     const burst = createBurstDetector(() => performance.now());
     const { ports, worker, slackSockets } = composeServer({
       scheduleFlush: setImmediate,
@@ -183,7 +185,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       tenant: defaultTenant,
       database,
       uploads: createFileUploadStore(directory.path),
-      clock: systemClock,
+      clock,
       clusters: withRedactionKey(clusters, secrets),
       connectedClusters,
       aws,
@@ -215,7 +217,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       onError,
       wrapPorts: (basePorts) => withWakeOnWrite(basePorts, burst, () => scheduler?.wake()),
     });
-    await bootstrapOwner(ports.store, directory.ownerToken, getUsername(), systemClock.now());
+    await bootstrapOwner(ports.store, directory.ownerToken, getUsername(), clock.now());
     const { onlyRemediations } = options;
     const webhooks = getDefaultWebhooks(connectedClusters[0]?.id);
     for (const webhook of onlyRemediations ? [] : webhooks) {
@@ -236,8 +238,8 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     // Closes after the jobs have finished, so that alerts and the kill switch are accepted until then.
     cleanups.push(() => server.close(options.shutdownTimeoutMs));
     scheduler = startScheduler(
-      disk.guard(onlyRemediations ? restrictWorker(worker, onlyRemediations, systemClock) : worker),
-      systemClock,
+      disk.guard(onlyRemediations ? restrictWorker(worker, onlyRemediations, clock) : worker),
+      clock,
       options.shutdownTimeoutMs,
     );
     const running = scheduler;
@@ -246,7 +248,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     cleanups.push(searchModels.close);
     if (!onlyRemediations) void slackSockets.start();
     cleanups.push(() => slackSockets.stop());
-    directory.writeServerInfo({ address: server.address, startedAt: systemClock.now() });
+    directory.writeServerInfo({ address: server.address, startedAt: clock.now() });
     if (monitor !== undefined) cleanups.push(await runDemo(ports, monitor, options));
     const actor = { kind: 'system', id: 'start' } as const;
     const { code } = await createSignInCode(ports, {
@@ -269,10 +271,30 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
   }
 }
 
+/** Opens the server's clock, and keeps it in step with the host's until the server stops. */
+function startClock(database: Database, { onError }: StartOptions, cleanups: (() => void | Promise<void>)[]): Clock {
+  const clock = openSteadyClock(database);
+  const sync = () => {
+    try {
+      const warning = clock.sync();
+      if (warning !== undefined) onError('clock', new MendgateError('Unavailable', warning, 'Check its time service.'));
+    } catch {
+      // The disk monitor reports a full disk, and the next call tries again.
+    }
+  };
+  sync();
+  const timer = setInterval(sync, clockSyncMs).unref();
+  cleanups.push(() => {
+    clearInterval(timer);
+    sync();
+  });
+  return clock;
+}
+
 /** Creates the metrics, and an error handler that also counts. Other commands do not load prom-client. */
-async function openTelemetry(database: Database, { data, log = () => {}, onError }: StartOptions) {
+async function openTelemetry(database: Database, clock: Clock, { data, log = () => {}, onError }: StartOptions) {
   const { createServerTelemetry } = await import('./telemetry/prometheus.ts');
-  const telemetry = createServerTelemetry({ database, dataPath: data, tenant: defaultTenant, clock: systemClock, log });
+  const telemetry = createServerTelemetry({ database, dataPath: data, tenant: defaultTenant, clock, log });
   return {
     telemetry,
     onError(operation: string, error: unknown) {

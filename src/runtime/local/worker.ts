@@ -115,7 +115,7 @@ export function createWorker(options: WorkerOptions): Worker {
           machine: id.slice(0, id.indexOf(':')),
           run: () => reportFailure(id, advanceExecution(options, id)),
         });
-      if (now >= addSeconds(sweptAt, sweepIntervalSeconds))
+      if (now < sweptAt || now >= addSeconds(sweptAt, sweepIntervalSeconds))
         jobs.push(
           ...createJob('sweep', async () => {
             sweptAt = now;

@@ -43,6 +43,7 @@ export const tokenFor = (name: string): string => `token-of-${name}-on-the-test-
 export interface TestServer {
   readonly ports: Ports;
   readonly worker: Worker;
+  readonly database: Database;
   readonly telemetry: ServerTelemetry | undefined;
   readonly slackSockets: ServerComponents['slackSockets'];
   readonly demo: DemoCluster;
@@ -182,6 +183,7 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
   return {
     ports,
     worker,
+    database,
     telemetry,
     slackSockets,
     demo,
