@@ -4,7 +4,7 @@ import type { Remediation } from '../../src/contracts/remediation/remediation.ts
 export const outcomeLabels = {
   pending: ['in-progress', 'in progress'],
   recovered: ['success', 'recovered'],
-  unverified: ['warning', 'left in place: recovery not confirmed'],
+  unverified: ['warning', 'applied, not verified'],
   rolled_back: ['warning', 'rolled back: did not recover'],
   rejected: ['stopped', 'rejected'],
   expired: ['stopped', 'expired: no decision in time'],

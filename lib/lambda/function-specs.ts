@@ -177,7 +177,7 @@ const specs = {
   },
   // Connection credentials may allow writes, so they are kept from `cluster-reader`, which any alert can trigger.
   verifier: {
-    steps: ['verify-recovery'],
+    steps: ['verify-recovery', 'recheck-recovery'],
     timeoutSeconds: 290,
     writes: ['incidents', 'suspensions'],
     clusterIdentity: 'reader',

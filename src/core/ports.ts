@@ -247,6 +247,12 @@ export interface ListOptions {
   omitManagedFields?: boolean;
 }
 
+/** A part of a log, in whole seconds before now. It goes by when a line was written, not by what the line says. */
+export interface LogPeriod {
+  sinceSeconds: number;
+  untilSeconds?: number;
+}
+
 /**
  * A Kubernetes API client for one identity.
  *
@@ -283,6 +289,7 @@ export interface Cluster {
     container: string;
     previous: boolean;
     lines: number;
+    period?: LogPeriod | undefined;
   }): Promise<string | undefined>;
   patch(
     ref: ObjectRef,

@@ -1,3 +1,4 @@
+import type { LogPeriod } from '../../core/ports.ts';
 import { getApiPath } from './api-paths.ts';
 import type { CallerInfo } from './connection.ts';
 import type { HttpResponse } from './request.ts';
@@ -7,6 +8,8 @@ import type { Transport } from './transport.ts';
 // `limitBytes` truncates the end of the log, which shows the crash. Request more than needed and keep the end.
 const requestLimitBytes = 8 * 1024 * 1024;
 const maxLogChars = 1024 * 1024;
+// The API has no end time. For a period that has ended, its start is read with timestamps and cut here.
+const pastLimitBytes = 256 * 1024;
 
 interface LogRequest {
   namespace: string;
@@ -14,6 +17,7 @@ interface LogRequest {
   container: string;
   previous: boolean;
   lines: number;
+  period?: LogPeriod | undefined;
 }
 
 /** Returns the last lines of a container log, up to about 1 MB, or undefined if the log does not exist. */
@@ -22,17 +26,22 @@ export async function readLogs(
   caller: CallerInfo,
   request: LogRequest,
 ): Promise<string | undefined> {
+  const { sinceSeconds, untilSeconds } = request.period ?? {};
   const query = new URLSearchParams({
     container: request.container,
-    tailLines: String(Math.max(0, Math.trunc(request.lines))),
-    limitBytes: String(requestLimitBytes),
+    ...(untilSeconds === undefined
+      ? { tailLines: String(Math.max(0, Math.trunc(request.lines))), limitBytes: String(requestLimitBytes) }
+      : { timestamps: 'true', limitBytes: String(pastLimitBytes) }),
+    ...(sinceSeconds !== undefined && { sinceSeconds: String(sinceSeconds) }),
     ...(request.previous && { previous: 'true' }),
   });
   const path = `${getApiPath('Pod', request.namespace, request.pod, 'log')}?${query}`;
   const response = await transport.read({ method: 'GET', path, maxBytes: requestLimitBytes * 2 });
   if (response.status === 200) {
     const text = response.body.toString('utf8');
-    return isLogFileMissing(text) ? undefined : tail(text);
+    if (isLogFileMissing(text)) return undefined;
+    if (untilSeconds === undefined) return tail(text);
+    return takeUntil(text, Date.now() + transport.getClockSkewMs() - untilSeconds * 1000);
   }
   if (isObjectNotFound(response) || (response.status === 400 && isContainerNotStarted(response))) return undefined;
   const resource = `logs of pod/${request.namespace}/${request.pod} ${request.container}`;
@@ -46,6 +55,13 @@ const isContainerNotStarted = (response: HttpResponse): boolean =>
 
 // The kubelet returns 200 even if the container runtime has removed the log file.
 const isLogFileMissing = (text: string): boolean => /^unable to retrieve container logs for \S+$/.test(text.trimEnd());
+
+/** Returns the complete lines that were written before a time, without the kubelet's timestamps. */
+function takeUntil(text: string, untilMillis: number): string {
+  return [...text.matchAll(/^(\S{20,40}) (.*\n)/gm)]
+    .flatMap(([, timestamp = '', line]) => (Date.parse(timestamp) < untilMillis ? line : []))
+    .join('');
+}
 
 function tail(text: string): string {
   if (text.length <= maxLogChars) return text;

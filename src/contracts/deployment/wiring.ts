@@ -119,6 +119,7 @@ export const stepWiring = {
   'revalidate-preconditions': [...verifierPorts, 'objects'],
   'execute-plan': [...executorPorts, 'clock'],
   'verify-recovery': verifierPorts,
+  'recheck-recovery': verifierPorts,
   'roll-back': executorPorts,
   replan: ['docker', 'prober', 'clock', 'store', 'clusters', 'aws', 'connectors', 'settings', 'secrets', 'git'],
   'observe-outcome': ['store'],

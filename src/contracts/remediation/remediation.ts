@@ -9,6 +9,7 @@ import { ActionCall, DryRunResult, Plan, Risk } from './plan.ts';
 import { PolicyDecision } from './policy.ts';
 import { StepOutput } from './step.ts';
 import { Submitted } from './submission.ts';
+import { SymptomRecord } from './symptom.ts';
 import { FollowUp, Schedule } from './timing.ts';
 
 /** The final result of a remediation, or `pending` while it is in progress. */
@@ -310,6 +311,8 @@ export type ResourceLock = z.infer<typeof ResourceLock>;
 export const Verification = z.strictObject({
   /** The state just before execution, in the verifier's own format. */
   baseline: Json,
+  /** What must end besides the alerts. Absent if nothing of the incident is in a cluster. */
+  symptoms: SymptomRecord.optional(),
   longestGapSeconds: z.number(),
   /** When execution started. */
   startedAt: Instant,
@@ -320,6 +323,10 @@ export const Verification = z.strictObject({
   /** The start of the current run of successful checks, and the hash of their restart counts. */
   stableSince: Instant.optional(),
   restartsHash: z.string().optional(),
+  /** Since when every check has shown that the fix did not help. */
+  failingSince: Instant.optional(),
+  /** Until when the checks continue after the remediation ended as `unverified`. */
+  recheckUntil: Instant.optional(),
   /** Whether verification continued after a timeout. */
   isExtended: z.boolean().optional(),
   checks: z.int(),
@@ -327,7 +334,8 @@ export const Verification = z.strictObject({
   failureMode: FailureMode.optional(),
   /** From the latest check, if it passed. */
   usage: UsageChange.optional(),
-  verdict: z.enum(['verifying', 'recovered', 'not_recovered', 'timed_out', 'alert_firing', 'unverifiable']),
+  /** `unverified`: the target is healthy, but a symptom is not known to have ended. `unverifiable`: no check can tell. */
+  verdict: z.enum(['verifying', 'recovered', 'not_recovered', 'timed_out', 'unverified', 'unverifiable']),
   message: z.string(),
 });
 export type Verification = z.infer<typeof Verification>;

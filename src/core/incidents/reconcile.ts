@@ -5,6 +5,7 @@ import type { AlertRecord, Incident } from '../../contracts/incidents/incident.t
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
+import { isRechecked } from '../execution/verification/recheck.ts';
 import type { Ports, Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
@@ -34,6 +35,8 @@ interface State {
   remediations: Remediation[];
   /** A fix began to change its target and was neither completed nor rolled back. */
   hasUnfinishedFix: boolean;
+  /** A fix is still being checked for symptoms other than the alerts. */
+  hasUnverifiedFix: boolean;
   flapping: SuppressionSettings['flapping'];
   groupWaitSeconds: number;
   now: Instant;
@@ -71,6 +74,7 @@ async function loadState(
     alerts: (await loadItems(store, schemas.alert, partition, prefixes.alert)).map(({ value }) => value),
     remediations,
     hasUnfinishedFix: await hasUnfinishedFix(store, remediations),
+    hasUnverifiedFix: await hasUnverifiedFix(store, incident, remediations, clock.now()),
     flapping: (await settings.read(incident.tenant, 'suppression')).value.flapping,
     groupWaitSeconds: (await settings.read(incident.tenant, 'workflow')).value.groupWaitSeconds,
     now: clock.now(),
@@ -82,6 +86,20 @@ async function hasUnfinishedFix(store: Store, remediations: readonly Remediation
     if (outcome === 'pending' || outcome === 'recovered' || outcome === 'unverified') continue;
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
     if (stored && (await listRemainingChanges(store, stored.value)).length > 0) return true;
+  }
+  return false;
+}
+
+async function hasUnverifiedFix(
+  store: Store,
+  { remediations: current }: Incident,
+  remediations: readonly Remediation[],
+  now: Instant,
+): Promise<boolean> {
+  for (const { id, tenant, incident, proposal, outcome } of remediations) {
+    if (outcome !== 'unverified' || !current.includes(id)) continue;
+    const stored = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
+    if (stored && isRechecked(stored.value, now)) return true;
   }
   return false;
 }
@@ -101,8 +119,10 @@ function decide(state: State): NextStep {
   return isDamped ? 'later' : 'investigate';
 }
 
-function decideResolved({ incident, alerts, hasUnfinishedFix, flapping, now }: State): NextStep {
+function decideResolved({ incident, alerts, hasUnfinishedFix, hasUnverifiedFix, flapping, now }: State): NextStep {
   if (hasEnded(incident.status) || hasUnfinishedFix) return 'none';
+  // An alert also resolves when its pod is replaced or its metric disappears.
+  if (hasUnverifiedFix) return 'later';
   const isQuiet = alerts.every(({ resolvedAt = now }) => secondsBetween(resolvedAt, now) >= flapping.quietSeconds);
   return incident.flapping && !isQuiet ? 'later' : 'close';
 }

@@ -107,8 +107,8 @@ function buildObservation(attempt: Attempt, outcome: Episode['outcome']): Observ
     observation.failureMode = verification?.failureMode ?? (hasFailedStep(attempt) ? 'step_failed' : 'unhealthy');
   if (outcome === 'success') observation.anomalies = findAnomalies(getDuration({ observation }), attempt.durations);
   if (usage) observation.anomalies.push(...findUsageAnomalies(usage));
-  if (verification?.verdict === 'alert_firing')
-    observation.anomalies.push('The target is healthy, but its alert kept firing.');
+  if (verification?.verdict === 'unverified')
+    observation.anomalies.push('The target is healthy, but a symptom is not known to have ended.');
   return observation;
 }
 

@@ -13,6 +13,7 @@ import { observeOutcome } from './observe-outcome.ts';
 import { planRemediation } from './plan-remediation.ts';
 import { planRunbook } from './plan-runbook.ts';
 import { readDecision } from './read-decision.ts';
+import { recheckRecovery } from './recheck-recovery.ts';
 import { recordManualFix } from './record-manual-fix.ts';
 import { reflect } from './reflect.ts';
 import { replan } from './replan.ts';
@@ -54,5 +55,6 @@ export const workflowSteps = [
   learn,
   recordManualFix,
   closeRemediation,
+  recheckRecovery,
   runSelfTest,
 ] as const;

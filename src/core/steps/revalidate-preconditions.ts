@@ -11,6 +11,7 @@ import { prepareLocks } from '../execution/locks.ts';
 import { getPollDelay } from '../execution/operations.ts';
 import { checkPreconditions, type PreconditionVerdict, toRemediationUpdate } from '../execution/preconditions.ts';
 import { checkPrecondition, createCheckContext, getVerifier } from '../execution/verification/registry.ts';
+import { recordSymptoms } from '../execution/verification/symptoms/check.ts';
 import type { CheckContext } from '../execution/verification/verifier.ts';
 import { startVerification } from '../execution/verification/verify.ts';
 import {
@@ -116,9 +117,13 @@ async function buildBaseline(checks: CheckContext): Promise<Write> {
   const { proposal, ports, now } = checks;
   const spec = proposal.plan.verification;
   const baseline = (await getVerifier(spec).captureBaseline?.(spec, checks)) ?? null;
+  const symptoms = await recordSymptoms(checks);
   const key = keys.verification(proposal.tenant, proposal.incident, proposal.id);
   const stored = await loadItem(ports.store, schemas.verification, key);
-  return upsertItem(schemas.verification, key, stored, startVerification(baseline, spec.longestGapSeconds ?? 0, now));
+  return upsertItem(schemas.verification, key, stored, {
+    ...startVerification(baseline, spec.longestGapSeconds ?? 0, now),
+    symptoms,
+  });
 }
 
 /** Waits at most as long as an approval request stays open, so that an old approval does not run unexpectedly. */

@@ -152,7 +152,9 @@ export const schemas = {
   operation: defineSchema('OPERATION', OperationRecord, undefined, 2),
   lock: defineSchema('LOCK', ResourceLock),
   recentExecutions: defineSchema('RECENTEXECUTIONS', RecentExecutions),
-  verification: defineSchema('VERIFICATION', Verification),
+  verification: defineSchema('VERIFICATION', Verification, undefined, 2, {
+    1: (body) => (body.verdict === 'alert_firing' ? { ...body, verdict: 'unverified' } : body),
+  }),
   outbox: defineSchema(
     'OUTBOX',
     OutboxRow,

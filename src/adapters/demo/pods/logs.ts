@@ -1,3 +1,4 @@
+import type { LogPeriod } from '../../../core/ports.ts';
 import { hashParts } from '../identifiers.ts';
 import type { PodRecord } from '../state.ts';
 import type { Timings } from '../timings.ts';
@@ -8,6 +9,7 @@ interface LogRequest {
   container: string;
   previous: boolean;
   lines: number;
+  period?: LogPeriod | undefined;
 }
 
 /** Simulates log rotation. */
@@ -41,8 +43,18 @@ export function renderLog(
     ...buildConnectionErrors(unreachable, run, until),
   ];
   if (until === run.until) lines.push(...buildExitLines(timeline, run));
-  const tail = request.lines <= 0 ? [] : lines.slice(-request.lines);
+  const tail = request.lines <= 0 ? [] : selectPeriod(lines, at, request.period).slice(-request.lines);
   return tail.map((line) => `${line}\n`).join('');
+}
+
+/** A line without a timestamp was written together with the one before it. */
+function selectPeriod(lines: string[], at: number, period: LogPeriod | undefined): string[] {
+  if (period === undefined) return lines;
+  let age = 0;
+  return lines.filter((line) => {
+    if (/^\d/.test(line)) age = (at - Date.parse(line.slice(0, line.indexOf(' ')))) / 1000;
+    return age <= period.sinceSeconds && age >= (period.untilSeconds ?? 0);
+  });
 }
 
 /** While a container is waiting, both the current and the previous log refer to the attempt that just ended. */

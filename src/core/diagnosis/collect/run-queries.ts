@@ -15,7 +15,7 @@ import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import { redactText } from '../../common/redaction.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { listContainers } from '../../model/pods/pod-state.ts';
-import type { Cluster, EvidenceRedactor } from '../../ports.ts';
+import type { Cluster, EvidenceRedactor, LogPeriod } from '../../ports.ts';
 import { extractChanges } from './changes.ts';
 import { correctPodTimes } from './pod-times.ts';
 import { sanitizeLog, sanitizeObject, sanitizeSignals } from './sanitize.ts';
@@ -55,6 +55,8 @@ export interface QueryContext {
   redactor: EvidenceRedactor;
   at: Instant;
   settings: DiagnosisSettings;
+  /** Limits the logs that are read. */
+  logPeriod?: LogPeriod;
   /** Called for each recent change found in the managed fields of listed objects. */
   onChange?: (change: ObservedChange) => void;
 }
@@ -110,7 +112,7 @@ export async function runSingleQuery(
 }
 
 async function runQuery(
-  { cluster, settings, at, onChange, redactor }: QueryContext,
+  { cluster, settings, at, onChange, redactor, logPeriod }: QueryContext,
   query: EvidenceQuery,
 ): Promise<QueryResult> {
   const sanitize = (object: KubeObject) =>
@@ -138,7 +140,14 @@ async function runQuery(
       }
       case 'logs': {
         const { namespace, pod, container, previous } = query;
-        const text = await cluster.logs({ namespace, pod, container, previous, lines: settings.logLines });
+        const text = await cluster.logs({
+          namespace,
+          pod,
+          container,
+          previous,
+          lines: settings.logLines,
+          ...(logPeriod && { period: logPeriod }),
+        });
         return text === undefined
           ? { is: 'absent' }
           : { is: 'text', text: sanitizeLog(text, settings.logLines, redactor) };

@@ -41,17 +41,21 @@ export const withConfiguredProbes = (verifier: Verifier<VerificationSpec>): Veri
   async check(spec, context) {
     const own = await verifier.check(spec, context);
     if (own.is !== 'passed') return own;
-    const { tenant, cluster, plan } = context.proposal;
-    const { verify } = (await context.ports.settings.read(tenant, 'probes')).value;
-    const probes = verify
-      .filter((entry) => (entry.cluster ?? cluster) === cluster && matchesTarget(entry.target, plan.target))
-      .flatMap((entry) => entry.probes);
-    if (spec.type !== 'probe') probes.push(...(spec.probes ?? []));
+    const probes = await listExtraProbes(context);
     if (probes.length === 0) return own;
     const check = toRecoveryCheck(await runAll(probes, context), true);
     return check.is === 'passed' ? own : check;
   },
 });
+
+/** Lists the probes that must pass besides the checks of a plan's verifier. */
+export async function listExtraProbes({ ports, proposal: { tenant, cluster, plan } }: CheckContext): Promise<Probe[]> {
+  const { verify } = (await ports.settings.read(tenant, 'probes')).value;
+  const configured = verify
+    .filter((entry) => (entry.cluster ?? cluster) === cluster && matchesTarget(entry.target, plan.target))
+    .flatMap((entry) => entry.probes);
+  return plan.verification.type === 'probe' ? configured : [...configured, ...(plan.verification.probes ?? [])];
+}
 
 const matchesTarget = (pattern: Resource, target: Resource): boolean =>
   Object.entries(pattern).every(([field, value]) => target[field as keyof Resource] === value);

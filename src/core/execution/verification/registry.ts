@@ -34,12 +34,8 @@ export async function checkPrecondition(
   return checker.check(precondition, context);
 }
 
-/** Creates the context for one round of checks. `getEvidence` returns the cluster state if a check has read it. */
-export function createCheckContext(
-  ports: CheckContext['ports'],
-  proposal: Proposal,
-  now: Instant,
-): CheckContext & { getEvidence(): Promise<ClusterStateRecord> | undefined } {
+/** Creates the context for one round of checks. */
+export function createCheckContext(ports: CheckContext['ports'], proposal: Proposal, now: Instant): CheckContext {
   let record: Promise<ClusterStateRecord> | undefined;
   return {
     ports,

@@ -15,6 +15,8 @@ export interface CheckContext {
   now: Instant;
   /** Collects the part of the cluster that the plan concerns. Repeated calls share one read. */
   readClusterState(): Promise<ClusterStateRecord>;
+  /** Returns the cluster state if a check has read it. */
+  getEvidence(): Promise<ClusterStateRecord> | undefined;
 }
 
 /** Checks one family of preconditions against fresh evidence. */
@@ -42,7 +44,7 @@ export type RecoveryCheck =
   /** `isFinal` means that no later check can tell either. */
   | { is: 'unknown'; message: string; isFinal?: true };
 
-/** Checks recovery for one type of verification. The caller handles the stability window, deadline and alerts. */
+/** Checks recovery for one type of verification. The caller handles the stability window, deadline and symptoms. */
 export interface Verifier<S extends VerificationSpec> {
   /** A lower bound for the `checkIntervalSeconds` setting. */
   readonly minIntervalSeconds?: number;

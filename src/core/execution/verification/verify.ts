@@ -3,16 +3,20 @@ import { addSeconds, type Instant, secondsBetween } from '../../../contracts/com
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Verification } from '../../../contracts/remediation/remediation.ts';
 import { hashJson } from '../../store/hash.ts';
+import type { SymptomCheck, SymptomStatus } from './symptoms/status.ts';
 import type { RecoveryCheck } from './verifier.ts';
 
-/** Without this cap, a failure that recurs every few weeks would be verified for months. */
-const maxExtendedWindowSeconds = 3600;
+/** Without this cap, a failure that recurs every few weeks would hold its locks for months. */
+export const maxExtendedWindowSeconds = 3600;
 /** Keeps an execution below the Step Functions limit of 25,000 history events. */
 const maxChecksPerWindow = 200;
 /** The interval grows to this share of the elapsed time, for the same reason. */
 const backoffShare = 0.02;
 /** Covers a five-minute rule window and two Alertmanager group intervals. */
 const defaultAlertResolveSeconds = 900;
+/** Symptoms must persist for this share of the deadline. By default, that outlasts a caller's five-minute back-off. */
+const persistenceShare = 0.4;
+const maxListedSymptoms = 3;
 
 /**
  * Returns the seconds for which a workload must stay healthy. Intermittent failures extend the window, up to one hour.
@@ -43,8 +47,12 @@ export const startVerification = (baseline: Json, longestGapSeconds: number, now
   message: 'not checked yet',
 });
 
-interface Observation {
+/** What one round of checks has found. */
+export interface Observation {
   check: RecoveryCheck;
+  symptoms?: SymptomCheck;
+  /** Set if the incident has another unfinished fix. A `blocked` one may be waiting for this plan's locks. */
+  otherFix?: 'pending' | 'blocked' | undefined;
   /** The title of an alert that has yet to resolve. */
   firingAlert?: string | undefined;
   settings: RecoverySettings;
@@ -55,7 +63,7 @@ type Conclusion = Pick<Verification, 'verdict' | 'message' | 'failureMode'>;
 /**
  * Updates the verification state with one check.
  *
- * Recovery requires every check to pass for a full stability window, and the alerts to resolve. An evidence gap
+ * Recovery requires every check to pass for a full stability window, and the symptoms to end. An evidence gap
  * restarts the window. The deadline counts from the last progress. A check after `timed_out` starts a new deadline;
  * the other verdicts are final.
  */
@@ -70,6 +78,8 @@ export function updateVerification({
     ...current,
     ...trackProgress(current, check, now),
     ...trackStability(current, check, now),
+    symptoms: observation.symptoms?.record ?? current.symptoms,
+    failingSince: isIneffective(observation) ? (current.failingSince ?? now) : undefined,
     firstCheckAt: current.firstCheckAt ?? now,
     checks: current.checks + 1,
     usage: check.is === 'passed' ? check.usage : undefined,
@@ -77,8 +87,12 @@ export function updateVerification({
   return { ...next, ...decide(next, observation) };
 }
 
-const extend = ({ baseline, longestGapSeconds, startedAt, checks }: Verification, now: Instant): Verification => ({
+const extend = (
+  { baseline, longestGapSeconds, startedAt, checks, symptoms }: Verification,
+  now: Instant,
+): Verification => ({
   ...startVerification(baseline, longestGapSeconds, startedAt),
+  symptoms,
   checks,
   firstCheckAt: now,
   isExtended: true,
@@ -113,25 +127,37 @@ function decide(verification: Verification, observation: Observation): Conclusio
 }
 
 function decideWhileHealthy(
-  { longestGapSeconds }: Verification,
+  { longestGapSeconds, failingSince }: Verification,
   stableSeconds: number,
-  { settings, firingAlert }: Observation,
+  observation: Observation,
 ): Conclusion {
+  const { settings, firingAlert, otherFix, now } = observation;
   const window = getStabilityWindow(settings, longestGapSeconds);
   const [stable, required] = [formatSeconds(stableSeconds), formatSeconds(window)];
   if (stableSeconds < window)
     return { verdict: 'verifying', message: `All checks have passed for ${stable} of ${required}.` };
   const { alertResolveSeconds = defaultAlertResolveSeconds } = settings;
-  if (firingAlert !== undefined && alertResolveSeconds > 0)
-    return {
-      verdict: stableSeconds < window + alertResolveSeconds ? 'verifying' : 'alert_firing',
-      message: `All checks have passed for ${stable}, but the alert "${firingAlert}" is still firing.`,
-    };
-  const warning = getRecurrenceWarning(longestGapSeconds, window);
-  return {
-    verdict: 'recovered',
-    message: `All checks passed for ${stable} (${required} required).${warning}`,
-  };
+  const open = (observation.symptoms?.statuses ?? []).filter((status) => status.is !== 'ended');
+  const reasons = open.slice(0, maxListedSymptoms).map(({ message }) => message);
+  if (firingAlert !== undefined && alertResolveSeconds > 0) reasons.push(`the alert "${firingAlert}" is still firing`);
+  if (reasons.length === 0)
+    return { verdict: 'recovered', message: `All checks passed for ${stable} (${required} required).` };
+  const summary = reasons.join('; ');
+  if (failingSince !== undefined && secondsBetween(failingSince, now) >= persistenceShare * settings.deadlineSeconds)
+    return { verdict: 'not_recovered', failureMode: 'cause_persisted', message: `Not recovered: ${summary}.` };
+  const message = `Applied, not verified: ${summary}.`;
+  if (open.some(({ is }) => is === 'unobservable')) return { verdict: 'unverifiable', message };
+  const patience = Math.max(alertResolveSeconds, open.length > 0 ? settings.deadlineSeconds : 0);
+  return { verdict: stableSeconds < window + patience && otherFix !== 'blocked' ? 'verifying' : 'unverified', message };
+}
+
+/**
+ * Whether the symptoms show that the fix did not help. An alert never does, because it lags. A fix that ended some of
+ * the symptoms is kept unless requests fail badly, and so is one whose incident may need a second fix too.
+ */
+function isIneffective({ symptoms, otherFix }: Observation): boolean {
+  const has = (status: SymptomStatus['is']) => symptoms?.statuses.some(({ is }) => is === status) ?? false;
+  return otherFix === undefined && (has('failing') || (has('unchanged') && !has('ended')));
 }
 
 /** Only a new maximum counts, so that a flapping target cannot postpone the deadline forever. */
@@ -154,11 +180,5 @@ function trackStability(previous: Verification, check: RecoveryCheck, now: Insta
   const isSteady = restartsHash === previous.restartsHash && (check.steadySince ?? stableSince) <= stableSince;
   return { restartsHash, stableSince: isSteady ? stableSince : now };
 }
-
-/** Warns if the failure recurs less often than the window covers, as with a slow memory leak. */
-const getRecurrenceWarning = (gap: number, window: number): string =>
-  gap <= window
-    ? ''
-    : ` The problem previously recurred after ${Math.round(gap / 3600)} h, so check again after that time.`;
 
 const formatSeconds = (seconds: number): string => `${Math.round(seconds * 10) / 10} s`;

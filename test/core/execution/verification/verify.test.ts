@@ -53,14 +53,10 @@ describe('recovered', () => {
     expect(runChecks(healthyAt(10, 70, 130), { gap: 60 }).verdict).toBe('recovered');
   });
 
-  test('with a warning if the failure interval exceeds the window', () => {
+  test('after a window of at most an hour', () => {
     const slow = { gap: 3 * 86400, settings: { ...settings, deadlineSeconds: 8000 } };
-    expect(runChecks(healthyAt(10, 3610), slow)).toMatchObject({
-      verdict: 'recovered',
-      message:
-        'All checks passed for 3600 s (3600 s required). The problem previously recurred after 72 h, so check again after that time.',
-    });
-    expect(runChecks(healthyAt(10, 3610), { ...slow, gap: 3600 }).message).not.toContain('check again');
+    expect(runChecks(healthyAt(10, 3609), slow).verdict).toBe('verifying');
+    expect(runChecks(healthyAt(10, 3610), slow).message).toBe('All checks passed for 3600 s (3600 s required).');
   });
 
   test('never after a single check', () => {

@@ -63,7 +63,7 @@ export async function collectPlanState({
   ports,
   proposal,
   now,
-}: Omit<CheckContext, 'readClusterState'>): Promise<ClusterStateRecord> {
+}: Pick<CheckContext, 'ports' | 'proposal' | 'now'>): Promise<ClusterStateRecord> {
   const { plan } = proposal;
   const source = requireCluster(proposal);
   const { namespace } = plan.preconditions[0]?.object ?? plan.target;

@@ -159,12 +159,13 @@ const countRestarts = (pod: Pod): number =>
 
 /**
  * Whether a container has restarted at least twice, most recently after execution. One restart can be normal at
- * startup.
+ * startup, unless the container ran out of memory.
  */
 function hasCrashedSince(pod: Pod, ranAt: Instant): boolean {
   return listContainerStatuses(pod).some(
     (status) =>
-      status.restartCount >= 2 &&
+      (status.restartCount >= 2 ||
+        (status.state?.terminated ?? status.lastState?.terminated)?.reason === 'OOMKilled') &&
       (isSince(pod.metadata.creationTimestamp, ranAt) ||
         isSince((status.state?.terminated ?? status.lastState?.terminated)?.finishedAt, ranAt)),
   );

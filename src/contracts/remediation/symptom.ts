@@ -1,0 +1,64 @@
+import * as z from 'zod';
+import { Resource } from '../common/resource.ts';
+
+/** Readings of a resource's usage as `[epoch seconds, value]`, oldest first. */
+export const UsageSamples = z.array(z.tuple([z.number(), z.number()]));
+export type UsageSamples = z.infer<typeof UsageSamples>;
+
+const defineSymptom = <T extends string, S extends z.ZodRawShape>(type: T, shape: S) =>
+  z.strictObject({ type: z.literal(type), object: Resource, ...shape });
+
+/** Something that was wrong before a fix, and must end for it to count as a recovery. Shares are from 0 to 1. */
+export const Symptom = z.discriminatedUnion('type', [
+  defineSymptom('unready_pods', {}),
+  defineSymptom('no_endpoints', {}),
+  defineSymptom('failing_check', { check: z.string() }),
+  // The workload's access log has responses with a 5xx status.
+  defineSymptom('failed_requests', { share: z.number() }),
+  defineSymptom('log_error', {
+    /** The message without its variable parts. */
+    template: z.string(),
+    line: z.string(),
+    perSecond: z.number(),
+    /** Of all log entries. */
+    share: z.number(),
+    /** Set if a log from before the incident could be read, and does not have the error. */
+    isNew: z.boolean(),
+  }),
+  // An error rate or a latency.
+  defineSymptom('metric', { name: z.string(), usual: z.number(), spread: z.number(), value: z.number() }),
+  // The memory of `object.container` ran out, or was growing.
+  defineSymptom('memory', {
+    bytes: z.number(),
+    /** How long the container took to use `bytes`. */
+    seconds: z.number(),
+    /** The limits that earlier revisions had with the same image. */
+    earlierLimits: z.array(z.number()),
+    samples: UsageSamples,
+  }),
+  defineSymptom('full_volume', { samples: UsageSamples }),
+  // The failure took a while to appear, so it may return until the workload has been healthy for `seconds`.
+  defineSymptom('delayed_failure', { seconds: z.number() }),
+]);
+export type Symptom = z.infer<typeof Symptom>;
+/** The symptom of one type. */
+export type SymptomOf<T extends Symptom['type']> = Extract<Symptom, { type: T }>;
+
+/** A workload whose log is read after a fix, with the failures that it has without an incident. */
+export const WatchedWorkload = z.strictObject({
+  object: Resource,
+  usualErrors: z.array(z.string()),
+  usualFailedShare: z.number(),
+  /** Whether its log had requests just before the fix. */
+  hadRequests: z.boolean(),
+});
+export type WatchedWorkload = z.infer<typeof WatchedWorkload>;
+
+/** What was wrong before a fix. Alerts are stored with the incident, because more can join. */
+export const SymptomRecord = z.strictObject({
+  symptoms: z.array(Symptom),
+  watched: z.array(WatchedWorkload),
+  /** Set if the plan's own checks would have passed before the fix too. */
+  wasHealthy: z.boolean(),
+});
+export type SymptomRecord = z.infer<typeof SymptomRecord>;

@@ -1,0 +1,46 @@
+import { sendsResolveEvent } from '../../../contracts/alerts/alert.ts';
+import { toMendgateError } from '../../../contracts/common/errors.ts';
+import { truncateText } from '../../../contracts/common/text.ts';
+import type { RecoverySettings } from '../../../contracts/config/settings.ts';
+import type { Verification } from '../../../contracts/remediation/remediation.ts';
+import { redactText } from '../../common/redaction.ts';
+import { incidentPartition, prefixes } from '../../store/keys.ts';
+import { loadItems } from '../../store/read.ts';
+import { schemas } from '../../store/schemas.ts';
+import { getVerifier } from './registry.ts';
+import { checkSymptoms, loadAlerts } from './symptoms/check.ts';
+import type { CheckContext } from './verifier.ts';
+import { type Observation, updateVerification } from './verify.ts';
+
+/** Runs a plan's own checks and, if they pass, those of the incident's symptoms. */
+export async function observeRecovery(
+  context: CheckContext,
+  previous: Verification,
+  settings: RecoverySettings,
+): Promise<Observation> {
+  const { ports, proposal, now } = context;
+  const { baseline, startedAt } = previous;
+  const spec = proposal.plan.verification;
+  try {
+    const check = await getVerifier(spec).check(spec, { ...context, baseline, startedAt });
+    if (check.is !== 'passed') return { check, settings, now };
+    const { stableSince = now } = updateVerification({ previous, check, settings, now });
+    const symptoms = await checkSymptoms(context, previous, { settings, stableSince });
+    const alerts = await loadAlerts(ports.store, proposal);
+    const firing = alerts.find(({ alert, resolvedAt }) => resolvedAt === undefined && sendsResolveEvent(alert));
+    return { check, settings, now, symptoms, firingAlert: firing?.alert.title, otherFix: await findOtherFix(context) };
+  } catch (thrown) {
+    // An error does not show that the fix failed, so it counts as an evidence gap.
+    const message = truncateText(redactText(toMendgateError(thrown).message), 1000);
+    return { check: { is: 'unknown', message }, settings, now };
+  }
+}
+
+async function findOtherFix({ ports, proposal }: CheckContext): Promise<Observation['otherFix']> {
+  const pk = incidentPartition(proposal.tenant, proposal.incident);
+  const others = (await loadItems(ports.store, schemas.remediation, pk, prefixes.remediation))
+    .map(({ value }) => value)
+    .filter(({ id, outcome }) => id !== proposal.remediation && outcome === 'pending');
+  if (others.length === 0) return undefined;
+  return others.some(({ blockedSince }) => blockedSince !== undefined) ? 'blocked' : 'pending';
+}

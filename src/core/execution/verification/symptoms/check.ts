@@ -1,0 +1,79 @@
+import { type Alert, sendsResolveEvent } from '../../../../contracts/alerts/alert.ts';
+import { isAwsResource, isKubernetesResource } from '../../../../contracts/common/resource.ts';
+import { type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
+import type { RecoverySettings } from '../../../../contracts/config/settings.ts';
+import type { AlertRecord } from '../../../../contracts/incidents/incident.ts';
+import type { Proposal, Verification } from '../../../../contracts/remediation/remediation.ts';
+import type { SymptomRecord } from '../../../../contracts/remediation/symptom.ts';
+import type { Store } from '../../../ports.ts';
+import { incidentPartition, prefixes } from '../../../store/keys.ts';
+import { loadItems } from '../../../store/read.ts';
+import { schemas } from '../../../store/schemas.ts';
+import { listPlanObjects } from '../kubernetes/subjects.ts';
+import { listExtraProbes } from '../probes.ts';
+import type { CheckContext } from '../verifier.ts';
+import { getStabilityWindow } from '../verify.ts';
+import { captureSymptoms } from './capture.ts';
+import { openSymptomReader } from './evidence.ts';
+import { observeSymptoms, sampleUsage } from './observe.ts';
+import { type SymptomCheck, toOpen } from './status.ts';
+
+/** Loads the alerts of a plan's incident. */
+export const loadAlerts = async (store: Store, { tenant, incident }: Proposal): Promise<AlertRecord[]> =>
+  (await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert)).map(
+    ({ value }) => value,
+  );
+
+/**
+ * Records the symptoms just before a plan runs.
+ *
+ * @returns Undefined if nothing of the incident is in a cluster. Its symptoms are then its alerts, and the probes,
+ * metrics or checks of the plan's verifier.
+ */
+export async function recordSymptoms(context: CheckContext): Promise<SymptomRecord | undefined> {
+  const { ports, proposal, now } = context;
+  const { plan, cluster, tenant, createdAt } = proposal;
+  const records = await loadAlerts(ports.store, proposal);
+  const alerts = records.map(({ alert }) => alert);
+  const resources = [...listPlanObjects(plan), ...alerts.flatMap(({ resource }) => resource ?? [])];
+  const isInCluster = resources.some((item) => item.namespace !== undefined && !isAwsResource(item));
+  if (cluster === undefined || !isInCluster) return undefined;
+  const [since = createdAt] = records.map(({ alert, receivedAt }) => alert.startedAt ?? receivedAt).sort();
+  const { gapFactor } = (await ports.settings.read(tenant, 'recovery')).value;
+  // A runbook may be what repairs a cluster that cannot be reached.
+  const reader = await openSymptomReader(context).catch((error) => {
+    if (plan.verification.type === 'kubernetes') throw error;
+  });
+  return reader ? captureSymptoms(reader, { plan, alerts, since, now, gapFactor }) : undefined;
+}
+
+/** An alert on a pod or a workload can resolve as soon as the pods are replaced, whether or not they work. */
+const watchesRequests = ({ resource }: Alert): boolean =>
+  resource === undefined || !isKubernetesResource(resource) || /^(?:Service|Ingress|HTTPRoute)$/.test(resource.kind);
+
+/** Checks the recorded symptoms while the plan's own checks pass, as they have since `stableSince`. */
+export async function checkSymptoms(
+  context: CheckContext,
+  { symptoms: recorded, longestGapSeconds }: Verification,
+  { settings, stableSince }: { settings: RecoverySettings; stableSince: Instant },
+): Promise<SymptomCheck> {
+  if (recorded === undefined) return { record: undefined, statuses: [] };
+  const { ports, proposal, now } = context;
+  const reader = await openSymptomReader(context);
+  const record = { ...recorded, symptoms: await sampleUsage(reader, recorded.symptoms, { stableSince, now }) };
+  const stableSeconds = secondsBetween(stableSince, now);
+  if (stableSeconds < getStabilityWindow(settings, longestGapSeconds)) return { record, statuses: [] };
+
+  const monitors = (await loadAlerts(ports.store, proposal)).filter(({ alert }) => sendsResolveEvent(alert));
+  const requestAlerts = monitors.filter(({ alert }) => watchesRequests(alert));
+  const hasProbes = (await listExtraProbes(context)).length > 0;
+  const isMonitored = hasProbes || (requestAlerts.length > 0 && requestAlerts.every(({ resolvedAt }) => resolvedAt));
+  const timing = { stableSeconds, windowSeconds: settings.stabilityWindowSeconds, gapFactor: settings.gapFactor };
+  const statuses = await observeSymptoms(reader, record, { timing, isMonitored });
+  // Evidence that contradicts a monitor is enough to withhold the verdict, but not to roll back.
+  if (isMonitored)
+    return { record, statuses: statuses.map((item) => (item.is === 'ended' ? item : toOpen(item.message))) };
+  if (statuses.length > 0 || !record.wasHealthy || monitors.length > 0) return { record, statuses };
+  const message = 'the pods were ready before the fix too, and no alert, probe, log or metric shows the problem';
+  return { record, statuses: [{ is: 'unobservable', message }] };
+}

@@ -1,0 +1,131 @@
+import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import { formatDuration, type Instant, toMillis } from '../../../../contracts/common/time.ts';
+import type { Symptom, SymptomRecord, WatchedWorkload } from '../../../../contracts/remediation/symptom.ts';
+import { toTargetKey } from '../../../model/format.ts';
+import type { ClusterState } from '../../../model/types.ts';
+import type { WorkloadView } from '../../../model/workloads/workload-view.ts';
+import { countReadyEndpoints } from '../kubernetes/namespace-health.ts';
+import { findView, type SymptomReader } from './evidence.ts';
+import { addSample, assessMemory, assessVolume, getMemoryLimit } from './growth.ts';
+import { assessLogError, assessOtherErrors, assessRequests, getQuietSeconds } from './logs.ts';
+import { assessCheck, assessMetric, measureMemory, measureVolume } from './signals.ts';
+import { ended, type SymptomStatus, type Timing, toOpen } from './status.ts';
+
+/** A workload with little traffic must have time to log a request. */
+const maxLogSeconds = 300;
+
+/** Whether a workload has the pods that it should, and all of them are ready. */
+export const hasReadyPods = ({ pods, unready, object }: WorkloadView): boolean =>
+  pods.length > 0 && unready.length === 0 && (object.status?.replicas ?? pods.length) >= (object.spec.replicas ?? 1);
+
+/** Whether a Service has a ready endpoint. */
+export function assessEndpoints(service: Resource, cluster: ClusterState): SymptomStatus {
+  const slices = cluster.list('EndpointSlice', service.namespace);
+  const name = formatResource(service);
+  if (slices.is === 'unknown') return toOpen(`the endpoints of ${name} cannot be read (${slices.reason})`);
+  return countReadyEndpoints(service.name, slices.objects) > 0
+    ? ended
+    : { is: 'unchanged', message: `${name} has no ready endpoints` };
+}
+
+/** Adds the present usage to the symptoms that follow a resource. Call it at every check that passes. */
+export async function sampleUsage(
+  reader: SymptomReader,
+  symptoms: readonly Symptom[],
+  { stableSince, now }: { stableSince: Instant; now: Instant },
+): Promise<Symptom[]> {
+  const sample = async (symptom: Symptom): Promise<Symptom> => {
+    if (!('samples' in symptom)) return symptom;
+    const { type, object, samples } = symptom;
+    const cluster = await reader.readState(object.namespace);
+    const view = findView(cluster, object);
+    const value =
+      type === 'memory' ? view && measureMemory(cluster, view, object.container) : measureVolume(cluster, object);
+    return { ...symptom, samples: addSample(samples, toMillis(stableSince) / 1000, toMillis(now) / 1000, value) };
+  };
+  return Promise.all(symptoms.map(sample));
+}
+
+/**
+ * Assesses the recorded symptoms, and looks for failures that the fix has caused or revealed.
+ *
+ * @param isMonitored - Whether a probe or a resolved alert shows that requests succeed. Errors of unknown age are then noise.
+ * @returns The status of each recorded symptom, and of each new failure.
+ */
+export async function observeSymptoms(
+  reader: SymptomReader,
+  { symptoms, watched }: SymptomRecord,
+  { timing, isMonitored }: { timing: Timing; isMonitored: boolean },
+): Promise<SymptomStatus[]> {
+  const relevant = symptoms.filter((symptom) => symptom.type !== 'log_error' || symptom.isNew || !isMonitored);
+  const logs = await Promise.all(
+    watched.map((workload) => observeLogs(reader, workload, relevant, timing, isMonitored)),
+  );
+  const others = await Promise.all(
+    relevant.map(async (symptom) => assess(symptom, await reader.readState(symptom.object.namespace), timing) ?? []),
+  );
+  return [...logs.flat(), ...others.flat()];
+}
+
+/** Returns undefined for the symptoms that are assessed from logs. */
+function assess(symptom: Symptom, cluster: ClusterState, timing: Timing): SymptomStatus | undefined {
+  const { object } = symptom;
+  const name = formatResource(object);
+  const view = findView(cluster, object);
+  // An alert also resolves when its workload is deleted or scaled to zero.
+  const missing = toOpen(`${name} has no pods, or they cannot be read`);
+  switch (symptom.type) {
+    case 'failed_requests':
+    case 'log_error':
+      return undefined;
+    case 'no_endpoints':
+      return assessEndpoints(object, cluster);
+    case 'failing_check':
+      return assessCheck(symptom, cluster);
+    case 'full_volume':
+      return assessVolume(symptom, timing);
+    case 'unready_pods':
+      if (view === undefined) return missing;
+      return hasReadyPods(view) ? ended : toOpen(`${name} still has pods that are not ready`);
+    case 'metric':
+      return view === undefined ? missing : assessMetric(symptom, cluster, view);
+    case 'memory': {
+      const container = view?.template.spec.containers.find((item) => item.name === (object.container ?? item.name));
+      return view === undefined ? missing : assessMemory(symptom, getMemoryLimit(container), timing);
+    }
+    case 'delayed_failure':
+      // Time that has passed is no sign that the fix helped, so it does not count as an ended symptom.
+      return timing.stableSeconds >= symptom.seconds
+        ? undefined
+        : toOpen(
+            `the failure took a while to appear, so ${name} must stay healthy for ${formatDuration(symptom.seconds)}`,
+          );
+  }
+}
+
+/** Reads the later half of the stable period, because callers take a moment to notice that a dependency is back. */
+async function observeLogs(
+  reader: SymptomReader,
+  workload: WatchedWorkload,
+  symptoms: readonly Symptom[],
+  { stableSeconds, gapFactor }: Timing,
+  isMonitored: boolean,
+): Promise<SymptomStatus[]> {
+  const own = symptoms.filter(({ object }) => toTargetKey(object) === toTargetKey(workload.object));
+  const errors = own.filter((symptom) => symptom.type === 'log_error');
+  const requests = own.find((symptom) => symptom.type === 'failed_requests');
+  const quietSeconds = errors.map((error) => Math.min(stableSeconds, getQuietSeconds(error, gapFactor)));
+  const sinceSeconds = Math.ceil(Math.max(1, Math.min(stableSeconds / 2, maxLogSeconds), ...quietSeconds));
+  const view = findView(await reader.readState(workload.object.namespace), workload.object);
+  const log = view === undefined ? { reason: 'it has no pods' } : await reader.readLogs(view, { sinceSeconds });
+  const known = errors.map(({ template }) => template);
+  const found = [
+    ...(requests ? [] : [assessRequests(workload, undefined, log)]),
+    ...(isMonitored ? [] : [assessOtherErrors(workload, known, log)]),
+  ];
+  return [
+    ...(requests ? [assessRequests(workload, requests, log)] : []),
+    ...errors.map((error) => assessLogError(error, log, gapFactor)),
+    ...found.filter(({ is }) => is !== 'ended'),
+  ];
+}

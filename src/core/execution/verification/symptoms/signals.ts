@@ -1,0 +1,99 @@
+import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
+import type { Symptom, SymptomOf } from '../../../../contracts/remediation/symptom.ts';
+import { toTarget } from '../../../model/finding.ts';
+import { detectMetricChange, formatMetricChange } from '../../../model/metrics/changes.ts';
+import { isKnownMetric, metricDefinitions } from '../../../model/metrics/definitions.ts';
+import { getDegradation, isLatencyNoise } from '../../../model/metrics/degradation.ts';
+import { getPvcMetrics, getWorkloadMetrics } from '../../../model/metrics/lookup.ts';
+import type { Metric } from '../../../model/metrics/metric.ts';
+import { getContainerUsage } from '../../../model/pods/resources.ts';
+import type { ClusterState } from '../../../model/types.ts';
+import type { WorkloadView } from '../../../model/workloads/workload-view.ts';
+import { ended, type SymptomStatus, toOpen, unchangedShare } from './status.ts';
+
+/** `current` is smoothed over minutes, so it would still show the time before the fix. */
+const getLatest = ({ current, samples }: Metric): number | undefined =>
+  current === undefined ? undefined : (samples.at(-1)?.[1] ?? current);
+
+/** The series of a replaced pod lasts for minutes, and says nothing about the fix. */
+const listLiveMetrics = (cluster: ClusterState, view: WorkloadView, name: string): Metric[] =>
+  getWorkloadMetrics(cluster, view).filter(
+    ({ labels: { pod }, ...metric }) =>
+      metric.name === name && (pod === undefined || view.pods.some(({ metadata }) => metadata.name === pod)),
+  );
+
+/** Finds a workload's error rates and latencies that are worse than usual. */
+export function findMetricSymptoms(cluster: ClusterState, view: WorkloadView): Symptom[] {
+  const { symptoms } = getDegradation(cluster, view);
+  if (isLatencyNoise(cluster, view.namespace, symptoms)) return [];
+  return [...Map.groupBy(symptoms, ({ metric }) => metric.name)].flatMap(([name, [worst]]): Symptom[] => {
+    const { baseline, current: value } = worst?.metric ?? {};
+    if (baseline === undefined || value === undefined) return [];
+    return [{ type: 'metric', object: toTarget(view), name, usual: baseline.median, spread: baseline.spread, value }];
+  });
+}
+
+/** Compares a metric with its usual value as recorded before the fix, because a long outage becomes the baseline. */
+export function assessMetric(symptom: SymptomOf<'metric'>, cluster: ClusterState, view: WorkloadView): SymptomStatus {
+  const { object, name, usual, spread, value } = symptom;
+  const metrics = listLiveMetrics(cluster, view, name)
+    .map((metric): Metric => ({ ...metric, baseline: { median: usual, spread }, current: getLatest(metric) }))
+    .filter(({ current }) => current !== undefined);
+  const label = isKnownMetric(name) ? metricDefinitions[name].label : name;
+  if (metrics.length === 0) return toOpen(`the ${label} of ${formatResource(object)} is no longer reported`);
+  const change = metrics.map(detectMetricChange).find((found) => found?.direction === (value > usual ? 'up' : 'down'));
+  if (change === undefined) return ended;
+  const remaining = ((change.metric.current ?? usual) - usual) / (value - usual);
+  const message = `${formatResource(object)} still has ${formatMetricChange(change)}`;
+  return { is: remaining >= unchangedShare ? 'unchanged' : 'open', message };
+}
+
+const describeCheck = ({ type, target: { port } }: ExternalCheck): string => (port ? `${type}/${port}` : type);
+
+function listChecks(cluster: ClusterState, { kind, namespace, name }: Resource): readonly ExternalCheck[] {
+  const checks = cluster.signals('checks', namespace);
+  return checks.is === 'found' ? checks.items.filter(({ target }) => target.kind === kind && target.name === name) : [];
+}
+
+/** Finds the external checks of an object that fail. */
+export function findCheckSymptoms(cluster: ClusterState, object: Resource): Symptom[] {
+  const failing = listChecks(cluster, object).filter(({ ok }) => !ok);
+  return [...new Set(failing.map(describeCheck))].map((check) => ({ type: 'failing_check', object, check }));
+}
+
+/** A check must report success. One that has disappeared shows nothing. */
+export function assessCheck({ object, check }: SymptomOf<'failing_check'>, cluster: ClusterState): SymptomStatus {
+  const results = listChecks(cluster, object).filter((item) => describeCheck(item) === check);
+  const name = `the ${check} check of ${formatResource(object)}`;
+  if (results.length === 0) return toOpen(`${name} is no longer reported`);
+  return results.every(({ ok }) => ok) ? ended : { is: 'unchanged', message: `${name} still fails` };
+}
+
+const getHighest = (values: readonly (number | undefined)[]): number | undefined => {
+  const known = values.filter((value) => value !== undefined);
+  return known.length === 0 ? undefined : Math.max(...known);
+};
+
+/** Returns the highest memory usage of a container among a workload's pods, from metrics-server or a metrics source. */
+export const measureMemory = (cluster: ClusterState, view: WorkloadView, container: string | undefined) =>
+  getHighest(
+    view.pods.flatMap((pod) =>
+      pod.spec.containers
+        .filter(({ name }) => name === (container ?? name))
+        .map((spec) => getContainerUsage(cluster, pod, spec)?.memoryBytes),
+    ),
+  ) ??
+  getHighest(
+    listLiveMetrics(cluster, view, 'memory_bytes')
+      .filter(({ labels }) => container === undefined || (labels.container ?? container) === container)
+      .map(getLatest),
+  );
+
+/** Returns how full a PersistentVolumeClaim is, in percent of its bytes or inodes. */
+export const measureVolume = (cluster: ClusterState, { namespace, name }: Resource): number | undefined =>
+  getHighest(
+    getPvcMetrics(cluster, namespace, name)
+      .filter((metric) => metric.name === 'volume_used_percent' || metric.name === 'volume_inodes_used_percent')
+      .map(getLatest),
+  );

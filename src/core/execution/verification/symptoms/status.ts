@@ -1,0 +1,36 @@
+import type { SymptomRecord } from '../../../../contracts/remediation/symptom.ts';
+
+/**
+ * Whether a symptom has ended. `message` completes "Applied, not verified: ".
+ *
+ * - `open`: it continues, or there is no evidence yet that it has ended.
+ * - `unchanged`: it is as bad as before the fix.
+ * - `failing`: nearly all requests fail, or clearly more than before the fix.
+ * - `unobservable`: no later check can tell.
+ */
+export type SymptomStatus =
+  | { is: 'ended' }
+  | { is: 'open' | 'unchanged' | 'failing' | 'unobservable'; message: string };
+
+/** The symptoms at one check. `statuses` is empty until the stability window has passed. */
+export interface SymptomCheck {
+  record: SymptomRecord | undefined;
+  statuses: SymptomStatus[];
+}
+
+/** The status of a symptom that has ended. */
+export const ended: SymptomStatus = { is: 'ended' };
+/** Returns the status of a symptom that is not known to have ended. */
+export const toOpen = (message: string): SymptomStatus => ({ is: 'open', message });
+
+/** A symptom that still has this share of its size before the fix is unchanged. */
+export const unchangedShare = 0.8;
+
+/** The periods that symptoms are assessed over, in seconds. */
+export interface Timing {
+  /** For how long the plan's own checks have passed. */
+  stableSeconds: number;
+  /** The configured stability window. */
+  windowSeconds: number;
+  gapFactor: number;
+}

@@ -1,0 +1,44 @@
+import type { Resource } from '../../../../contracts/common/resource.ts';
+import type { Service } from '../../../../contracts/kubernetes/core.ts';
+import { parseServices } from '../../../model/cluster-state/parse.ts';
+import { listCallers } from '../../../model/metrics/call-graph.ts';
+import { listServingWorkloads } from '../../../model/metrics/serving-workloads.ts';
+import { getRouteBackends } from '../../../model/network/routes.ts';
+import { getServiceSelector, selectsWorkload } from '../../../model/network/services.ts';
+import type { ClusterState } from '../../../model/types.ts';
+import { isWorkloadPodName, type WorkloadView } from '../../../model/workloads/workload-view.ts';
+
+/** The kinds of an alert's resource that name an application without saying what object it is. */
+const looseKinds: readonly string[] = ['Workload', 'Application', 'Service'];
+
+/** Lists the Services with a selector that a resource is, or routes to. */
+export function resolveServices(cluster: ClusterState, { kind, namespace, name }: Resource): Service[] {
+  const route = kind === 'Ingress' || kind === 'HTTPRoute' ? cluster.get({ kind, namespace, name }) : undefined;
+  const backends = route?.is === 'found' ? getRouteBackends(route.object).map(({ service }) => service) : [];
+  const names = looseKinds.includes(kind) ? [name] : backends;
+  const listed = cluster.list('Service', namespace);
+  return (listed.is === 'found' ? parseServices(listed.objects).valid : []).filter(
+    (service) => names.includes(service.metadata.name) && getServiceSelector(service).length > 0,
+  );
+}
+
+/** Lists the long-running workloads that a resource is, belongs to or routes to. */
+export function resolveWorkloads(cluster: ClusterState, resource: Resource): WorkloadView[] {
+  const { kind, namespace, name } = resource;
+  const services = resolveServices(cluster, resource);
+  return listServingWorkloads(cluster, namespace)
+    .flatMap(({ view }) => view ?? [])
+    .filter((view) =>
+      kind === 'Pod'
+        ? isWorkloadPodName(view, name)
+        : (view.name === name && (view.kind === kind || looseKinds.includes(kind))) ||
+          services.some((service) => selectsWorkload(service, view)),
+    );
+}
+
+/** Lists a workload's callers and theirs, nearest first. */
+export function listUpstreamCallers(cluster: ClusterState, view: WorkloadView): WorkloadView[] {
+  const found = new Set([view]);
+  for (const callee of found) for (const caller of listCallers(cluster, callee)) found.add(caller);
+  return [...found].slice(1);
+}

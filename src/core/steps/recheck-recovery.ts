@@ -1,0 +1,80 @@
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import {
+  getRecheckInterval,
+  isRechecked,
+  reopenVerification,
+  updateRecheck,
+} from '../execution/verification/recheck.ts';
+import { createCheckContext } from '../execution/verification/registry.ts';
+import { observeRecovery } from '../execution/verification/run-check.ts';
+import { buildOutcome } from '../incidents/outcome.ts';
+import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { combine } from '../incidents/transitions.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { keys } from '../store/keys.ts';
+import { requireItem } from '../store/read.ts';
+import { schemas, updateItem } from '../store/schemas.ts';
+import { defineStep, getStepIdempotencyKey } from './step.ts';
+
+const id = 'recheck-recovery';
+type Output = { verdict: 'continue' | 'done'; waitSeconds: number };
+const done: Output = { verdict: 'done', waitSeconds: 1 };
+
+/** A user who closes the incident, or a new investigation, takes over from the fix. */
+const isCurrent = ({ status, remediations }: Incident, remediation: string): boolean =>
+  status !== 'closed' && remediations.includes(remediation);
+
+/**
+ * Checks a fix that ended as `unverified` once more, and reports the recovery if its symptoms have ended. It changes
+ * nothing in the target, because the plan no longer holds its locks.
+ */
+export const recheckRecovery = defineStep({
+  id,
+  name: 'Recheck recovery',
+  input: RemediationInput,
+  async run(ports, input): Promise<Output> {
+    const { tenant, incident, now } = input;
+    const { store } = ports;
+    const initial = await loadRemediationContext(store, input);
+    const proposal = initial.proposal.value;
+    const key = keys.verification(tenant, incident, proposal.id);
+    const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
+    const previous = (await loadVerification()).value;
+    if (!isRechecked(previous, now) || !isCurrent(initial.incident.value, input.remediation)) return done;
+    const settings = (await ports.settings.read(tenant, 'recovery')).value;
+    const checks = createCheckContext(ports, proposal, now);
+    const observation = await observeRecovery(checks, reopenVerification(previous, now), settings);
+    return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
+      const stored = await loadVerification();
+      const context = await loadRemediationContext(store, input);
+      if (!isCurrent(context.incident.value, input.remediation)) return { output: done };
+      const verification = updateRecheck(stored.value, observation);
+      const { verdict, message } = verification;
+      const writes = [updateItem(schemas.verification, stored, verification)];
+      const update = (value: Remediation) => updateItem(schemas.remediation, context.remediation, value);
+      // A reason also says what else was tried, and what is still in effect.
+      const refresh = <T extends { reason: string }>(item: T): T => ({
+        ...item,
+        reason: item.reason.replace(stored.value.message, () => message),
+      });
+      if (isRechecked(verification, now)) {
+        if (message !== stored.value.message)
+          writes.push(
+            update(refresh(context.remediation.value)),
+            updateItem(schemas.incident, context.incident, refresh(context.incident.value)),
+          );
+        return {
+          output: { verdict: 'continue', waitSeconds: getRecheckInterval(verification, settings, now) },
+          writes,
+        };
+      }
+      const outcome = verdict === 'recovered' ? 'recovered' : 'unverified';
+      const remediation: Remediation = { ...context.remediation.value, outcome, reason: message };
+      const detail = { verdict, message, checks: verification.checks };
+      const log = [buildSystemEntry(id, now, 'verification_completed', proposal.id, detail)];
+      const ending = await buildOutcome(store, context.incident, remediation, now);
+      return { output: done, ...combine({ writes: [...writes, update(remediation)], log }, ending) };
+    });
+  },
+});
