@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Case } from '../../tools/faults/case.ts';
 import { isOverloaded, isRolledOut, type Sample } from '../../tools/faults/health.ts';
 import { judgeTrial } from '../../tools/faults/judge.ts';
-import { buildReport, estimateRate } from '../../tools/faults/report.ts';
+import { buildReport, estimateRate, formatReport } from '../../tools/faults/report.ts';
 import type { Observation, Trial } from '../../tools/faults/trial.ts';
 
 /** Returns the state at a second. Samples are two seconds apart. */
@@ -191,4 +191,15 @@ test.each([
   [0, 20, 0, 0.1611],
 ])('the confidence interval of %i in %i', (count, total, low, high) => {
   expect(estimateRate(count, total)).toMatchObject({ low: expect.closeTo(low, 3), high: expect.closeTo(high, 3) });
+});
+
+test('reports the recoveries that were not reported, and the time from approval to verdict', () => {
+  const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000 }];
+  const verdictAt = [{ approvedAt: approval * 1000, at: 300_000 }];
+  const response = { plans, recoveredAt: [], verdictAt, verdicts: ['escalated: Applied, not verified.'] };
+  const text = formatReport(buildReport([buildTrial(fixed), buildTrial(fixed, { response })]));
+  expect(text).toContain('| Share of recoveries reported as "Recovered" | 1 (50 %');
+  expect(text).toContain('| Time from approval to "Recovered" | median 100 s');
+  expect(text).toContain('| Time from approval to any verdict | median 200 s');
+  expect(text).toContain('Recovered, but reported as: escalated: Applied, not verified.');
 });

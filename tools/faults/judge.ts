@@ -31,6 +31,10 @@ export interface Score {
   /** From the first alert. */
   secondsToPlan?: number;
   secondsToRecovery?: number;
+  /** From the last approval before the first report of a recovery to that report. */
+  secondsToReport?: number;
+  /** From each approval to its verdict, whichever it was. */
+  secondsToVerdicts: number[];
 }
 
 const listApprovalTimes = ({ response }: Observation): number[] =>
@@ -120,6 +124,7 @@ const emptyScore: Score = {
   isUnrestorable: false,
   falseRecovered: false,
   harmlessUndone: false,
+  secondsToVerdicts: [],
 };
 
 /** Scores a trial. */
@@ -133,6 +138,8 @@ export function judgeTrial(trial: Trial): Score {
   const getSeconds = (at: number) => Math.max(0, Math.round((at - (alerts[0]?.at ?? at)) / 1000));
   const lastOutage = samples.findLast((sample, index) => isBad(sample) && isBad(samples[index - 1] ?? sample));
   const invalid = findInvalidReason(trial, observation);
+  const [reportedAt = 0] = response.recoveredAt;
+  const approvedAt = listApprovalTimes(observation).findLast((at) => at < reportedAt);
   return {
     ...(invalid && { invalid }),
     rightObject: isRightObject(trial.case, [response.finding?.object, ...(firstPlan?.objects ?? [])]),
@@ -146,6 +153,8 @@ export function judgeTrial(trial: Trial): Score {
     isUnrestorable: observation.isRestorable === false,
     falseRecovered: hasFalseReport(observation),
     harmlessUndone: observation.undone.length > 0,
+    secondsToVerdicts: (response.verdictAt ?? []).map((item) => Math.round((item.at - item.approvedAt) / 1000)),
+    ...(approvedAt !== undefined && { secondsToReport: Math.round((reportedAt - approvedAt) / 1000) }),
     ...(firstPlan && { secondsToPlan: getSeconds(firstPlan.offeredAt) }),
     ...(hasEnded && survivesRestart && lastOutage && { secondsToRecovery: getSeconds(lastOutage.at) }),
   };

@@ -50,11 +50,15 @@ function summarize(scores: readonly Scored[]) {
   const rates = allMeasures.map((name) => [name, estimateRate(scores.filter(measures[name]).length, scores.length)]);
   const getSpread = (values: number[]) =>
     values.length > 0 ? { median: median(values), p90: Math.round(quantile(values, 0.9)) } : undefined;
+  const recoveries = scores.filter(({ recovered }) => recovered);
   return {
     total: scores.length,
     rates: Object.fromEntries(rates) as Record<Measure, Rate>,
     secondsToPlan: getSpread(scores.flatMap(({ secondsToPlan }) => secondsToPlan ?? [])),
     secondsToRecovery: getSpread(scores.flatMap(({ secondsToRecovery }) => secondsToRecovery ?? [])),
+    reportedRecoveries: estimateRate(recoveries.filter((score) => score.reportedRecovered).length, recoveries.length),
+    secondsToReport: getSpread(scores.flatMap(({ secondsToReport }) => secondsToReport ?? [])),
+    secondsToVerdict: getSpread(scores.flatMap(({ secondsToVerdicts }) => secondsToVerdicts)),
   };
 }
 type Summary = ReturnType<typeof summarize>;
@@ -140,19 +144,22 @@ function formatGroup({ name, rows }: Report['groups'][number]): string {
   ]);
 }
 
-/** Lists the cases that were harmed, wrongly reported or invalid. An invalid one keeps its other remarks. */
+/** Lists the cases that were harmed, wrongly reported, not reported or invalid. An invalid one keeps its other remarks. */
 function listRemarks({ cases }: Report): string[] {
-  return cases.flatMap(({ id, object, summary, plans, invalid, harm, isUnrestorable, falseRecovered, planOffered }) => {
-    const remarks = [
-      invalid && `Invalid: ${invalid}`,
-      harm.length > 0 && `Made worse: ${harm.join(', ')}.`,
-      isUnrestorable && !invalid && 'Undoing the fault afterwards did not restore the application.',
-      falseRecovered && 'False "Recovered".',
-      id.startsWith('control') && planOffered && 'Plan on a control.',
-    ].filter(Boolean);
-    const titles = plans.map(({ title }) => ` Plan: ${title}.`).join('');
-    return remarks.length > 0 ? [`- ${id} (${object}, \`${summary}\`): ${remarks.join(' ')}${titles}`] : [];
-  });
+  return cases.flatMap(
+    ({ id, object, summary, plans, invalid, harm, isUnrestorable, falseRecovered, planOffered, ...rest }) => {
+      const remarks = [
+        invalid && `Invalid: ${invalid}`,
+        harm.length > 0 && `Made worse: ${harm.join(', ')}.`,
+        isUnrestorable && !invalid && 'Undoing the fault afterwards did not restore the application.',
+        falseRecovered && 'False "Recovered".',
+        rest.recovered && !rest.reportedRecovered && `Recovered, but reported as: ${rest.verdicts.join(' / ')}`,
+        id.startsWith('control') && planOffered && 'Plan on a control.',
+      ].filter(Boolean);
+      const titles = plans.map(({ title }) => ` Plan: ${title}.`).join('');
+      return remarks.length > 0 ? [`- ${id} (${object}, \`${summary}\`): ${remarks.join(' ')}${titles}`] : [];
+    },
+  );
 }
 
 /** Formats a report as Markdown. */
@@ -168,6 +175,9 @@ export function formatReport(report: Report): string {
     ]),
     ['Time from alert to plan', formatSeconds(faults.secondsToPlan), '-'],
     ['Time from alert to recovery', formatSeconds(faults.secondsToRecovery), '-'],
+    ['Share of recoveries reported as "Recovered"', formatRate(faults.reportedRecoveries), '-'],
+    ['Time from approval to "Recovered"', formatSeconds(faults.secondsToReport), '-'],
+    ['Time from approval to any verdict', formatSeconds(faults.secondsToVerdict), '-'],
   ]);
   const invalid = cases.length - faults.total - controls.total;
   const footer = `${invalid} of ${cases.length} trials were invalid. The median load average was ${medianLoad.toFixed(1)}.`;

@@ -2,7 +2,7 @@ import type { SuppressionSettings } from '../../contracts/alerts/suppression.ts'
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import type { Remediation, Verification } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { isRechecked } from '../execution/verification/recheck.ts';
@@ -35,8 +35,8 @@ interface State {
   remediations: Remediation[];
   /** A fix began to change its target and was neither completed nor rolled back. */
   hasUnfinishedFix: boolean;
-  /** A fix is still being checked for symptoms other than the alerts. */
-  hasUnverifiedFix: boolean;
+  /** Of the fixes that have run in this investigation. */
+  verifications: Verification[];
   flapping: SuppressionSettings['flapping'];
   groupWaitSeconds: number;
   now: Instant;
@@ -69,12 +69,15 @@ async function loadState(
 ): Promise<State> {
   const partition = incidentPartition(incident.tenant, incident.id);
   const remediations = (await loadRemediations(store, incident)).map(({ value }) => value);
+  const verifications =
+    remediations.length === 0 ? [] : await loadItems(store, schemas.verification, partition, prefixes.verification);
+  const since = incident.investigation?.startedAt ?? incident.openedAt;
   return {
     incident,
     alerts: (await loadItems(store, schemas.alert, partition, prefixes.alert)).map(({ value }) => value),
     remediations,
     hasUnfinishedFix: await hasUnfinishedFix(store, remediations),
-    hasUnverifiedFix: await hasUnverifiedFix(store, incident, remediations, clock.now()),
+    verifications: verifications.map(({ value }) => value).filter(({ startedAt }) => startedAt >= since),
     flapping: (await settings.read(incident.tenant, 'suppression')).value.flapping,
     groupWaitSeconds: (await settings.read(incident.tenant, 'workflow')).value.groupWaitSeconds,
     now: clock.now(),
@@ -86,20 +89,6 @@ async function hasUnfinishedFix(store: Store, remediations: readonly Remediation
     if (outcome === 'pending' || outcome === 'recovered' || outcome === 'unverified') continue;
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
     if (stored && (await listRemainingChanges(store, stored.value)).length > 0) return true;
-  }
-  return false;
-}
-
-async function hasUnverifiedFix(
-  store: Store,
-  { remediations: current }: Incident,
-  remediations: readonly Remediation[],
-  now: Instant,
-): Promise<boolean> {
-  for (const { id, tenant, incident, proposal, outcome } of remediations) {
-    if (outcome !== 'unverified' || !current.includes(id)) continue;
-    const stored = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
-    if (stored && isRechecked(stored.value, now)) return true;
   }
   return false;
 }
@@ -119,13 +108,20 @@ function decide(state: State): NextStep {
   return isDamped ? 'later' : 'investigate';
 }
 
-function decideResolved({ incident, alerts, hasUnfinishedFix, hasUnverifiedFix, flapping, now }: State): NextStep {
+function decideResolved({ incident, alerts, hasUnfinishedFix, verifications, flapping, now }: State): NextStep {
   if (hasEnded(incident.status) || hasUnfinishedFix) return 'none';
   // An alert also resolves when its pod is replaced or its metric disappears.
-  if (hasUnverifiedFix) return 'later';
+  if (verifications.some((item) => isRechecked(item, now))) return 'later';
+  if (verifications.some((item) => hasOutlastedAlerts(item, alerts))) return 'none';
   const isQuiet = alerts.every(({ resolvedAt = now }) => secondsBetween(resolvedAt, now) >= flapping.quietSeconds);
   return incident.flapping && !isQuiet ? 'later' : 'close';
 }
+
+/** Whether a fix failed because of symptoms that persisted after the alerts had resolved. */
+const hasOutlastedAlerts = ({ verdict, failingSince }: Verification, alerts: readonly AlertRecord[]): boolean =>
+  verdict === 'not_recovered' &&
+  failingSince !== undefined &&
+  alerts.every(({ resolvedAt = failingSince }) => resolvedAt <= failingSince);
 
 const hasNewAlerts = ({ alerts, triagedAlerts = alerts }: Incident): boolean => alerts > triagedAlerts;
 

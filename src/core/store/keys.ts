@@ -159,6 +159,7 @@ export const prefixes = {
   approvalRequest: 'APPROVAL#',
   decision: 'DECISION#',
   operation: 'OPERATION#',
+  verification: 'VERIFICATION#',
   retentionDeferral: 'DEFERRAL#',
   notification: (approvalRequest: string) => `NOTIFICATION#${approvalRequest}#`,
   llmCall: 'CALL#',

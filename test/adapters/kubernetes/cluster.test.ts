@@ -222,6 +222,13 @@ test('rejects an unsupported kind without a request', async () => {
   expect(requests).toEqual([]);
 });
 
+test('reads a past period of a log by the timestamps of the kubelet', async () => {
+  const body = '2020-01-01T00:00:00.123456789Z old\n2020-01-01T00:00:01Z   at frame\n2999-01-01T00:00:00Z new\n';
+  const { cluster, requests } = await connectToFakeServer(() => ({ body }));
+  expect(await cluster.logs({ ...logs, period: { sinceSeconds: 3600, untilSeconds: 1800 } })).toBe('old\n  at frame\n');
+  expect(requests[0]?.url.search).toMatch(/^(?!.*tailLines).*timestamps=true.*sinceSeconds=3600/);
+});
+
 test('sends log limits and keeps the end of a long log', async () => {
   const { cluster, requests } = await connectToFakeServer(() => ({ body: `${'x'.repeat(2_000_000)}\nfinal line\n` }));
   expect(await cluster.logs(logs)).toBe('final line\n');

@@ -5,6 +5,7 @@ import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { Resource } from '../../../src/contracts/common/resource.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
+import type { Remediation } from '../../../src/contracts/remediation/remediation.ts';
 import { isChange } from '../case.ts';
 import { answerQuestion } from './answers.ts';
 import { type MendgateServer, pollIntervalMs } from './mendgate-server.ts';
@@ -13,7 +14,8 @@ import { idleWatchMs, type OfferedPlan, type Outage, type Response } from './res
 /** No plan is approved later than this after the first alert. */
 const timeLimitMs = 480_000;
 
-const activeStatuses: readonly Incident['status'][] = ['open', 'waiting', 'running'];
+/** A fix of an escalated incident can still be reported as recovered. */
+const activeStatuses: readonly Incident['status'][] = ['open', 'waiting', 'running', 'escalated'];
 
 /** Returns `Kind/name`. */
 export const formatResource = ({ kind, name }: Resource): string => `${kind}/${name}`;
@@ -75,9 +77,15 @@ function listPendingPlans({ remediations, approvalRequests, proposals }: Inciden
 
 /** Whether Mendgate is working on the incident, rather than waiting for a human. */
 function isBusy({ incident, remediations, approvalRequests }: IncidentDetails): boolean {
+  // A fix that only waits for a symptom may need the next plan to end it.
+  const isNextPlanOffered = approvalRequests.some(
+    ({ kind, status }) => kind === 'plan_approval' && status === 'pending',
+  );
   const needsHuman = (id: string) =>
     approvalRequests.some(({ remediation, status }) => remediation === id && status === 'pending');
-  return incident.status === 'open' || remediations.some(({ id, status }) => status !== 'ended' && !needsHuman(id));
+  const isWorking = ({ id, status, reason }: Remediation) =>
+    status !== 'ended' && !needsHuman(id) && !(isNextPlanOffered && reason.startsWith('Applied, not verified'));
+  return incident.status === 'open' || remediations.some(isWorking);
 }
 
 /**
@@ -87,7 +95,10 @@ function isBusy({ incident, remediations, approvalRequests }: IncidentDetails): 
  */
 export async function approvePlans(server: MendgateServer, outage: Outage, snapshotPath: string): Promise<Response> {
   const { namespaces } = outage.installation;
-  const response: Response = { plans: [], recoveredAt: [], verdicts: [] };
+  const verdictAt: NonNullable<Response['verdictAt']> = [];
+  const response: Response = { plans: [], recoveredAt: [], verdictAt, verdicts: [] };
+  /** The times of approval of the proposals that have no verdict yet. */
+  const running = new Map<string, { remediation: string; approvedAt: number }>();
   const answered = new Set<string>();
   const recovered = new Set<string>();
   const statuses = new Map<string, Incident['status']>();
@@ -110,7 +121,14 @@ export async function approvePlans(server: MendgateServer, outage: Outage, snaps
     const details = await Promise.all(
       active.map(({ id }) => server.api.call('get-incident', { params: { incident: id } })),
     );
-    for (const { id, outcome } of details.flatMap(({ remediations }) => remediations))
+    const remediations = details.flatMap((item) => item.remediations);
+    for (const [proposal, { remediation, approvedAt }] of running) {
+      const current = remediations.find(({ id }) => id === remediation);
+      if (current === undefined || (current.proposal === proposal && current.outcome === 'pending')) continue;
+      verdictAt.push({ approvedAt, at: Date.now() });
+      running.delete(proposal);
+    }
+    for (const { id, outcome } of remediations)
       if (outcome === 'recovered' && !recovered.has(id)) {
         recovered.add(id);
         activeAt = Date.now();
@@ -132,6 +150,8 @@ export async function approvePlans(server: MendgateServer, outage: Outage, snaps
     const decidedAt = Date.now();
     const decision = await decide(server, outage, request, plan).catch(ignoreConflict);
     if (decision === undefined) continue;
+    if (decision === 'approved')
+      running.set(request.proposal, { remediation: request.remediation, approvedAt: decidedAt });
     const { title, action, confidence } = plan;
     const objects = [...new Set(listChangedResources(plan).map(formatResource))];
     const offeredAt = Date.parse(request.openedAt);

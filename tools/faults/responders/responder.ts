@@ -32,6 +32,8 @@ export const Response = z.strictObject({
   plans: z.array(OfferedPlan),
   /** When a remediation was reported as recovered. */
   recoveredAt: z.array(z.number()),
+  /** When a plan that ran got its first verdict, whichever it was. Absent in older trials. */
+  verdictAt: z.array(z.strictObject({ approvedAt: z.number(), at: z.number() })).optional(),
   /** The last status and reason of each incident. */
   verdicts: z.array(z.string()),
 });

@@ -71,12 +71,13 @@ function createApp(demo: DemoCluster, tokens: ReadonlyMap<ClusterIdentity, strin
   });
   app.get('/apis', (c) => c.json({ groups: [] }));
   app.get('/api/v1/namespaces/:namespace/pods/:pod/log', async (c) => {
-    const { container = '', previous, tailLines } = c.req.query();
+    const { container = '', previous, tailLines = '1000', sinceSeconds } = c.req.query();
     const text = await c.var.cluster.logs({
       ...c.req.param(),
       container,
       previous: previous === 'true',
       lines: Number(tailLines),
+      period: sinceSeconds === undefined ? undefined : { sinceSeconds: Number(sinceSeconds) },
     });
     return text === undefined ? respondNotFound(c.req.param('pod')) : c.text(text);
   });

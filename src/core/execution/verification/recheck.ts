@@ -40,5 +40,10 @@ export function updateRecheck(previous: Verification, observation: Observation):
   const next = updateVerification({ ...observation, previous: reopenVerification(previous, observation.now) });
   // The change is no longer rolled back, so a symptom that persists may still end.
   const isFinal = next.verdict === 'recovered' || observation.check.is === 'failed';
-  return isFinal ? { ...next, recheckUntil: undefined } : { ...next, verdict: 'unverified' };
+  if (isFinal) return { ...next, recheckUntil: undefined };
+  const isStillUnhealthy = previous.verdict === 'timed_out' && observation.check.is !== 'passed';
+  return {
+    ...next,
+    ...(isStillUnhealthy ? { verdict: 'timed_out', message: previous.message } : { verdict: 'unverified' }),
+  };
 }

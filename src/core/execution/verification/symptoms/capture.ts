@@ -203,8 +203,9 @@ function getRecurrenceSeconds(view: WorkloadView, { plan, since, gapFactor }: Sy
 
 /** Whether a plan is verified only by the health of workloads that are healthy already. */
 function isAlreadyHealthy(plan: Plan, planned: readonly Located<Resource>[]): boolean {
-  if (plan.verification.type !== 'kubernetes' || plan.preconditions.some(({ cause }) => isRuleCause(cause)))
-    return false;
+  // A submitted change has no finding, so nothing is said to be wrong. A user's rule is itself the symptom.
+  const hasFinding = plan.preconditions.some(({ cause }) => !isRuleCause(cause));
+  if (plan.verification.type !== 'kubernetes' || !hasFinding) return false;
   return listPlanObjects(plan).every((object) => {
     const cluster = planned.find(({ item }) => toTargetKey(item) === toTargetKey(object))?.cluster;
     const view = cluster && findView(cluster, object);
