@@ -31,6 +31,7 @@ for (const name of Object.keys(process.env)) if (name.startsWith('LLM_')) delete
 const integrationTests = [
   'test/{crash,lib}/**/*.test.ts',
   'test/simulation/simulation.test.ts',
+  'test/upgrade/data-directory.test.ts',
   'test/cli/{end-to-end,program}.test.ts',
   'test/cli/commands/{approvals,backup,knowledge,proposals,start,users,watch}.test.ts',
   'test/repository/{build,launcher,package,prepare}.test.ts',

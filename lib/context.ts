@@ -44,6 +44,7 @@ const CheckId = z.enum([
   'bootstrap',
   'stack',
   'removals',
+  'data',
   'lambda',
   'cloudfront',
   'opensearch',

@@ -36,6 +36,11 @@ export function SettingEditor(props: EditorProps): ReactNode {
         {setting.version === 0 ? 'Default' : `Version ${setting.version}`} · sha256{' '}
         <span className="mg-code">{setting.sha256.slice(0, 16)}…</span>
       </Box>
+      {'problem' in setting && (
+        <Alert type="error" header="Work that needs this setting fails until it is corrected">
+          {setting.problem}
+        </Alert>
+      )}
       {isEditing ? (
         <DraftEditor {...props} onClose={() => setEditing(false)} />
       ) : (

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import example from '../../deployments/example.ts';
 import { DeployContext, stackDescription } from '../../lib/context.ts';
+import { schemas } from '../../src/core/store/schemas.ts';
 import { clientOptions } from '../../src/runtime/aws/ports/factory.ts';
 import { runPreflight } from '../../tools/aws/preflight.ts';
 import { prepareApp } from '../../tools/aws/prepare-app.ts';
@@ -104,6 +105,14 @@ const deployedWith = (...parts: string[]) => ({
     `<member><OutputKey>ConfiguredParts</OutputKey><OutputValue>${JSON.stringify(parts)}</OutputValue></member>`,
   ),
 });
+const tableWith = (v: number) => ({
+  ListStackResources: resources(
+    '<member><ResourceType>AWS::DynamoDB::Table</ResourceType><LogicalResourceId>IncidentsTable1A</LogicalResourceId><PhysicalResourceId>incidents</PhysicalResourceId></member>',
+  ),
+  'DynamoDB_20120810.Scan': {
+    Items: [{ pk: { S: 'a' }, sk: { S: 'b' }, type: { S: 'PROPOSAL' }, v: { N: String(v) }, body: { S: '{}' } }],
+  },
+});
 const allowList = { '/clusters/': cluster('API', '192.0.2.0/24') };
 
 test.each<[string, Responses, object, RegExp]>([
@@ -138,6 +147,9 @@ test.each<[string, Responses, object, RegExp]>([
   ],
   ['a file that adds to what is deployed', deployedWith('cluster prod'), { operator: 'a@example.com' }, /^$/],
   ['an intended removal', deployedWith('operator'), { skipChecks: 'removals' }, /^skipped: $/],
+  ['a table of a newer release', tableWith(999), {}, /^failed: The table incidents was written by a newer/],
+  ['a table that cannot be migrated', tableWith(1), {}, /^failed: .*too old to upgrade from/],
+  ['a damaged item', tableWith(schemas.proposal.v), {}, /^warning: 1 found: the stored record a b/],
   ['a failed rollback', { DescribeStacks: stack('ROLLBACK_FAILED') }, {}, /^failed: .*destroy/],
   ['a Legacy model', refuse('This Model is marked by provider as Legacy'), {}, /^failed: .*sonnet.*cannot be enabled/],
   ['no use case form', refuse('Model use case details have not been submitted'), {}, /^failed: .*Submit .* form/],

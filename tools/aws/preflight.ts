@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { ACMClient, GetCertificateCommand } from '@aws-sdk/client-acm';
 import { BedrockRuntimeClient, InvokeModelCommand } from '@aws-sdk/client-bedrock-runtime';
 import { CloudFormationClient, DescribeTypeCommand } from '@aws-sdk/client-cloudformation';
+import { DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
 import {
   DescribeRouteTablesCommand,
   DescribeSecurityGroupsCommand,
@@ -19,8 +20,11 @@ import * as z from 'zod';
 import { type CheckId, type DeployContext, InvalidContextError, listConfiguredParts } from '../../lib/context.ts';
 import { getModelIds } from '../../lib/models.ts';
 import { modelSecretNames } from '../../src/adapters/aws/permissions.ts';
+import { fromAttributes } from '../../src/adapters/dynamodb/item.ts';
 import { explainBedrockRefusal } from '../../src/adapters/llm/errors.ts';
 import { clusterIdentities, type EksCluster, getIdentityName } from '../../src/contracts/deployment/clusters.ts';
+import type { Item } from '../../src/core/ports.ts';
+import { assertCompatible, listStoredProblems } from '../../src/core/store/compatibility.ts';
 import { listEvidenceSecrets } from '../../src/runtime/aws/deployed-clusters.ts';
 import { checkLlm } from '../../src/runtime/local/llm-check.ts';
 import { findDeployableStack, findStack, ignoreError, isDeployed, listResources, type Target } from './target.ts';
@@ -89,6 +93,7 @@ function* listChecks(target: Target): Generator<Check> {
   yield ['bootstrap', () => checkBootstrap(target)];
   yield ['stack', () => findDeployableStack(target).then(() => undefined)];
   yield ['removals', () => checkRemovals(target)];
+  yield ['data', () => checkStoredData(target)];
   yield ['lambda', () => checkConcurrency(target)];
   yield ['cloudfront', () => checkCloudFront(target)];
   if (context.openSearch === undefined) yield ['opensearch', () => checkOpenSearch(target)];
@@ -123,6 +128,29 @@ async function checkRemovals(target: Target): Promise<undefined> {
     throw new Error(
       `The deployed stack would lose: ${removed.join(', ')}. Use the file that it was deployed with. If you mean to remove them, skip this check once.`,
     );
+}
+
+/** A page has up to 1 MB. Partitions come in the order of their hashes, so the first pages are a sample of a large table. */
+const maxScannedPages = 50;
+
+/** Functions cannot refuse to start as a server does, so the deployment is refused instead. */
+async function checkStoredData(target: Target): Promise<string | undefined> {
+  // The check of the stack reports this error.
+  const stack = await findStack(target).catch(() => undefined);
+  const TableName = (stack && isDeployed(stack) ? await listResources(target, stack) : []).find(
+    ({ ResourceType, LogicalResourceId }) =>
+      ResourceType === 'AWS::DynamoDB::Table' && LogicalResourceId?.startsWith('IncidentsTable'),
+  )?.PhysicalResourceId;
+  if (TableName === undefined) return undefined;
+  const items: Item[] = [];
+  let pages = 0;
+  for await (const { Items = [] } of paginateScan({ client: new DynamoDBClient(target.aws) }, { TableName })) {
+    items.push(...Items.map(fromAttributes));
+    if (++pages === maxScannedPages) break;
+  }
+  assertCompatible(items, `The table ${TableName}`);
+  const problems = listStoredProblems(items).map(({ message }) => message);
+  return problems.length === 0 ? undefined : `${problems.length} found: ${problems.slice(0, 5).join('. ')}.`;
 }
 
 /** Lambda rejects a reservation that leaves less than this. */

@@ -1,5 +1,5 @@
-import type { Json } from '../../contracts/common/json.ts';
 import type { Item } from '../../core/ports.ts';
+import { parseItemBody } from '../shared/store-limits.ts';
 
 /**
  * The DynamoDB attributes of an item. The body is stored as a JSON string because native maps restrict numbers (38
@@ -45,8 +45,7 @@ export function fromAttributes(attributes: Attributes): Item {
     rev: getNumber('rev'),
     ...(list === undefined ? {} : { list }),
     ...(order === undefined ? {} : { order }),
-    // The body was validated before it was written.
-    body: JSON.parse(getString('body') ?? '{}') as { [key: string]: Json },
+    body: parseItemBody(getString('body') ?? ''),
   };
 }
 

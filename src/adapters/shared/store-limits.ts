@@ -19,6 +19,15 @@ export const storeLimits = {
 const byteLength = (text: string): number => Buffer.byteLength(text, 'utf8');
 const formatKey = (key: Key): string => JSON.stringify(`${key.pk} ${key.sk}`.slice(0, 200));
 
+/** Parses a stored body. A damaged one becomes an empty object, so that only its own item fails validation. */
+export function parseItemBody(text: string): Item['body'] {
+  try {
+    return Object(JSON.parse(text));
+  } catch {
+    return {};
+  }
+}
+
 /** Returns the key that a write applies to. */
 export const getWriteKey = (write: Write): Key =>
   'put' in write ? write.put : 'remove' in write ? write.remove : write.check;

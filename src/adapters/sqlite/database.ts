@@ -28,13 +28,15 @@ interface OpenOptions {
   extension?: string;
   /** The check reads the whole file, which takes too long for a large one. */
   skipIntegrityCheck?: boolean;
+  /** Called for an existing database before it is migrated, so that a refusal leaves it usable by the earlier release. */
+  checkContent?(database: Database): void;
 }
 
 /** Opens or creates the database at `path`, which may be `:memory:`, and applies pending migrations. */
 export function openDatabase(
   path: string,
   steps: readonly string[] = migrations,
-  { extension, skipIntegrityCheck }: OpenOptions = {},
+  { extension, skipIntegrityCheck, checkContent }: OpenOptions = {},
 ): Database {
   let sqlite: DatabaseSync | undefined;
   try {
@@ -54,6 +56,7 @@ export function openDatabase(
     // WAL prevents corruption, but only FULL preserves the latest commits after a power failure.
     sqlite.exec('PRAGMA synchronous = FULL');
     const database = wrapDatabase(sqlite, path);
+    if (getSchemaVersion(database, path, steps) > 0) checkContent?.(database);
     migrate(database, path, steps);
     return database;
   } catch (error) {

@@ -1,9 +1,9 @@
 import type { SQLInputValue } from 'node:sqlite';
-import type { Json } from '../../contracts/common/json.ts';
 import type { Item, Key, Page, Store, TransactionResult, Write, WriteCondition } from '../../core/ports.ts';
 import { decodeCursor, encodeCursor, getPrefixUpperBound } from '../shared/pagination.ts';
 import {
   getWriteKey,
+  parseItemBody,
   storeLimits,
   validateKey,
   validateKeyPart,
@@ -48,9 +48,25 @@ const fromRow = (row: RecordRow): Item => ({
   rev: row.rev,
   ...(row.list === null ? {} : { list: row.list }),
   ...(row.sort_order === null ? {} : { order: row.sort_order }),
-  // The body was validated before it was written.
-  body: JSON.parse(row.body) as { [key: string]: Json },
+  body: parseItemBody(row.body),
 });
+
+/**
+ * Iterates over all items. With `except`, it skips those that have the given version of their type without reading
+ * their bodies.
+ */
+export function* scanItems(db: Database, except: Readonly<Record<string, number>> = {}): Generator<Item> {
+  for (let after = 0; ; ) {
+    const rows = db.all<RecordRow & { rowid: number }>(
+      `SELECT rowid, ${columns} FROM records WHERE rowid > ? AND v IS NOT (? ->> type) ORDER BY rowid LIMIT 200`,
+      after,
+      JSON.stringify(except),
+    );
+    if (rows.length === 0) return;
+    yield* rows.map(fromRow);
+    after = rows.at(-1)?.rowid ?? after;
+  }
+}
 
 /**
  * Creates a store backed by SQLite. Items whose sort key starts with a prefix in `options.stream` are also appended to

@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { checkLlm } from '../../runtime/local/llm-check.ts';
 import { parseManifestFile } from '../../runtime/local/probes/offline.ts';
-import { checkDatabase, checkDataDirectory, checkPort } from '../../runtime/local/self-check.ts';
+import { checkDatabase, checkDataDirectory, checkPort, findStoredProblems } from '../../runtime/local/self-check.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';
 import type { StartOptions } from '../../runtime/local/start.ts';
 import { defineCommand } from '../define-command.ts';
@@ -17,6 +17,7 @@ interface DoctorOptions {
   manifest?: string[];
 }
 
+const maxListedProblems = 20;
 const statusStyles = { ok: 'green', failed: 'red', skipped: 'gray' } as const;
 
 /** The `doctor` command, which exits with 1 if a check fails. */
@@ -62,6 +63,7 @@ async function checkHost(session: Session, overrides: object, isRunning: boolean
     await runCheck('data directory', () => checkDataDirectory(session.data)),
     await runCheck('database', () => checkDatabase(session.data)),
   ];
+  if (storage.every(({ status }) => status === 'ok')) storage.push(...checkStoredData(session.data));
   const { readServerOptions } = await import('./start.ts');
   let options: StartOptions;
   try {
@@ -76,6 +78,21 @@ async function checkHost(session: Session, overrides: object, isRunning: boolean
     ...(isRunning ? [] : [await runCheck('port', () => checkPort(network?.host ?? '127.0.0.1', port))]),
     llmEnv.LLM_MODEL ? await runCheck('LLM', () => checkModels(llmEnv)) : skipCheck('LLM', 'none is configured here'),
   ];
+}
+
+function checkStoredData(data: string): CheckResult[] {
+  const name = 'stored data';
+  try {
+    const problems = findStoredProblems(data);
+    if (problems.length === 0) return [{ name, status: 'ok', message: 'every record and setting can be read' }];
+    const rest = problems.length - maxListedProblems;
+    return [
+      ...problems.slice(0, maxListedProblems).map((problem) => failCheck(name, problem)),
+      ...(rest > 0 ? [{ name, status: 'failed' as const, message: `${rest} more problems` }] : []),
+    ];
+  } catch (error) {
+    return [failCheck(name, error)];
+  }
 }
 
 async function checkModels(env: NodeJS.ProcessEnv): Promise<string> {

@@ -14,8 +14,7 @@ const effectiveSetting = <N extends SettingName, D extends z.ZodType>(name: N, d
     document,
   });
 
-/** The effective value of a setting: the latest saved version, or the default. */
-export const Setting = z.discriminatedUnion('name', [
+const ValidSetting = z.discriminatedUnion('name', [
   effectiveSetting('policy', settingSchemas.policy),
   effectiveSetting('workflow', settingSchemas.workflow),
   effectiveSetting('learning', settingSchemas.learning),
@@ -34,8 +33,18 @@ export const Setting = z.discriminatedUnion('name', [
   effectiveSetting('suppression', settingSchemas.suppression),
   effectiveSetting('emails', settingSchemas.emails),
 ]);
+
+/** A version that another release saved, and that this one cannot use. */
+const InvalidSetting = SettingVersion.pick({ version: true, document: true }).extend({
+  name: SettingName,
+  sha256: z.string(),
+  problem: z.string(),
+});
+
+/** The latest saved version of a setting, or the default. */
+export const Setting = z.union([ValidSetting, InvalidSetting]);
 export type Setting = z.infer<typeof Setting>;
-nameSchema({ Setting }, 'The effective value and version of a setting.');
+nameSchema({ Setting }, 'The latest version of a setting. If it has a `problem`, it must be replaced.');
 
 const SettingDocument = z.union([
   settingSchemas.policy,

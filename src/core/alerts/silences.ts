@@ -9,14 +9,14 @@ import { redactText } from '../common/redaction.ts';
 import type { Ports, Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { keys, prefixes, silencePartition } from '../store/keys.ts';
-import { loadItems, requireItem } from '../store/read.ts';
+import { listItems, requireItem } from '../store/read.ts';
 import { createItem, deleteItem, schemas } from '../store/schemas.ts';
 
 /** Every delivery reads all silences. */
 const maxSilences = 200;
 
 const loadSilences = (store: Store, tenant: string) =>
-  loadItems(store, schemas.silence, silencePartition(tenant), prefixes.silence);
+  listItems(store, schemas.silence, silencePartition(tenant), prefixes.silence);
 
 /** Lists the active and scheduled silences, oldest first. */
 export async function listSilences(store: Store, tenant: string, now: Instant): Promise<Silence[]> {

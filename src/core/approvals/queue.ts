@@ -2,7 +2,8 @@ import { Risk } from '../../contracts/remediation/plan.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { Item, Store } from '../ports.ts';
 import { approvalOrderPrefix, indexes } from '../store/keys.ts';
-import { parseItem, schemas } from '../store/schemas.ts';
+import { parseList } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 
 /** Selects a page of the open approval requests. */
 export interface QueueQuery {
@@ -31,7 +32,7 @@ export async function readApprovalQueue(
     if (found.length > limit) break;
   }
   return {
-    items: found.slice(0, limit).map((item) => parseItem(schemas.approvalRequest, item).value),
+    items: parseList(schemas.approvalRequest, found.slice(0, limit)).map(({ value }) => value),
     cursor: found[limit]?.order ?? null,
   };
 }

@@ -12,7 +12,7 @@ import type { GitRepository, Ports, Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { hashJson } from '../store/hash.ts';
 import { keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../store/read.ts';
+import { listItems, loadItem, requireItem } from '../store/read.ts';
 import { deleteItem, schemas, upsertItem } from '../store/schemas.ts';
 
 type AdminPorts = Pick<Ports, 'store' | 'clock' | 'secretWriter' | 'git'>;
@@ -29,7 +29,7 @@ function identify(url: string): string {
 
 /** Lists a tenant's connected repositories. */
 export async function listRepositories(store: Store, tenant: string): Promise<Repository[]> {
-  const items = await loadItems(store, schemas.repository, keys.repository(tenant, '*').pk, prefixes.repository);
+  const items = await listItems(store, schemas.repository, keys.repository(tenant, '*').pk, prefixes.repository);
   return items.map(({ value }) => value);
 }
 

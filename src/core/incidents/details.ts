@@ -5,14 +5,14 @@ import { redactStep } from '../common/redaction.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
+import { listItems, loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 
 /** Keeps the response of a very large incident below Lambda's limit of 6 MB. */
 const maxAlerts = 1000;
 
 async function loadAlerts(store: Store, pk: string) {
-  const alerts = await loadItems(store, schemas.alert, pk, prefixes.alert);
+  const alerts = await listItems(store, schemas.alert, pk, prefixes.alert);
   if (alerts.length <= maxAlerts) return alerts;
   const { firing = [], resolved = [] } = Object.groupBy(alerts, ({ value }) =>
     value.resolvedAt ? 'resolved' : 'firing',
@@ -32,13 +32,13 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
   const [alerts, evidence, findings, remediations, proposals, approvalRequests, decisions, operations] =
     await Promise.all([
       loadAlerts(store, pk),
-      loadItems(store, schemas.evidence, pk, prefixes.evidence),
-      loadItems(store, schemas.finding, pk, prefixes.finding),
-      loadItems(store, schemas.remediation, pk, prefixes.remediation),
-      loadItems(store, schemas.proposal, pk, prefixes.proposal),
-      loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest),
-      loadItems(store, schemas.decision, pk, prefixes.decision),
-      loadItems(store, schemas.operation, pk, prefixes.operation),
+      listItems(store, schemas.evidence, pk, prefixes.evidence),
+      listItems(store, schemas.finding, pk, prefixes.finding),
+      listItems(store, schemas.remediation, pk, prefixes.remediation),
+      listItems(store, schemas.proposal, pk, prefixes.proposal),
+      listItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest),
+      listItems(store, schemas.decision, pk, prefixes.decision),
+      listItems(store, schemas.operation, pk, prefixes.operation),
     ]);
   const [reasoning, summary, draft] = await Promise.all([
     loadItem(store, schemas.reasoning, keys.reasoning(incident.tenant, incident.id)),

@@ -7,13 +7,13 @@ import { toApprovalView } from '../approvals/views.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
+import { listItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 
 /** Lists what an incident needs from users. The list is derived from its records, so it cannot disagree with them. */
 export async function listPendingActions(store: Store, incident: Incident, now: Instant): Promise<PendingAction[]> {
   const { tenant, id, status, review, triage, reason } = incident;
-  const requests = await loadItems(
+  const requests = await listItems(
     store,
     schemas.approvalRequest,
     incidentPartition(tenant, id),

@@ -3,7 +3,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { loadTenants } from '../access/tenancy/tenants.ts';
 import type { Ports, Store, Write } from '../ports.ts';
 import { incidentPartition, indexes, keys, llmPartition, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
+import { loadItem, loadItems, parseList } from '../store/read.ts';
 import { deleteItem, parseItem, schemas, upsertItem } from '../store/schemas.ts';
 
 type RetentionPorts = Pick<Ports, 'clock' | 'store' | 'settings' | 'objects'>;
@@ -56,8 +56,8 @@ async function pruneNextPage(ports: RetentionPorts, tenant: string, before: Inst
     limit: pageSize,
   });
   const old: string[] = [];
-  for (const item of items) {
-    const { id, openedAt } = parseItem(schemas.incident, item).value;
+  for (const { value } of parseList(schemas.incident, items)) {
+    const { id, openedAt } = value;
     if (openedAt > before) break;
     if (id !== from) old.push(id);
   }

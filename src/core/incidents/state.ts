@@ -7,8 +7,8 @@ import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts
 import { formatApprovalName } from '../approvals/requests.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
-import { parseItem, schemas } from '../store/schemas.ts';
+import { loadItems, parseList } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 import { getActionName } from './pending-actions.ts';
 import { requireIncident } from './transitions.ts';
 
@@ -43,7 +43,9 @@ export async function loadIncidentState(store: Store, tenant: string, id: string
   const pk = incidentPartition(tenant, id);
   // Read the log first, so that no part of the snapshot is older than its sequence number.
   const page = await store.query({ pk, prefix: prefixes.log, newestFirst: true, limit: limits.entriesRead });
-  const log = page.items.map((item) => parseItem(schemas.log, item).value).reverse();
+  const log = parseList(schemas.log, page.items)
+    .map(({ value }) => value)
+    .reverse();
   const incident = (await requireIncident(store, { tenant, incident: id })).value;
   const requests = (await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest)).map(
     ({ value }) => value,

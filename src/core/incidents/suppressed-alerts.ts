@@ -15,8 +15,8 @@ import type { Ports, Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { indexes, keys } from '../store/keys.ts';
 import { queueAnnouncement } from '../store/outbox.ts';
-import { iterateIndex, loadItem } from '../store/read.ts';
-import { createItem, deleteItem, parseItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { iterateList, loadItem } from '../store/read.ts';
+import { createItem, deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
 import { ingestAlerts } from './ingest.ts';
 import { buildClosing, buildEntry, combine, fromStep, requireIncident, type Transition } from './transitions.ts';
 
@@ -30,8 +30,10 @@ export async function sweepSuppressedAlerts(ports: SweepPorts, tenant: string, n
   const { store } = ports;
   let rules: SuppressionRules | undefined;
   let releases = 0;
-  for await (const item of iterateIndex(store, { list: indexes.suppressedAlerts(tenant), limit: 200 })) {
-    const listed = parseItem(schemas.suppressedAlert, item);
+  for await (const listed of iterateList(store, schemas.suppressedAlert, {
+    list: indexes.suppressedAlerts(tenant),
+    limit: 200,
+  })) {
     if (listed.value.dueAt > now) break;
     rules ??= await loadSuppressionRules(ports, tenant, now);
     if (listed.value.kind === 'heartbeat') await checkHeartbeat(ports, rules, listed, now);

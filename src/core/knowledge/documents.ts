@@ -4,8 +4,8 @@ import type { DocumentRef, KnowledgeDocument } from '../../contracts/knowledge/d
 import type { DocumentRecord, KnowledgeMessage } from '../../contracts/knowledge/ingestion.ts';
 import type { Ports, Store, Write } from '../ports.ts';
 import { documentPartition, keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { deleteItem, parseItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { loadItem, parseList } from '../store/read.ts';
+import { deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
 
 /** Bounds the work of one filtered list request. */
 const maxPagesPerList = 50;
@@ -38,9 +38,12 @@ export async function listDocuments(store: Store, tenant: string, query: Documen
     const page = await store.query({ pk: documentPartition(tenant), limit: 200, ...(after && { after }) });
     for (const item of page.items) {
       if (items.length === query.limit) return { items, cursor: after ?? null };
-      const { document } = parseItem(schemas.document, item).value;
-      const { type = document.type, source = document.source } = query;
-      if (document.type === type && document.source === source) items.push(document);
+      for (const {
+        value: { document },
+      } of parseList(schemas.document, [item])) {
+        const { type = document.type, source = document.source } = query;
+        if (document.type === type && document.source === source) items.push(document);
+      }
       after = item.sk;
     }
     if (page.cursor === undefined) return { items, cursor: null };

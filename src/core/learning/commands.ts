@@ -9,8 +9,8 @@ import { listDerivableActions } from '../causes/derive.ts';
 import type { Ports, Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { indexes, keys } from '../store/keys.ts';
-import { iterateIndex, loadItem, requireItem } from '../store/read.ts';
-import { parseItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { iterateList, loadItem, requireItem } from '../store/read.ts';
+import { type Stored, schemas, updateItem } from '../store/schemas.ts';
 import { isProvenReliable, negate } from './estimate.ts';
 import { buildVersionWrite } from './memory.ts';
 import { findAnomalies } from './observe.ts';
@@ -31,8 +31,10 @@ export function requireStrategy(store: Store, tenant: string, id: string): Promi
 export async function listAutonomy(store: Store, tenant: string, dataset: Dataset): Promise<Strategy[]> {
   const found: Strategy[] = [];
   for (const level of ['namespace', 'resource'])
-    for await (const item of iterateIndex(store, { list: indexes.strategies(tenant, dataset, level), limit: 100 })) {
-      const { value } = parseItem(schemas.strategy, item);
+    for await (const { value } of iterateList(store, schemas.strategy, {
+      list: indexes.strategies(tenant, dataset, level),
+      limit: 100,
+    })) {
       if (value.autonomy === undefined) break;
       found.push(value);
     }

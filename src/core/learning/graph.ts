@@ -3,8 +3,8 @@ import type { Problem } from '../../contracts/learning/episode.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
 import type { Store } from '../ports.ts';
 import { indexes, keys, learningPartition, prefixes } from '../store/keys.ts';
-import { iterateIndex, loadItems } from '../store/read.ts';
-import { parseItem, schemas } from '../store/schemas.ts';
+import { iterateList, listItems } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 import { getScopeId } from './strategies.ts';
 
 type GraphScope = Pick<Problem, 'tenant' | 'dataset'> & { cause?: string | undefined; project?: string | undefined };
@@ -32,11 +32,14 @@ async function keepProjectUses(store: Store, strategy: Strategy, project: string
 async function listStrategies(store: Store, { tenant, dataset, cause }: GraphScope): Promise<Strategy[]> {
   if (cause !== undefined) {
     const pk = learningPartition(tenant, getScopeId({ dataset, cause }, { level: 'cause' }));
-    return (await loadItems(store, schemas.strategy, pk, prefixes.strategy)).map(({ value }) => value);
+    return (await listItems(store, schemas.strategy, pk, prefixes.strategy)).map(({ value }) => value);
   }
   const found: Strategy[] = [];
-  for await (const item of iterateIndex(store, { list: indexes.strategies(tenant, dataset, 'cause'), limit: 100 }))
-    found.push(parseItem(schemas.strategy, item).value);
+  for await (const { value } of iterateList(store, schemas.strategy, {
+    list: indexes.strategies(tenant, dataset, 'cause'),
+    limit: 100,
+  }))
+    found.push(value);
   return found;
 }
 

@@ -6,7 +6,7 @@ import { formatScope, type Strategy, type WeightChange } from '../../contracts/l
 import type { Store, Write } from '../ports.ts';
 import { buildSystemEntry } from '../store/commit.ts';
 import { incidentPartition, keys, learningPartition, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
+import { listItems, loadItem, loadItems } from '../store/read.ts';
 import { createItem, schemas, upsertItem } from '../store/schemas.ts';
 import { getConfidence } from './estimate.ts';
 import {
@@ -23,7 +23,7 @@ import { buildTotalsWrites } from './totals.ts';
 /** Loads the strategies in a problem's scopes, widest first. It takes three queries, however long the history is. */
 export async function loadStrategies(store: Store, problem: Problem): Promise<Strategy[]> {
   const partitions = listScopes(problem).map((scope) => learningPartition(problem.tenant, getScopeId(problem, scope)));
-  const stored = await Promise.all(partitions.map((pk) => loadItems(store, schemas.strategy, pk, prefixes.strategy)));
+  const stored = await Promise.all(partitions.map((pk) => listItems(store, schemas.strategy, pk, prefixes.strategy)));
   return stored.flat().map(({ value }) => value);
 }
 

@@ -4,7 +4,7 @@ import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { DailyTotals, Problem } from '../../contracts/learning/episode.ts';
 import type { Store } from '../ports.ts';
 import { keys, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
+import { listItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { addSums, bucketCount, type Sums } from './totals.ts';
 
@@ -26,7 +26,7 @@ export async function readMetrics(
   dayCount = 30,
 ): Promise<MetricsReport> {
   const { pk, sk } = keys.dailyTotals(tenant, dataset, getPastDate(now, dayCount));
-  const stored = await loadItems(store, schemas.dailyTotals, pk, prefixes.dailyTotals, sk);
+  const stored = await listItems(store, schemas.dailyTotals, pk, prefixes.dailyTotals, sk);
   const byDay = new Map(stored.map(({ value }) => [value.day, value]));
   const newestFirst = Array.from({ length: dayCount }, (_, age): DailyTotals => {
     const day = getPastDate(now, age);

@@ -13,7 +13,7 @@ import type { Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { deriveId, hashJson } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
+import { requireItem, skipUnreadable } from '../store/read.ts';
 import { checkUnchanged, schemas, updateItem } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
@@ -90,7 +90,8 @@ export const approvalHandlers = defineHandlers('approvals', {
     const page = await readApprovalQueue(store, { ...query, tenant: caller.tenant, projects });
     const now = clock.now();
     const open = page.items.filter(({ expiresAt }) => expiresAt > now);
-    return ok({ ...page, items: await Promise.all(open.map((item) => loadApprovalDetails(store, item))) });
+    const details = await Promise.all(open.map((item) => loadApprovalDetails(store, item).catch(skipUnreadable)));
+    return ok({ ...page, items: details.filter((item) => item !== undefined) });
   },
   'get-approval': async ({ store }, { user, params }) => {
     const { tenant } = user;

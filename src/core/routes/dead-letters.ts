@@ -5,8 +5,8 @@ import { parseDelivery, redactPayload } from '../alerts/parse-delivery.ts';
 import { commit } from '../store/commit.ts';
 import { sha256Hex } from '../store/hash.ts';
 import { indexes, keys } from '../store/keys.ts';
-import { loadItem, requireItem } from '../store/read.ts';
-import { parseItem, schemas, updateItem } from '../store/schemas.ts';
+import { loadItem, parseList, requireItem } from '../store/read.ts';
+import { schemas, updateItem } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for reading and replaying dead letters. */
@@ -20,7 +20,7 @@ export const deadLetterHandlers = defineHandlers('dead-letters', {
       ...(cursor !== undefined && { cursor }),
     });
     return ok({
-      items: page.items.map((item) => parseItem(schemas.deadLetter, item).value),
+      items: parseList(schemas.deadLetter, page.items).map(({ value }) => value),
       cursor: page.cursor ?? null,
     });
   },

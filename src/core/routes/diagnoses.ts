@@ -13,8 +13,8 @@ import { isReady, listContainers } from '../model/pods/pod-state.ts';
 import { suggestRemediations } from '../planning/suggestions.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { indexes, keys } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
-import { createItem, parseItem, schemas } from '../store/schemas.ts';
+import { parseList, requireItem } from '../store/read.ts';
+import { createItem, schemas } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 const maxFindings = 25;
@@ -66,7 +66,7 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
     const { limit, cursor } = query;
     const list = indexes.reports(user.tenant);
     const page = await store.queryIndex({ list, newestFirst: true, limit, ...(cursor !== undefined && { cursor }) });
-    const items = page.items.map((item) => summarizeReport(parseItem(schemas.report, item).value));
+    const items = parseList(schemas.report, page.items).map(({ value }) => summarizeReport(value));
     return ok({ items, cursor: page.cursor ?? null });
   },
   'get-diagnosis': async ({ store }, { user, params }) => {

@@ -23,7 +23,7 @@ import { resolveParameters } from '../runbooks/parameters.ts';
 import { loadActiveVersion } from '../runbooks/store.ts';
 import { commit } from '../store/commit.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
-import { loadItems, readFilteredPage, requireItem } from '../store/read.ts';
+import { listItems, loadItems, readFilteredPage, requireItem } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
@@ -74,7 +74,7 @@ export const executionHandlers = defineHandlers('executions', {
     const matches = (item: Remediation) =>
       item.runbook !== undefined && (runbook === undefined || runbook === item.runbook.name);
     if (incident !== undefined) {
-      const stored = await loadItems(
+      const stored = await listItems(
         store,
         schemas.remediation,
         incidentPartition(tenant, incident),

@@ -6,8 +6,8 @@ import { loadIncidentDetails } from '../incidents/details.ts';
 import { loadIncidentState } from '../incidents/state.ts';
 import { loadSubmissionStatus } from '../proposals/submissions/status.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems, readFilteredPage, requireItem } from '../store/read.ts';
-import { parseItem, schemas } from '../store/schemas.ts';
+import { listItems, loadItem, parseList, readFilteredPage, requireItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for reading incidents, their audit logs and their alerts. */
@@ -33,8 +33,8 @@ export const incidentHandlers = defineHandlers('incidents', {
     const { value: incident } = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
     const pk = incidentPartition(tenant, id);
     const [approvalRequests, proposals] = await Promise.all([
-      loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest),
-      loadItems(store, schemas.proposal, pk, prefixes.proposal),
+      listItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest),
+      listItems(store, schemas.proposal, pk, prefixes.proposal),
     ]);
     return ok(
       summarizeApprovals({
@@ -62,7 +62,7 @@ export const incidentHandlers = defineHandlers('incidents', {
       after: keys.log(tenant, id, cursor ?? after).sk,
       limit,
     });
-    const items = page.items.map((item) => parseItem(schemas.log, item).value);
+    const items = parseList(schemas.log, page.items).map(({ value }) => value);
     const lastEntry = page.cursor === undefined ? undefined : items.at(-1);
     return ok({ items, cursor: lastEntry === undefined ? null : String(lastEntry.seq), seq: head.value.seq });
   },

@@ -9,8 +9,8 @@ import { listSolutions } from '../learning/graph.ts';
 import type { Store } from '../ports.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { indexes, keys } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
-import { parseItem, schemas } from '../store/schemas.ts';
+import { parseList, requireItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 import { defineHandlers, ok, type UserRequest } from './handler.ts';
 
 function requireDocument(store: Store, request: UserRequest<'document'>) {
@@ -56,7 +56,7 @@ export const knowledgeHandlers = defineHandlers('knowledge', {
       ...(cursor !== undefined && { cursor }),
     });
     return ok({
-      items: page.items.map((item) => toJobView(parseItem(schemas.knowledgeJob, item).value)),
+      items: parseList(schemas.knowledgeJob, page.items).map(({ value }) => toJobView(value)),
       cursor: page.cursor ?? null,
     });
   },

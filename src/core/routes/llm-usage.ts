@@ -1,7 +1,7 @@
 import { readIncidentUsage, readUsageReport } from '../llm/usage.ts';
 import { keys, prefixes } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
-import { parseItem, schemas } from '../store/schemas.ts';
+import { parseList, requireItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for reading LLM calls and their cost. */
@@ -18,7 +18,7 @@ export const llmUsageHandlers = defineHandlers('llm-usage', {
     await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
     const { pk, sk: after } = keys.llmCall(tenant, incident, Number(cursor ?? 0));
     const page = await store.query({ pk, prefix: prefixes.llmCall, after, limit });
-    const items = page.items.map((item) => parseItem(schemas.llmCall, item).value);
+    const items = parseList(schemas.llmCall, page.items).map(({ value }) => value);
     return ok({
       items,
       cursor: page.cursor === undefined ? null : (items.at(-1)?.seq.toString() ?? null),

@@ -6,7 +6,7 @@ import { redactText } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { keys, llmPartition, prefixes } from '../store/keys.ts';
-import { loadItems, requireItem } from '../store/read.ts';
+import { listItems, requireItem } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
@@ -39,7 +39,7 @@ export const questionHandlers = defineHandlers('questions', {
 
 async function listQuestions(store: Store, tenant: string, incident: string): Promise<Question[]> {
   await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
-  const stored = await loadItems(store, schemas.question, llmPartition(tenant, incident), prefixes.question);
+  const stored = await listItems(store, schemas.question, llmPartition(tenant, incident), prefixes.question);
   return stored.map(({ value }) => value);
 }
 

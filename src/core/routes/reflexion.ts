@@ -7,7 +7,8 @@ import {
   simulateReflection,
 } from '../learning/commands.ts';
 import { keys } from '../store/keys.ts';
-import { parseItem, schemas } from '../store/schemas.ts';
+import { parseList } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for the retry loop, strategy versions and earned autonomy. */
@@ -21,7 +22,7 @@ export const reflexionHandlers = defineHandlers('reflexion', {
     const { id, version } = (await requireStrategy(store, tenant, params.strategy)).value;
     const { pk, sk: after } = keys.strategyVersion(tenant, id, Number(cursor ?? version + 1));
     const page = await store.query({ pk, after, newestFirst: true, limit });
-    const items = page.items.map((item) => parseItem(schemas.strategyVersion, item).value);
+    const items = parseList(schemas.strategyVersion, page.items).map(({ value }) => value);
     const last = items.at(-1)?.version ?? 0;
     return ok({ items, cursor: last > 1 ? String(last) : null });
   },

@@ -14,8 +14,9 @@ import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { describeChanges } from '../store/audit/record-change.ts';
 import { commit } from '../store/commit.ts';
 import { hashJson } from '../store/hash.ts';
-import { keys, settingPartition } from '../store/keys.ts';
-import { createItem, parseItem, schemas } from '../store/schemas.ts';
+import { keys } from '../store/keys.ts';
+import { createItem, schemas } from '../store/schemas.ts';
+import { loadStoredSetting } from '../store/settings.ts';
 import { assertIfMatch, defineHandlers, ok, parseBody, type UserRequest } from './handler.ts';
 
 const Document = z.record(z.string(), Json);
@@ -34,10 +35,17 @@ function getSettingName(request: UserRequest<'name'>): SettingName {
 /** Handlers for reading and replacing settings, and for trying out a policy. */
 export const settingHandlers = defineHandlers('settings', {
   'get-setting': async (ports, request) => {
-    const { value, stamp } = await ports.settings.read(request.user.tenant, getSettingName(request));
+    const { tenant } = request.user;
+    const name = getSettingName(request);
+    const stored = await loadStoredSetting(ports.store, tenant, name);
+    if (stored?.problem) {
+      const { problem, ...saved } = stored;
+      return ok({ name, ...saved, problem: problem.message }, { etag: `"${saved.version}"` });
+    }
+    const { value, stamp } = await ports.settings.read(tenant, name);
     const { version, sha256 } = stamp;
     // Parsing narrows the name and document to a matching pair for the compiler.
-    const setting = Setting.parse({ name: stamp.document, version, sha256, document: value });
+    const setting = Setting.parse({ name, version, sha256, document: value });
     return ok(setting, { etag: `"${version}"` });
   },
   'simulate-policy': async (ports, { user, body }) => ok(await simulatePolicy(ports, user.tenant, body)),
@@ -61,14 +69,21 @@ export const settingHandlers = defineHandlers('settings', {
       const workflow = settingSchemas.workflow.parse(document);
       await assertChainChannels(store, tenant, workflow);
       await assertEscalationChain(store, tenant, workflow);
-      await assertReachableQuorum(store, tenant, workflow, (await settings.read(tenant, name)).value);
+      const previous = await loadStoredSetting(store, tenant, name);
+      await assertReachableQuorum(
+        store,
+        tenant,
+        workflow,
+        previous?.problem ? undefined : (await settings.read(tenant, name)).value,
+      );
     }
     const saved = await commit(store, { tenant, incident: tenantLogId }, async () => {
-      const { stamp: current, value: previous } = await settings.read(tenant, name);
+      const stored = await loadStoredSetting(store, tenant, name);
+      const { stamp: current, value: previous } = stored?.problem
+        ? { stamp: stored, value: stored.document }
+        : await settings.read(tenant, name);
       assertIfMatch(request, `"${current.version}"`, 'required');
-      const page = await store.query({ pk: settingPartition(tenant, name), newestFirst: true, limit: 1 });
-      const newest = page.items[0];
-      const version = newest === undefined ? 1 : parseItem(schemas.setting, newest).value.version + 1;
+      const version = current.version + 1;
       const at = clock.now();
       const next: SettingVersion = { tenant, name, version, document, sha256: hashJson(document), by: user.id, at };
       return {

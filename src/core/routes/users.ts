@@ -6,8 +6,8 @@ import { createSignInCode, ownSignInCodeTtlSeconds, sharedSignInCodeTtlSeconds }
 import { addUser, getUserEtag, toCurrentUser, toUserView, updateUser } from '../access/auth/users.ts';
 import { assertProjects } from '../access/tenancy/projects.ts';
 import { indexes, keys } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
-import { parseItem, schemas } from '../store/schemas.ts';
+import { parseList, requireItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 import { assertIfMatch, defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Serves the profile of the signed-in user. */
@@ -23,7 +23,7 @@ export const userHandlers = defineHandlers('users', {
     const page = await store.queryIndex({ list, limit, ...(cursor !== undefined && { cursor }) });
     const { kind } = site.getConfig().signIn;
     const now = clock.now();
-    const items = page.items.map((item) => toUserView(parseItem(schemas.user, item), kind, now));
+    const items = parseList(schemas.user, page.items).map((stored) => toUserView(stored, kind, now));
     return ok({ items, cursor: page.cursor ?? null });
   },
   'get-user': async ({ store, clock, site }, request) => {

@@ -11,7 +11,8 @@ import type { QueuedDelivery } from '../alerts/incoming.ts';
 import { validateDelivery } from '../alerts/parse-delivery.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { indexes } from '../store/keys.ts';
-import { parseItem, schemas } from '../store/schemas.ts';
+import { parseList } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
 import { assertIfMatch, defineHandlers, ok } from './handler.ts';
 
 /** The alert names its own namespace, so that the investigation cannot lead to a change of a real workload. */
@@ -25,7 +26,7 @@ export const webhookHandlers = defineHandlers('webhooks', {
     const list = indexes.webhooks(user.tenant);
     const page = await store.queryIndex({ list, limit, ...(cursor !== undefined && { cursor }) });
     return ok({
-      items: page.items.map((item) => toWebhookView(parseItem(schemas.webhook, item).value)),
+      items: parseList(schemas.webhook, page.items).map(({ value }) => toWebhookView(value)),
       cursor: page.cursor ?? null,
     });
   },

@@ -10,7 +10,7 @@ import type { Ports, Store } from '../ports.ts';
 import { type ChangeSet, commit } from '../store/commit.ts';
 import { sha256Hex } from '../store/hash.ts';
 import { keys, prefixes, runbookPartition } from '../store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../store/read.ts';
+import { listItems, loadItem, requireItem } from '../store/read.ts';
 import { createItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
 import { requireValidRunbook } from './parse.ts';
 import { diffVersions } from './render.ts';
@@ -29,7 +29,7 @@ export interface RunbookChange {
 
 /** Lists a tenant's runbooks by name. */
 export const listRunbooks = async (store: Store, tenant: string): Promise<Runbook[]> =>
-  (await loadItems(store, schemas.runbook, runbookPartition(tenant), prefixes.runbook)).map(({ value }) => value);
+  (await listItems(store, schemas.runbook, runbookPartition(tenant), prefixes.runbook)).map(({ value }) => value);
 
 /** Loads one version. Throws `NotFound` if it does not exist. */
 export async function requireRunbookVersion(

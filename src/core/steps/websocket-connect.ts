@@ -9,7 +9,7 @@ import { canSubscribe } from '../notifications/event-stream/connections.ts';
 import type { Store } from '../ports.ts';
 import { sha256Hex } from '../store/hash.ts';
 import { connectionPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
+import { listItems, loadItem } from '../store/read.ts';
 import { createItem, deleteItem, type Stored, schemas, upsertItem } from '../store/schemas.ts';
 import { defineStep } from './step.ts';
 
@@ -76,7 +76,7 @@ async function validateTicket(store: Store, sha256: string, now: string): Promis
 
 /** Finds a free connection slot for the user, and the expired connection that occupied it, if any. */
 async function findFreeSlot(store: Store, { tenant, user }: Ticket, now: string) {
-  const connections = await loadItems(store, schemas.connection, connectionPartition(tenant), prefixes.connection);
+  const connections = await listItems(store, schemas.connection, connectionPartition(tenant), prefixes.connection);
   const open = connections.filter(({ value }) => value.until > now);
   if (open.length >= webSocketLimits.maxPerTenant)
     throw connectionLimitError('this tenant', webSocketLimits.maxPerTenant);

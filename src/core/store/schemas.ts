@@ -6,6 +6,7 @@ import { Invitation, OidcIdentity, Owners, User, UserEmail } from '../../contrac
 import { Channel, ChannelHealth } from '../../contracts/channels/channel.ts';
 import { ChannelThread } from '../../contracts/channels/delivery.ts';
 import { SlackAccount } from '../../contracts/channels/slack.ts';
+import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { NamedConnection } from '../../contracts/connectors/connection.ts';
 import { Credential, EncryptedValue } from '../../contracts/connectors/credential.ts';
@@ -270,19 +271,34 @@ export interface Stored<T> {
   value: T;
 }
 
+/** A stored item is damaged, or was written by a release whose format this one cannot migrate. */
+export class UnreadableItemError extends MendgateError {
+  constructor({ type, v, pk, sk }: Item, reason: string) {
+    super(
+      'Internal',
+      `the stored record ${pk} ${sk} (${type} version ${v}) cannot be read: ${reason}`,
+      'See "Unreadable records" in docs/guides/back-up.md.',
+    );
+  }
+}
+
 /**
- * Validates a raw item against its schema.
+ * Migrates a raw item to the current version, and validates it.
  *
- * @throws Error if the type, version or body does not match, which indicates a bug.
+ * @throws UnreadableItemError if the type, version or body does not match.
  */
 export function parseItem<T>(itemSchema: ItemSchema<T>, item: Item): Stored<T> {
   if (item.type !== itemSchema.type || item.v > itemSchema.v || item.v < 1)
-    throw new Error(
-      `item ${item.pk} ${item.sk} is ${item.type} v${item.v}, expected ${itemSchema.type} v${itemSchema.v}`,
-    );
+    throw new UnreadableItemError(item, `expected ${itemSchema.type} v${itemSchema.v}`);
   let { body } = item;
-  for (let version = item.v; version < itemSchema.v; version++) body = itemSchema.migrations[version]?.(body) ?? body;
-  return { key: { pk: item.pk, sk: item.sk }, rev: item.rev, value: itemSchema.schema.parse(body) };
+  try {
+    for (let version = item.v; version < itemSchema.v; version++) body = itemSchema.migrations[version]?.(body) ?? body;
+  } catch (error) {
+    throw new UnreadableItemError(item, `its migration failed (${error})`);
+  }
+  const parsed = itemSchema.schema.safeParse(body);
+  if (!parsed.success) throw new UnreadableItemError(item, formatIssues(parsed.error));
+  return { key: { pk: item.pk, sk: item.sk }, rev: item.rev, value: parsed.data };
 }
 
 function toItem<T>(itemSchema: ItemSchema<T>, key: Key, rev: number, value: T): Item {

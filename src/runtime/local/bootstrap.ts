@@ -9,7 +9,7 @@ import { buildOwnerWrites } from '../../core/access/auth/owners.ts';
 import type { Store } from '../../core/ports.ts';
 import { commit } from '../../core/store/commit.ts';
 import { indexes, keys } from '../../core/store/keys.ts';
-import { loadItem } from '../../core/store/read.ts';
+import { loadItem, parseList } from '../../core/store/read.ts';
 import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../core/store/schemas.ts';
 
 /** The tenant that is created on first start. */
@@ -26,10 +26,8 @@ export async function bootstrapOwner(store: Store, token: string, name: string, 
       list: indexes.tokens(defaultTenant),
       ...(cursor !== undefined && { cursor }),
     });
-    for (const item of page.items) {
-      const stored = parseItem(schemas.token, item);
+    for (const stored of parseList(schemas.token, page.items))
       if (stored.value.origin === 'start') await store.write([deleteItem(stored)]);
-    }
     cursor = page.cursor;
   } while (cursor !== undefined);
   const sha256 = createHash('sha256').update(token).digest('hex');

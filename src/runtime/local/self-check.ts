@@ -12,7 +12,9 @@ import {
   validateDataDirectory,
 } from '../../adapters/filesystem/layout.ts';
 import { openDatabaseReadOnly } from '../../adapters/sqlite/database.ts';
+import { scanItems } from '../../adapters/sqlite/store.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { assertCompatible, currentVersions, listStoredProblems } from '../../core/store/compatibility.ts';
 import { toListenError } from './http/listener.ts';
 
 const formatSize = (bytes: number): string => `${Math.ceil(bytes / 1e6).toLocaleString('en')} MB`;
@@ -53,5 +55,22 @@ export function checkDatabase(data: string): string {
     return `${formatSize(statSync(layout.database).size)}, no corruption found`;
   } catch (error) {
     throw mapDirectoryError(error, layout.database);
+  }
+}
+
+/**
+ * Reads every stored record and setting, and returns their problems.
+ *
+ * @throws MendgateError `Unavailable` if a server would refuse to start on them.
+ */
+export function findStoredProblems(data: string): MendgateError[] {
+  const path = getDataLayout(data).database;
+  if (!existsSync(path)) return [];
+  const database = openDatabaseReadOnly(path);
+  try {
+    assertCompatible(scanItems(database, currentVersions), data);
+    return listStoredProblems(scanItems(database));
+  } finally {
+    database.close();
   }
 }

@@ -6,8 +6,8 @@ import { loadHealth, updateHealth } from '../../core/notifications/channels/chan
 import { handleSlackInteraction } from '../../core/notifications/channels/slack-clicks.ts';
 import type { ConnectionLookup, Ports } from '../../core/ports.ts';
 import { indexes } from '../../core/store/keys.ts';
-import { iterateIndex } from '../../core/store/read.ts';
-import { parseItem, schemas } from '../../core/store/schemas.ts';
+import { iterateList } from '../../core/store/read.ts';
+import { schemas } from '../../core/store/schemas.ts';
 
 const syncIntervalMs = 10_000;
 const connectTimeoutMs = 20_000;
@@ -50,8 +50,10 @@ export class SlackSockets {
   private async sync(): Promise<void> {
     const { store } = this.ports;
     const results = new Map<string, string | undefined>();
-    for await (const item of iterateIndex(store, { list: indexes.slackChannels(), limit: 100 })) {
-      const channel = parseItem(schemas.channel, item).value;
+    for await (const { value: channel } of iterateList(store, schemas.channel, {
+      list: indexes.slackChannels(),
+      limit: 100,
+    })) {
       const key = getAppKey(channel);
       if (!results.has(key)) results.set(key, await this.ensureConnected(channel));
       const socketError = results.get(key);

@@ -9,9 +9,11 @@ import { createFileUploadStore } from '../../adapters/filesystem/upload-store.ts
 import { type Database, openDatabase } from '../../adapters/sqlite/database.ts';
 import { createSqliteKnowledgeIndex } from '../../adapters/sqlite/knowledge-index.ts';
 import { openSteadyClock } from '../../adapters/sqlite/steady-clock.ts';
+import { scanItems } from '../../adapters/sqlite/store.ts';
 import { createSocketRegistry } from '../../adapters/websocket/connections.ts';
 import type { SiteConfig } from '../../contracts/api/system.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { SettingName } from '../../contracts/config/settings.ts';
 import { getIdentityName, redactionSecretName } from '../../contracts/deployment/clusters.ts';
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
@@ -24,9 +26,11 @@ import { withRedactionKey } from '../../core/common/evidence-redactor.ts';
 import { requestEmbedding } from '../../core/knowledge/ingestion/embedding.ts';
 import { removeAllConnections } from '../../core/notifications/event-stream/connections.ts';
 import type { Clock, Store } from '../../core/ports.ts';
+import { assertCompatible, currentVersions } from '../../core/store/compatibility.ts';
 import { keys } from '../../core/store/keys.ts';
 import { loadItem } from '../../core/store/read.ts';
 import { schemas } from '../../core/store/schemas.ts';
+import { loadStoredSetting } from '../../core/store/settings.ts';
 import type { Log } from '../telemetry/logger.ts';
 import { type AwsOptions, createLocalAws } from './aws.ts';
 import {
@@ -142,7 +146,9 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
   const directory = openDataDirectory(options.data);
   const cleanups: (() => void | Promise<void>)[] = [() => directory.close()];
   try {
-    const database = openDatabase(directory.databasePath);
+    const database = openDatabase(directory.databasePath, undefined, {
+      checkContent: (existing) => assertCompatible(scanItems(existing, currentVersions), directory.path),
+    });
     cleanups.push(() => database.close());
     const clock = startClock(database, options, cleanups);
     const { telemetry, onError } = await openTelemetry(database, clock, options);
@@ -228,6 +234,11 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       if ((await secrets.read(name)).length === 0) await secrets.put(name, generateSecret());
     await forEachTenant(ports.store, defaultTenant, async (tenant) => {
       await removeAllConnections(ports.store, tenant);
+      // The server must start, because a setting is replaced through the API.
+      for (const name of SettingName.options) {
+        const problem = (await loadStoredSetting(ports.store, tenant, name))?.problem;
+        if (problem) onError(`tenant ${tenant}`, problem);
+      }
       // Fills in the vectors that are missing after a model change or an outage.
       if (!onlyRemediations) await requestEmbedding(ports, tenant);
     });

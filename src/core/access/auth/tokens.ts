@@ -17,8 +17,8 @@ import type { Ports, Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { sha256Hex } from '../../store/hash.ts';
 import { indexes, keys } from '../../store/keys.ts';
-import { loadItem, requireItem } from '../../store/read.ts';
-import { checkUnchanged, createItem, deleteItem, parseItem, schemas, updateItem } from '../../store/schemas.ts';
+import { loadItem, parseList, requireItem, skipUnreadable } from '../../store/read.ts';
+import { checkUnchanged, createItem, deleteItem, schemas, updateItem } from '../../store/schemas.ts';
 import { assertProjects } from '../tenancy/projects.ts';
 
 type TokenPorts = Pick<Ports, 'store' | 'clock' | 'ids'>;
@@ -103,10 +103,9 @@ export async function listTokens(
 ): Promise<TokenList> {
   const page = await store.queryIndex({ list: indexes.tokens(caller.tenant), limit, ...(cursor && { cursor }) });
   const items: TokenView[] = [];
-  for (const item of page.items) {
-    const token = parseItem(schemas.token, item).value;
+  for (const { value: token } of parseList(schemas.token, page.items)) {
     if (!canManage(caller, token)) continue;
-    const user = await loadItem(store, schemas.user, keys.user(token.tenant, token.user));
+    const user = await loadItem(store, schemas.user, keys.user(token.tenant, token.user)).catch(skipUnreadable);
     if (user && findTokenProblem(token, user.value, clock.now()) === undefined) items.push(toTokenView(token));
   }
   return { items, cursor: page.cursor ?? null };
@@ -179,8 +178,7 @@ async function storeToken(
 /** Deletes a few expired tokens. It runs whenever one is issued, so that the sweep needs no write access to tokens. */
 export async function deleteExpiredTokens(store: Store, tenant: string, now: Instant): Promise<void> {
   const { items } = await store.queryIndex({ list: indexes.tokens(tenant), limit: 10 });
-  for (const item of items) {
-    const token = parseItem(schemas.token, item);
+  for (const token of parseList(schemas.token, items)) {
     if (token.value.expiresAt !== undefined && token.value.expiresAt <= now) await store.write([deleteItem(token)]);
   }
 }

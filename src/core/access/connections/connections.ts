@@ -16,7 +16,7 @@ import { type Actor, type EventName, tenantLogId } from '../../../contracts/inci
 import type { Ports, Store, Write } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { channelPartition, keys, prefixes, targetPartition } from '../../store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../../store/read.ts';
+import { listItems, loadItem, requireItem } from '../../store/read.ts';
 import { deleteItem, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
 
 type ConnectionPorts = Pick<Ports, 'store' | 'clock' | 'credentialWriter'>;
@@ -35,13 +35,13 @@ const maxItems = 1000;
 
 /** Lists a tenant's connections by name. */
 export async function listConnections(store: Store, tenant: string): Promise<NamedConnection[]> {
-  const items = await loadItems(store, schemas.namedConnection, targetPartition(tenant), prefixes.namedConnection);
+  const items = await listItems(store, schemas.namedConnection, targetPartition(tenant), prefixes.namedConnection);
   return items.map(({ value }) => value);
 }
 
 /** Lists a tenant's credentials by name. */
 export async function listCredentials(store: Store, tenant: string): Promise<Credential[]> {
-  const items = await loadItems(store, schemas.credential, targetPartition(tenant), prefixes.credential);
+  const items = await listItems(store, schemas.credential, targetPartition(tenant), prefixes.credential);
   return items.map(({ value }) => value);
 }
 
@@ -209,7 +209,7 @@ async function markDeleting(ports: ConnectionPorts, change: Change): Promise<voi
   const { tenant, name } = change;
   await commitChange(ports, change, { event: 'credential_deleted', detail: {} }, async () => {
     const stored = await requireCredential(store, tenant, name);
-    const channels = await loadItems(store, schemas.channel, channelPartition(tenant), prefixes.channel);
+    const channels = await listItems(store, schemas.channel, channelPartition(tenant), prefixes.channel);
     const channel = channels.find(({ value }) => value.spec.credential === name)?.value;
     const user = channel ?? (await listConnections(store, tenant)).find(({ spec }) => spec.credential === name);
     const kind = channel ? 'channel' : 'connection';

@@ -2,8 +2,8 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Tenants } from '../../../contracts/tenancy/tenant.ts';
 import type { InventoryCluster, Ports, Store } from '../../ports.ts';
 import { indexes } from '../../store/keys.ts';
-import { iterateIndex } from '../../store/read.ts';
-import { parseItem, schemas } from '../../store/schemas.ts';
+import { iterateList } from '../../store/read.ts';
+import { schemas } from '../../store/schemas.ts';
 import { loadTenants } from './tenants.ts';
 
 type InventoryPorts = Pick<Ports, 'store' | 'inventory'>;
@@ -51,8 +51,11 @@ export async function listConnectedClusters(
  */
 export async function listKnownClusters(ports: InventoryPorts, tenant: string): Promise<string[]> {
   const known = (await listConnectedClusters(ports, tenant)).map(({ id }) => id);
-  for await (const item of iterateIndex(ports.store, { list: indexes.webhooks(tenant), limit: 100 })) {
-    const { cluster, clusters = [] } = parseItem(schemas.webhook, item).value;
+  for await (const { value } of iterateList(ports.store, schemas.webhook, {
+    list: indexes.webhooks(tenant),
+    limit: 100,
+  })) {
+    const { cluster, clusters = [] } = value;
     known.push(...clusters.concat(cluster ?? []));
   }
   return known;

@@ -3,7 +3,8 @@ import { getAudience, sharedAudience } from '../../../contracts/knowledge/docume
 import type { Project } from '../../../contracts/tenancy/project.ts';
 import type { Item, Page, Store } from '../../ports.ts';
 import { getPartitionIncident, keys } from '../../store/keys.ts';
-import { parseItem, schemas } from '../../store/schemas.ts';
+import { parseList } from '../../store/read.ts';
+import { schemas } from '../../store/schemas.ts';
 import { listProjects } from './projects.ts';
 
 /** Bounds the work of skipping other projects' items in an index. */
@@ -60,12 +61,14 @@ function createVisibilityCheck(store: Store, tenant: string, projects: readonly 
       case schemas.incident.type:
       case schemas.report.type:
         return isOwn(item.body.project);
-      case schemas.document.type: {
-        const audience = getAudience(parseItem(schemas.document, item).value.document);
-        return audience === sharedAudience || isOwn(audience);
-      }
+      case schemas.document.type:
+        return parseList(schemas.document, [item])
+          .map(({ value }) => getAudience(value.document))
+          .some((audience) => audience === sharedAudience || isOwn(audience));
       case schemas.knowledgeJob.type:
-        return parseItem(schemas.knowledgeJob, item).value.inputs.every(({ project }) => isOwn(project));
+        return parseList(schemas.knowledgeJob, [item]).some(({ value }) =>
+          value.inputs.every(({ project }) => isOwn(project)),
+        );
       case schemas.namedConnection.type:
         allProjects ??= listProjects(store, tenant);
         return (await allProjects).every(

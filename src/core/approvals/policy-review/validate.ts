@@ -82,7 +82,7 @@ export async function assertReachableQuorum(
   store: Store,
   tenant: string,
   { approvals }: WorkflowSettings,
-  previous: WorkflowSettings,
+  previous: WorkflowSettings | undefined,
 ): Promise<void> {
   const approvers = await listApprovers(store, tenant);
   // Users who are limited to different projects cannot approve the same plan.
@@ -90,7 +90,7 @@ export async function assertReachableQuorum(
   const projects = new Set(approvers.flatMap((user) => user.projects ?? []));
   const available = Math.max(1, ...['', ...projects].map(countIn));
   for (const [risk, required] of Object.entries(approvals ?? {}))
-    if (required > Math.max(available, previous.approvals?.[Risk.parse(risk)] ?? 1))
+    if (required > Math.max(available, previous?.approvals?.[Risk.parse(risk)] ?? 1))
       throw new MendgateError(
         'InvalidInput',
         `approvals.${risk}: ${required} approvals are required, but at most ${available} can be given`,

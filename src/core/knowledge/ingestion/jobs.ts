@@ -12,7 +12,8 @@ import { redactJson, redactText } from '../../common/redaction.ts';
 import type { Ports } from '../../ports.ts';
 import { deriveId } from '../../store/hash.ts';
 import { indexes, keys } from '../../store/keys.ts';
-import { createItem, deleteItem, parseItem, schemas } from '../../store/schemas.ts';
+import { parseList } from '../../store/read.ts';
+import { createItem, deleteItem, schemas } from '../../store/schemas.ts';
 
 type JobPorts = Pick<Ports, 'clock' | 'store' | 'uploads' | 'knowledgeJobs'>;
 type JobOrigin = Pick<KnowledgeJob, 'id' | 'createdBy'>;
@@ -74,7 +75,7 @@ export async function enqueueDocument(
 /** Deletes a few expired jobs. Every job calls this when it ends, so old ones cannot accumulate. */
 export async function pruneJobs({ store, clock }: JobPorts, tenant: string): Promise<void> {
   const { items } = await store.queryIndex({ list: indexes.knowledgeJobs(tenant), limit: 5 });
-  for (const job of items.map((item) => parseItem(schemas.knowledgeJob, item)))
+  for (const job of parseList(schemas.knowledgeJob, items))
     if (secondsBetween(job.value.updatedAt, clock.now()) > retentionSeconds) await store.write([deleteItem(job)]);
 }
 

@@ -5,8 +5,8 @@ import type { Episode } from '../../../contracts/learning/episode.ts';
 import { formatRecord } from '../../../contracts/learning/format.ts';
 import type { Store } from '../../ports.ts';
 import { indexes } from '../../store/keys.ts';
-import { iterateIndex } from '../../store/read.ts';
-import { parseItem, schemas } from '../../store/schemas.ts';
+import { iterateList } from '../../store/read.ts';
+import { schemas } from '../../store/schemas.ts';
 import { getPastDate, type History } from '../metrics.ts';
 import { getDuration } from '../strategies.ts';
 import { hasVerdict } from '../totals.ts';
@@ -33,8 +33,7 @@ export async function readPatterns(
   const firstDay = getPastDate(now, dayCount - 1);
   const episodes: Episode[] = [];
   const query = { list: indexes.episodes(tenant, dataset), newestFirst: true, limit: pageSize };
-  for await (const item of iterateIndex(store, query)) {
-    const { value } = parseItem(schemas.episode, item);
+  for await (const { value } of iterateList(store, schemas.episode, query)) {
     if (value.at < firstDay) break;
     if (episodes.length === maxEpisodes) return { dataset, isTruncated: true, ...findPatterns(episodes) };
     episodes.push(value);

@@ -14,8 +14,8 @@ import { type Change, commitChange, requireCredentialOfType } from '../../access
 import type { Ports, Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { channelPartition, indexes, keys, prefixes } from '../../store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../../store/read.ts';
-import { checkUnchanged, deleteItem, parseItem, schemas, upsertItem } from '../../store/schemas.ts';
+import { listItems, loadItem, parseList, requireItem } from '../../store/read.ts';
+import { checkUnchanged, deleteItem, schemas, upsertItem } from '../../store/schemas.ts';
 
 type ChangePorts = Pick<Ports, 'store' | 'clock'>;
 type ChannelRef = Pick<Channel, 'tenant' | 'name'>;
@@ -25,7 +25,7 @@ const maxChannels = 100;
 
 /** Lists a tenant's channels by name. */
 export async function listChannels(store: Store, tenant: string): Promise<Channel[]> {
-  return (await loadItems(store, schemas.channel, channelPartition(tenant), prefixes.channel)).map(
+  return (await listItems(store, schemas.channel, channelPartition(tenant), prefixes.channel)).map(
     ({ value }) => value,
   );
 }
@@ -59,8 +59,8 @@ export const recordSuccess = ({ store, clock }: ChangePorts, channel: ChannelRef
 /** Adds the delivery status to a channel. */
 export async function loadChannelStatus(store: Store, channel: Channel): Promise<ChannelStatus> {
   const { items } = await store.queryIndex({ list: indexes.dueThreads(channel.tenant, channel.name), limit: 20 });
-  const retrying = items.flatMap((item) => {
-    const { incident, attempts, dueAt } = parseItem(schemas.channelThread, item).value;
+  const retrying = parseList(schemas.channelThread, items).flatMap(({ value }) => {
+    const { incident, attempts, dueAt } = value;
     return attempts > 0 && dueAt !== undefined ? [{ incident, attempts, nextAttemptAt: dueAt }] : [];
   });
   return { ...channel, health: (await loadHealth(store, channel))?.value ?? {}, retrying };

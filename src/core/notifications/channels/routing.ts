@@ -7,7 +7,8 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { OutboxRow } from '../../../contracts/store/items.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { channelPartition, indexes, threadPartition } from '../../store/keys.ts';
-import { parseItem, schemas } from '../../store/schemas.ts';
+import { parseList } from '../../store/read.ts';
+import { schemas } from '../../store/schemas.ts';
 import { sanitize } from '../email.ts';
 import { listChannels } from './channels.ts';
 import { getRoutingFacts } from './message.ts';
@@ -82,8 +83,8 @@ export async function queueChannelUpdate(ports: QueuePorts, { tenant, incident, 
 export async function queueOverdueDeliveries(ports: QueuePorts, tenant: string, now: string): Promise<void> {
   for (const { name } of await listChannels(ports.store, tenant)) {
     const { items } = await ports.store.queryIndex({ list: indexes.dueThreads(tenant, name), limit: 100 });
-    for (const item of items) {
-      const { incident, dueAt = now } = parseItem(schemas.channelThread, item).value;
+    for (const { value } of parseList(schemas.channelThread, items)) {
+      const { incident, dueAt = now } = value;
       if (dueAt <= addSeconds(now, -5)) await queueJob(ports, { tenant, incident });
     }
   }

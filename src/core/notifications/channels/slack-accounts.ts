@@ -7,13 +7,13 @@ import type { Ports, Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { hashJson } from '../../store/hash.ts';
 import { keys, prefixes, slackAccountPartition } from '../../store/keys.ts';
-import { loadItem, loadItems } from '../../store/read.ts';
+import { listItems, loadItem } from '../../store/read.ts';
 import { type Stored, schemas, updateItem } from '../../store/schemas.ts';
 
 type LinkPorts = Pick<Ports, 'store' | 'clock'>;
 
 const listAccounts = (store: Store, tenant: string) =>
-  loadItems(store, schemas.slackAccount, slackAccountPartition(tenant), prefixes.slackAccount);
+  listItems(store, schemas.slackAccount, slackAccountPartition(tenant), prefixes.slackAccount);
 
 const unlink = (stored: Stored<SlackAccount>) =>
   updateItem(schemas.slackAccount, stored, { ...stored.value, link: undefined, challenge: undefined });

@@ -6,7 +6,7 @@ import type { Connection } from '../../../contracts/store/items.ts';
 import { loadIncidentState } from '../../incidents/state.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { connectionPartition, keys, prefixes } from '../../store/keys.ts';
-import { loadItem, loadItems } from '../../store/read.ts';
+import { listItems, loadItem } from '../../store/read.ts';
 import { type Stored, schemas } from '../../store/schemas.ts';
 import { getVisibleProjects, isAuthorized, isConnecting, removeConnection } from './connections.ts';
 import { greetConnection } from './hello.ts';
@@ -31,7 +31,7 @@ export async function broadcastEntry(
   entry: AuditEntry,
 ): Promise<BroadcastResult> {
   const { store, websockets } = ports;
-  const connections = await loadItems(
+  const connections = await listItems(
     store,
     schemas.connection,
     connectionPartition(entry.tenant),

@@ -4,7 +4,7 @@ import type { Connection } from '../../../contracts/store/items.ts';
 import { getProjectLimit } from '../../../contracts/tenancy/project.ts';
 import type { Store } from '../../ports.ts';
 import { connectionPartition, keys, prefixes } from '../../store/keys.ts';
-import { loadItem, loadItems } from '../../store/read.ts';
+import { listItems, loadItem } from '../../store/read.ts';
 import { deleteItem, type Stored, schemas } from '../../store/schemas.ts';
 
 /**
@@ -18,7 +18,7 @@ export async function removeConnection(store: Store, stored: Stored<Connection>)
 
 /** Deletes all of a tenant's connections. Used at server start, when no sockets are open. */
 export async function removeAllConnections(store: Store, tenant: string): Promise<void> {
-  const connections = await loadItems(store, schemas.connection, connectionPartition(tenant), prefixes.connection);
+  const connections = await listItems(store, schemas.connection, connectionPartition(tenant), prefixes.connection);
   for (const connection of connections) await removeConnection(store, connection);
 }
 

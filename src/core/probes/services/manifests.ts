@@ -8,7 +8,7 @@ import type { Ports, Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { hashJson } from '../../store/hash.ts';
 import { keys, prefixes } from '../../store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../../store/read.ts';
+import { listItems, loadItem, requireItem } from '../../store/read.ts';
 import { deleteItem, type Stored, schemas, upsertItem } from '../../store/schemas.ts';
 import { parseManifest } from '../manifest.ts';
 import { hasLiteralCredential } from '../plan.ts';
@@ -24,7 +24,7 @@ const limits = { services: 200, browserProbes: 20, timeoutSeconds: 30, bytes: 15
 
 /** Lists a tenant's manifests by name. */
 export async function listManifests(store: Store, tenant: string): Promise<StoredManifest[]> {
-  const items = await loadItems(store, schemas.manifest, keys.manifest(tenant, '').pk, prefixes.manifest);
+  const items = await listItems(store, schemas.manifest, keys.manifest(tenant, '').pk, prefixes.manifest);
   return items.map(({ value }) => value);
 }
 

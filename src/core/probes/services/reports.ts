@@ -8,8 +8,8 @@ import { isJobOverdue } from '../../common/job-timeout.ts';
 import type { Ports, Store, Write } from '../../ports.ts';
 import { hashJson } from '../../store/hash.ts';
 import { keys } from '../../store/keys.ts';
-import { loadItem } from '../../store/read.ts';
-import { parseItem, type Stored, schemas, updateItem } from '../../store/schemas.ts';
+import { loadItem, parseList } from '../../store/read.ts';
+import { type Stored, schemas, updateItem } from '../../store/schemas.ts';
 import { renderHtmlReport } from '../render.ts';
 import { type ProbeRun, summarize } from '../run-probes.ts';
 
@@ -69,7 +69,7 @@ export async function listRuns(
   query: Omit<Parameters<Store['query']>[0], 'pk'>,
 ) {
   const { items, cursor } = await store.query({ ...query, pk: keys.probeRun(tenant, manifest, '').pk });
-  return { runs: items.map((item) => parseItem(schemas.probeRun, item)), hasMore: cursor !== undefined };
+  return { runs: parseList(schemas.probeRun, items), hasMore: cursor !== undefined };
 }
 
 const getFileKey = (tenant: string, { id, baseReport }: ProbeRunRecord, name: string): string =>

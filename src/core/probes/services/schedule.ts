@@ -5,7 +5,7 @@ import type { ProbeRunRecord, ScheduleState, StoredManifest } from '../../../con
 import { isJobOverdue } from '../../common/job-timeout.ts';
 import type { Ports } from '../../ports.ts';
 import { keys, prefixes } from '../../store/keys.ts';
-import { loadItems } from '../../store/read.ts';
+import { listItems } from '../../store/read.ts';
 import { createItem, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
 import { listManifests } from './manifests.ts';
 import { listRuns, loadRun, loadState, type ManifestRef, toRunFailure } from './reports.ts';
@@ -19,7 +19,7 @@ const toleranceSeconds = 30;
 export async function queueDueProbes(ports: RequestPorts & Pick<Ports, 'settings'>, tenant: string): Promise<void> {
   const { store } = ports;
   const manifests = new Map((await listManifests(store, tenant)).map((stored) => [stored.manifest.name, stored]));
-  const items = await loadItems(store, schemas.scheduleState, keys.scheduleState(tenant, '').pk, prefixes.manifest);
+  const items = await listItems(store, schemas.scheduleState, keys.scheduleState(tenant, '').pk, prefixes.manifest);
   const states = new Map(items.map(({ value }) => [value.manifest, value]));
   const queue = async (manifest: string) => {
     const [ref, stored, state] = [{ tenant, manifest }, manifests.get(manifest), states.get(manifest)];
