@@ -1,3 +1,4 @@
+import { applyAdvice } from '../src/core/steps/apply-advice.ts';
 import { applyReasoning } from '../src/core/steps/apply-reasoning.ts';
 import { closeIncident } from '../src/core/steps/close-incident.ts';
 import { closeRemediation } from '../src/core/steps/close-remediation.ts';
@@ -23,6 +24,7 @@ export const handler = createStepHandler(
     triageIncident,
     diagnoseIncident,
     applyReasoning,
+    applyAdvice,
     startRemediations,
     closeIncident,
     escalateIncident,

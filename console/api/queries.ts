@@ -19,6 +19,7 @@ export const queryKeys = {
   suppressedAlerts: (search: string) => ['suppressed-alerts', search],
   approvals: ['approvals'],
   killSwitch: ['kill-switch'],
+  backlog: ['backlog'],
   setting: (name: string) => ['setting', name],
   deadLetters: ['dead-letters'],
   deadLetter: (id: string) => ['dead-letter', id],
@@ -107,6 +108,14 @@ export const useKillSwitch = (pollIntervalMs: number) =>
     queryKey: queryKeys.killSwitch,
     queryFn: ({ signal }) => api.call('get-kill-switch', { signal }),
     refetchInterval: pollIntervalMs,
+  });
+
+/** Polls the open circuits and delayed investigations. No event announces them. */
+export const useBacklog = () =>
+  useQuery({
+    queryKey: queryKeys.backlog,
+    queryFn: ({ signal }) => api.call('get-backlog', { signal }),
+    refetchInterval: 30_000,
   });
 
 /** Queries a configuration document and its ETag. */

@@ -5,6 +5,7 @@ import { ErrorBoundary } from '../components/error-boundary.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, LoadingSkeleton } from '../components/section.tsx';
 import { IncidentListPage } from '../incidents/incident-list-page.tsx';
+import { BacklogBanner } from './backlog-banner.tsx';
 import { EventStreamProvider } from './event-stream-provider.tsx';
 import { KillSwitchBanner } from './kill-switch.tsx';
 import { Navigation } from './navigation.tsx';
@@ -124,6 +125,7 @@ function Layout(): ReactNode {
         <main id="page" className="mg-main" tabIndex={-1}>
           <div className="mg-notifications">
             <KillSwitchBanner />
+            <BacklogBanner />
             {items.length > 0 && <Flashbar items={items} />}
           </div>
           <ErrorBoundary key={path.split('/')[1]} label="This page">

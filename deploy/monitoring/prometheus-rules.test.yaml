@@ -113,6 +113,19 @@ tests:
       - expr: count(ALERTS{alertname="MendgateOutboxDelayed", alertstate="firing"})
         eval_time: 40m
         exp_samples: [{ labels: "{}", value: 1 }]
+  - name: MendgateWorkDelayed
+    interval: 1m
+    input_series:
+      - series: mendgate_circuits_open{job="mendgate"}
+        values: 1x10 0x19 1x100
+      - series: mendgate_investigations_delayed{job="mendgate"}
+        values: 0x131
+    alert_rule_test:
+      - { alertname: MendgateWorkDelayed, eval_time: 30m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="MendgateWorkDelayed", alertstate="firing"})
+        eval_time: 50m
+        exp_samples: [{ labels: "{}", value: 1 }]
   - name: MendgateErrors
     interval: 1m
     input_series:

@@ -68,6 +68,13 @@ groups:
         annotations:
           summary: A workflow start, decision or email is more than ten minutes late.
           runbook: docs/guides/prometheus-alerts.md#mendgateoutboxdelayed
+      - alert: MendgateWorkDelayed
+        expr: mendgate_circuits_open + mendgate_investigations_delayed > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A target has not responded, or investigations have been overdue, for 15 minutes.
+          runbook: docs/guides/prometheus-alerts.md#mendgateworkdelayed
       - alert: MendgateErrors
         expr: increase(mendgate_errors_total[10m]) > 0
         for: 15m

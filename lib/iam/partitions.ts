@@ -11,6 +11,7 @@ const partitions = {
   correlationKeys: keys.correlationKey,
   deadLetters: keys.deadLetter,
   sharedReads: keys.sharedRead,
+  circuits: keys.circuit,
   runbooks: keys.runbook,
   silences: keys.silence,
   suppressedAlerts: keys.suppressedAlert,

@@ -1,6 +1,6 @@
 import { routes as allRoutes, type RouteGroup, routeWiring } from '../../src/contracts/api/routes/registry.ts';
 import type { ClusterIdentity } from '../../src/contracts/deployment/clusters.ts';
-import { type PortName, type StepId, stepWiring } from '../../src/contracts/deployment/wiring.ts';
+import { bulkheadPorts, type PortName, type StepId, stepWiring } from '../../src/contracts/deployment/wiring.ts';
 import type { Partition } from '../iam/partitions.ts';
 
 /** A Lambda function: the handlers it runs, and the limits on the permissions that their ports imply. */
@@ -145,6 +145,7 @@ const specs = {
       'triage-incident',
       'diagnose-incident',
       'apply-reasoning',
+      'apply-advice',
       'start-remediations',
       'close-incident',
       'escalate-incident',
@@ -196,7 +197,7 @@ const specs = {
     knowledge: 'write',
   },
   'llm-triage': {
-    steps: ['triage-with-llm', 'reflect'],
+    steps: ['triage-with-llm', 'advise-with-llm', 'reflect'],
     timeoutSeconds: 110,
     writes: llmPartitions,
   },
@@ -286,16 +287,26 @@ export type FunctionId = keyof typeof specs;
 const assignedGroups = Object.values<FunctionSpec>(specs).flatMap((spec) => spec.routes ?? []);
 const deployedGroups = new Set(allRoutes.filter(({ only }) => only === undefined).map(({ group }) => group));
 /** The Lambda functions, grouped by privilege. Each has an entry point at `functions/<id>.ts`. */
-export const functionSpecs: Readonly<Record<FunctionId, FunctionSpec>> = {
-  ...specs,
-  api: { ...specs.api, routes: [...deployedGroups].filter((group) => !assignedGroups.includes(group)) },
-};
+export const functionSpecs = Object.fromEntries(
+  Object.entries<FunctionSpec>({
+    ...specs,
+    api: { ...specs.api, routes: [...deployedGroups].filter((group) => !assignedGroups.includes(group)) },
+  }).map(([id, spec]) => [id, withCircuits(spec)]),
+) as Readonly<Record<FunctionId, FunctionSpec>>;
 export const functionIds = Object.keys(specs) as FunctionId[];
 
 /** Returns the ports used by any of a function's handlers. */
-export function getFunctionPorts(id: FunctionId): PortName[] {
-  const { routes = [], steps = [] } = functionSpecs[id];
+export const getFunctionPorts = (id: FunctionId): PortName[] => listPorts(functionSpecs[id]);
+
+function listPorts({ routes = [], steps = [] }: FunctionSpec): PortName[] {
   return [...new Set([...routes.flatMap((group) => routeWiring[group]), ...steps.flatMap((step) => stepWiring[step])])];
+}
+
+/** A function that calls external systems shares its circuits with the others. */
+function withCircuits(spec: FunctionSpec): FunctionSpec {
+  const ports = listPorts(spec);
+  if (!bulkheadPorts.some((port) => ports.includes(port))) return spec;
+  return { ...spec, ...(spec.reads && { reads: [...spec.reads, 'circuits'] }), writes: [...spec.writes, 'circuits'] };
 }
 
 /**

@@ -89,6 +89,17 @@ export interface Ports {
   git: GitHosts;
 }
 
+/** Whose call to an external system it is. `step` is a step's ID, or `api`. */
+export interface Caller {
+  tenant: string;
+  step: string;
+}
+/** A port for an external system, before its caller is known. */
+export interface BulkheadPort {
+  /** Returns the port with this caller's limits and circuit breakers. It throws `NotSentError` for an open circuit. */
+  forCaller(caller: Caller): object;
+}
+
 /** The source of the current time. */
 export interface Clock {
   now(): Instant;
@@ -610,6 +621,8 @@ export interface FailedCompletion {
   failure: LlmFailure;
   /** Whether the provider may have processed the request anyway, as after a timeout. */
   mayBeBilled: boolean;
+  /** Set for a timeout or connection failure. */
+  isUnanswered?: true;
 }
 /** An LLM provider. Use it only through `callLlm`, which applies redaction and the budget. */
 export interface Llm {

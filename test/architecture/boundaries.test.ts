@@ -49,9 +49,11 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'src/asl/': [],
   'src/adapters/*/': [...ports, 'src/adapters/shared/', 'src/adapters/aws/'],
   'src/runtime/telemetry/': [contracts, 'src/core/', 'src/adapters/shared/'],
-  'src/runtime/aws/': [contracts, 'src/runtime/telemetry/', 'src/core/', 'src/adapters/'],
+  'src/runtime/bulkheads/': [contracts, 'src/core/', 'src/adapters/shared/'],
+  'src/runtime/aws/': [contracts, 'src/runtime/bulkheads/', 'src/runtime/telemetry/', 'src/core/', 'src/adapters/'],
   'src/runtime/local/': [
     contracts,
+    'src/runtime/bulkheads/',
     'src/runtime/telemetry/',
     'src/core/',
     'src/adapters/',

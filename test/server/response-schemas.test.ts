@@ -270,6 +270,7 @@ test('every route returns its declared response, and every change is audited', a
   await call('put-kill-switch', {}, { body: { stopped: true } });
   await call('put-kill-switch', {}, { body: { stopped: true } });
   await call('get-kill-switch');
+  await call('get-backlog');
 
   await server.deliver('{"alerts": [');
   await server.drain();

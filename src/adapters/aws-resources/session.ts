@@ -1,7 +1,7 @@
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import type { AwsDescription, AwsEvent } from '../../contracts/aws/evidence.ts';
 import type { AwsState } from '../../contracts/aws/resources.ts';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import type { Credentials } from '../aws/assume-role.ts';
 import { getAwsErrorName, mapAwsError } from '../aws/errors.ts';
 
@@ -64,5 +64,5 @@ export function mapError(error: unknown, subject: string): MendgateError {
   if (status === 412) return new MendgateError('PreconditionFailed', mapped.message, 'Investigate again.');
   if (status >= 400 && status < 500 && status !== 408)
     return new MendgateError('Unprocessable', mapped.message, 'Check the resource in the AWS console.');
-  return new MendgateError('Unavailable', mapped.message, mapped.hint);
+  return mapped instanceof NoResponseError ? mapped : new MendgateError('Unavailable', mapped.message, mapped.hint);
 }

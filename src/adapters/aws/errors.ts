@@ -1,4 +1,4 @@
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 
 const throttled = new Set([
   'ThrottlingException',
@@ -57,7 +57,7 @@ const invalidRequest = new Set([
  */
 export function mapAwsError(error: unknown, subject: string): MendgateError {
   if (error instanceof MendgateError) return error;
-  const sdkError = error as { name?: unknown; message?: unknown; $retryable?: { throttling?: boolean } };
+  const sdkError = error as { code?: unknown; message?: unknown; $retryable?: { throttling?: boolean } };
   const name = getAwsErrorName(error);
   const message = `${subject}: ${name}: ${typeof sdkError?.message === 'string' ? sdkError.message : getFallbackMessage(error)}`;
   if (throttled.has(name) || sdkError?.$retryable?.throttling === true) {
@@ -79,8 +79,9 @@ export function mapAwsError(error: unknown, subject: string): MendgateError {
   }
   if (missing.has(name))
     return new MendgateError('Unavailable', message, 'Deploy the stack, or check the resource name and region.');
-  // Network errors, timeouts and internal service errors.
-  return new MendgateError('Unavailable', message, 'Check the connection to AWS and try again.');
+  const hint = 'Check the connection to AWS and try again.';
+  const isNetworkError = /^(TimeoutError|AbortError)$/.test(name) || /^E[A-Z_]+$/.test(String(sdkError?.code));
+  return isNetworkError ? new NoResponseError(message, hint) : new MendgateError('Unavailable', message, hint);
 }
 
 const getFallbackMessage = (error: unknown): string => (typeof error === 'string' ? error : 'no message');

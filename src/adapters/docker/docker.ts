@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers';
 import type Dockerode from 'dockerode';
 import * as z from 'zod';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import type { ContainerMetrics, ContainerState } from '../../contracts/probes/observations.ts';
 import type { ContainerReader, Docker } from '../../core/ports.ts';
 
@@ -89,12 +89,10 @@ function toClientOptions(host: string | undefined): Dockerode.DockerOptions {
 }
 
 function translateError({ statusCode, message }: Error & { statusCode?: number }): MendgateError {
-  if (statusCode === undefined || statusCode > 501)
-    return new MendgateError(
-      'Unavailable',
-      `cannot reach Docker: ${message}`,
-      'Start Docker and check that you may use its socket, or set DOCKER_HOST.',
-    );
+  const unreachable = `cannot reach Docker: ${message}`;
+  const hint = 'Start Docker and check that you may use its socket, or set DOCKER_HOST.';
+  if (statusCode === undefined) return new NoResponseError(unreachable, hint);
+  if (statusCode > 501) return new MendgateError('Unavailable', unreachable, hint);
   // Docker answers 500 for definite failures too, such as a port that is in use.
   return new MendgateError(
     statusCode === 403 ? 'Forbidden' : 'Unprocessable',

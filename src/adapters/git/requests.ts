@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { type ErrorCode, MendgateError } from '../../contracts/common/errors.ts';
+import { type ErrorCode, MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { sendRequest } from '../shared/outbound.ts';
 
@@ -86,10 +86,14 @@ export function createRequestWrappers(url: string, token: string) {
     const message = (error instanceof Error ? error.message : String(error)).replaceAll(token, '(token)');
     // Octokit wraps the errors of `fetchFromHost`.
     const known = [error, (error as Error).cause].find((cause) => cause instanceof MendgateError);
-    const [code, hint] = known
-      ? [known.code, known.hint]
-      : classify(ErrorStatus.safeParse(error).data?.status, message);
-    return new MendgateError(code, `${url}: ${truncateText(message, 300)}`, hint);
+    const status = ErrorStatus.safeParse(error).data?.status;
+    const [code, hint] = known ? [known.code, known.hint] : classify(status, message);
+    const text = `${url}: ${truncateText(message, 300)}`;
+    // Octokit reports a network error as status 500 without a response.
+    const hasResponse = status !== undefined && (status !== 500 || (error as { response?: unknown }).response);
+    return code === 'Unavailable' && !hasResponse
+      ? new NoResponseError(text, hint)
+      : new MendgateError(code, text, hint);
   };
   const send = <T>(request: Promise<T>): Promise<T> => request.catch((error) => Promise.reject(toError(error)));
   const find = <T>(request: Promise<T>): Promise<T | undefined> =>

@@ -45,6 +45,9 @@ export interface RequestLimits {
   maxBytes: number;
 }
 
+/** A server's bulkheads limit each step. A lower limit for all steps would make them wait for each other. */
+export const serverLimits: Partial<RequestLimits> = { concurrency: 128 };
+
 /** Limits that apply unless the caller overrides them. */
 export const defaultLimits: RequestLimits = {
   connectMs: 5_000,

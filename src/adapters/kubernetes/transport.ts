@@ -3,7 +3,7 @@ import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
 import { setTimeout as wait } from 'node:timers/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import pLimit from 'p-limit';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { isLocalhost } from '../../contracts/common/hosts.ts';
 import type { Connection, RequestLimits } from './connection.ts';
 import { type HttpResponse, type HttpRequest as Request, type RequestOutcome, sendRequest } from './request.ts';
@@ -125,8 +125,7 @@ function unwrapResponse(
       'Limit the request to one namespace.',
     );
   const writeWarning = request.method === 'GET' ? '' : ' The write may have been applied: check the object.';
-  throw new MendgateError(
-    'Unavailable',
+  throw new NoResponseError(
     `no response from ${server}: ${outcome.reason}`,
     `${getConnectionHint(outcome.code, description)}${writeWarning}`,
   );

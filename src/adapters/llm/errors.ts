@@ -90,7 +90,7 @@ export function toFailedAttempt(
   const cause = findRootCause(error);
   const status = error.status ?? error.$metadata?.httpStatusCode;
   if (thrown instanceof DOMException && thrown.name === 'TimeoutError')
-    return fail('timeout', 'the LLM did not answer in time', true);
+    return { ...fail('timeout', 'the LLM did not answer in time', true), isUnanswered: true };
   if (status !== undefined && status >= 300) {
     const message = `the LLM provider returned HTTP ${status}: ${error.message.replace(/^\d{3} /, '')}`;
     const retryAfter = error.headers?.get('retry-after') ?? error.$response?.headers?.['retry-after'];
@@ -108,11 +108,8 @@ export function toFailedAttempt(
     error.message === 'Region is missing'
   )
     return fail('unauthorized', `cannot authenticate to the LLM provider: ${error.message}`, false);
-  return fail(
-    'unavailable',
-    `no response from the LLM provider: ${cause.message || cause.code}`,
-    !connectErrors.test(String(cause.code)),
-  );
+  const message = `no response from the LLM provider: ${cause.message || cause.code}`;
+  return { ...fail('unavailable', message, !connectErrors.test(String(cause.code))), isUnanswered: true };
 }
 
 const findRootCause = (error: Error): SdkError => (error.cause instanceof Error ? findRootCause(error.cause) : error);

@@ -1,6 +1,6 @@
 import OpenAI, { APIError } from 'openai';
 import * as z from 'zod';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import type { Embedder } from '../../core/ports.ts';
 import { addTaskPrefix, normalizeVector, truncateInput } from '../shared/embeddings.ts';
 
@@ -44,6 +44,7 @@ export function createOpenAiEmbedder({
 function mapError(error: unknown, model: string): MendgateError {
   const status = error instanceof APIError ? error.status : undefined;
   const message = `embedding model ${model} ${status === undefined ? 'did not respond' : `returned HTTP ${status}`}`;
+  if (status === undefined) return new NoResponseError(message, hint);
   if (status === 429) return new MendgateError('Throttled', message, 'Try again in a moment.');
   return new MendgateError([400, 413, 422].includes(status) ? 'Unprocessable' : 'Unavailable', message, hint);
 }

@@ -1,4 +1,4 @@
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 
 /** The result of {@link fetchText}. */
 export interface TextResponse {
@@ -36,8 +36,7 @@ export async function fetchText(
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new MendgateError(
-      'Unavailable',
+    throw new NoResponseError(
       `no response from ${host}: ${reason.replaceAll(url, 'the configured URL')}`,
       'Allow outbound connections to that host and try again.',
     );

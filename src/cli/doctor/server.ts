@@ -27,7 +27,23 @@ export async function checkServer(client: ApiClient): Promise<CheckResult[]> {
     checkClusters(client).catch((error) => toApiFailure('clusters', error)),
     checkConnections(client).catch((error) => toApiFailure('connections', error)),
   ]);
-  return results.flat();
+  // Last, because a test that succeeds closes its target's circuit.
+  return [...results.flat(), ...[await checkBacklog(client).catch((error) => toApiFailure('backlog', error))].flat()];
+}
+
+async function checkBacklog(client: ApiClient): Promise<CheckResult[]> {
+  const { openCircuits, delayedInvestigations } = await client.call('get-backlog');
+  const fix = 'Check that it is running and reachable. Requests resume by themselves once it responds.';
+  const isCurrent = delayedInvestigations === 0;
+  const message = isCurrent
+    ? 'no investigation is delayed'
+    : `investigations with no progress for two minutes: ${delayedInvestigations}`;
+  return [
+    ...openCircuits.map(({ target, since }) =>
+      toResult('open circuit', { ok: false, message: `no response from ${target} since ${since}` }, fix),
+    ),
+    toResult('backlog', { ok: isCurrent, message }, "Check the open circuits, and the server's CPU."),
+  ];
 }
 
 /** A missing permission is not a problem of the installation. */

@@ -44,6 +44,20 @@ export class MendgateError extends Error {
   }
 }
 
+/** A timeout or connection failure. Only these open a circuit. A write may have taken effect. */
+export class NoResponseError extends MendgateError {
+  constructor(message: string, hint: string) {
+    super('Unavailable', message, hint);
+  }
+}
+
+/** A bulkhead refused a call, so the target did not receive it. */
+export class NotSentError extends MendgateError {
+  constructor(message: string, hint: string) {
+    super('Unavailable', message, hint);
+  }
+}
+
 /** The body of every HTTP error response (RFC 9457). */
 export const Problem = z.looseObject({
   type: z.string(),

@@ -105,6 +105,8 @@ const catalog = {
     dimensions: { source: ['step', 'store', 'server'] },
   },
   outbox_delay_seconds: { type: 'gauge', help: 'Age of the oldest undelivered workflow start, callback or email.' },
+  circuits_open: { type: 'gauge', help: 'Targets that get no requests because they did not respond.' },
+  investigations_delayed: { type: 'gauge', help: 'Investigations that have made no progress for two minutes.' },
   queue_messages: { type: 'gauge', help: 'Queued messages.', dimensions: { queue }, isLocalOnly: true },
   queue_delay_seconds: {
     type: 'gauge',

@@ -43,6 +43,10 @@ export const portNames = [
 ] as const;
 export type PortName = (typeof portNames)[number];
 
+/** The ports whose calls go through a bulkhead. Their users read and write the stored circuits. */
+export const bulkheadPorts = ['clusters', 'aws', 'git', 'docker', 'connectors', 'channels', 'llm', 'embedder'] as const;
+export type BulkheadPortName = (typeof bulkheadPorts)[number];
+
 /** The ports that executors use to dry-run, execute and roll back plan steps. */
 export const executorPorts = [
   'store',
@@ -83,6 +87,8 @@ export const stepWiring = {
   'retrieve-knowledge': ['store', 'settings', 'knowledge', 'embedder', 'reranker'],
   'triage-with-llm': ['clock', 'store', 'settings', 'llm'],
   'apply-reasoning': ['store', 'objects', 'settings'],
+  'advise-with-llm': ['clock', 'store', 'settings', 'llm'],
+  'apply-advice': ['store', 'settings'],
   'process-llm-job': ['reportReader', 'clock', 'store', 'settings', 'llm', 'knowledge', 'embedder', 'reranker'],
   'investigate-with-llm': [
     'clock',

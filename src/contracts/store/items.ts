@@ -174,6 +174,10 @@ export const SharedRead = z.strictObject({
 });
 export type SharedRead = z.infer<typeof SharedRead>;
 
+/** A target that gets no requests because it did not respond. `triedAt` is the time of the last attempt. */
+export const OpenCircuit = z.strictObject({ target: z.string(), since: Instant, triedAt: Instant });
+export type OpenCircuit = z.infer<typeof OpenCircuit>;
+
 /** The stored output of a step. A retry returns it instead of repeating the work. */
 export const Receipt = z.strictObject({ id: z.string(), tenant: z.string(), incident: z.string(), output: Json });
 

@@ -1,4 +1,4 @@
-import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, NotSentError, toMendgateError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
@@ -103,6 +103,9 @@ async function callExecutor(
     );
   } catch (thrown) {
     const error = toMendgateError(thrown);
+    // A rollback is tried again instead, because giving up leaves the change in place.
+    if (error instanceof NotSentError && context.attempt === 'first' && direction === 'forward')
+      return { outcome: 'refused', message: error.message };
     // A rejection says nothing about what earlier calls did.
     if (!isResultUnknown(error))
       return { outcome: context.attempt === 'first' ? 'refused' : 'failed', message: error.message };

@@ -1,5 +1,6 @@
 import { analyticsHandlers } from './analytics.ts';
 import { approvalHandlers, decisionHandlers, feedbackHandlers } from './approvals.ts';
+import { backlogHandlers } from './backlog.ts';
 import { deadLetterHandlers } from './dead-letters.ts';
 import { executionHandlers } from './executions.ts';
 import { incidentHandlers } from './incidents.ts';
@@ -30,6 +31,7 @@ export const generalHandlers = [
   feedbackHandlers,
   settingHandlers,
   killSwitchHandlers,
+  backlogHandlers,
   deadLetterHandlers,
   currentUserHandlers,
   userHandlers,

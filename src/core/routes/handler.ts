@@ -18,7 +18,7 @@ import { addSeconds, type Instant, secondsBetween } from '../../contracts/common
 import type { IdempotencyRecord } from '../../contracts/store/items.ts';
 import { isOpenToProjectMembers } from '../../contracts/tenancy/routes.ts';
 import { assertTenantWide } from '../access/tenancy/projects.ts';
-import { scopeRequestPorts } from '../access/tenancy/scoped-ports.ts';
+import { bindBulkheads, scopeRequestPorts } from '../access/tenancy/scoped-ports.ts';
 import { assertPrimaryTenant } from '../access/tenancy/tenants.ts';
 import { parseUntrustedJson } from '../common/parse-json.ts';
 import type { Ports } from '../ports.ts';
@@ -212,7 +212,8 @@ async function dispatch(
       'This is a bug in Mendgate. Please report it.',
     );
   if (!isOpenToProjectMembers(route)) assertTenantWide(user, 'this request');
-  const scoped = attributeToCredential(scopeRequestPorts(ports, user), user);
+  const bound = bindBulkheads(ports, { tenant: user.tenant, step: 'api' });
+  const scoped = attributeToCredential(scopeRequestPorts(bound, user), user);
   if (route.primaryTenant) await assertPrimaryTenant(scoped.store, user.tenant, 'manage tenants');
   const handle = () => handler(scoped, validateRequest(route, request));
   if (route.idempotency === undefined || route.idempotency === 'inherent') return handle();

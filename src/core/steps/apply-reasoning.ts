@@ -62,7 +62,7 @@ export const applyReasoning = defineStep({
         notes: [...retrieved.notes, ...notes],
       };
       const message = [
-        ...(triage ? [`LLM triage: ${triage.severity}, ${triage.category}.`] : []),
+        ...describeTriage(triage),
         ...causes.map((cause) => `LLM finding: ${cause}.`),
         ...notes.map((note) => note.message),
       ].join(' ');
@@ -83,7 +83,15 @@ function describeFailedState({ state }: Input, stage: ReasoningNote['stage']): R
   return reason === undefined ? [] : [buildFailureNote(stage, reason)];
 }
 
-async function readTriage({ store, settings }: ApplyPorts, input: Input): Promise<Pick<Reasoning, 'triage' | 'notes'>> {
+/** Returns the sentence about the model's assessment for the timeline, if there is one. */
+export const describeTriage = (triage: Reasoning['triage']): string[] =>
+  triage ? [`LLM triage: ${triage.severity}, ${triage.category}.`] : [];
+
+/** Loads and validates the model's assessment of this evidence. A failure becomes a note. */
+export async function readTriage(
+  { store, settings }: StepPorts<'apply-advice'>,
+  input: Input,
+): Promise<Pick<Reasoning, 'triage' | 'notes'>> {
   const result = (await loadItem(store, schemas.llmTriage, keys.llmTriage(input.tenant, input.incident)))?.value;
   if (result?.clusterState !== input.clusterState) return { notes: describeFailedState(input, 'triage') };
   if (result.triage === undefined) return { notes: result.failure ? [buildFailureNote('triage', result.failure)] : [] };

@@ -1,25 +1,37 @@
 import * as z from 'zod';
+import { NotSentError } from '../../contracts/common/errors.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
-import type { EvidenceRecord } from '../../contracts/incidents/incident.ts';
+import { secondsBetween } from '../../contracts/common/time.ts';
+import type { EvidenceRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
-import { createItem, schemas, updateItem } from '../store/schemas.ts';
+import { createItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
 import { readSharedState } from '../targets/shared-read.ts';
-import { defineStep, getStepIdempotencyKey } from './step.ts';
+import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
-/** Adds the cluster state to the incident. `clusterState` is null while it waits for another investigation's read. */
+/** How long an investigation waits for a cluster that does not respond, before its incident is escalated. */
+const maxOutageSeconds = 300;
+
+/** `clusterState` is null if the step must run again: after other investigations' reads, or once the cluster is back. */
+type Result = { clusterState: string | null } | { clusterState: null; isUnreachable: true };
+
+/** Adds the cluster state to the incident. */
 export const collectEvidence = defineStep({
   id: 'collect-evidence',
   name: 'Collect evidence',
   input: z.strictObject({ ...StepInput.shape }),
-  async run(ports, input): Promise<{ clusterState: string | null }> {
+  async run(ports, input): Promise<Result> {
     const { tenant, incident, now } = input;
     const { store } = ports;
     const before = await requireInvestigatedIncident(store, input);
-    const state = await readSharedState(ports, before.value);
+    const state = await readSharedState(ports, before.value).catch((error: unknown) => {
+      if (error instanceof NotSentError) return error;
+      throw error;
+    });
+    if (state instanceof NotSentError) return waitForCluster(ports, before, state);
     if (state === undefined) return { clusterState: null };
     const { sha256, at, bytes, reads, evidenceGaps } = state;
     return commit<{ clusterState: string }>(
@@ -51,3 +63,18 @@ export const collectEvidence = defineStep({
     );
   },
 });
+
+/** Shows on the incident why it waits. Throws the refusal once it has waited long enough. */
+async function waitForCluster(
+  { store, clock }: StepPorts<'collect-evidence'>,
+  stored: Stored<Incident>,
+  refusal: NotSentError,
+): Promise<Result> {
+  const { cluster, investigation, openedAt } = stored.value;
+  if (secondsBetween(investigation?.startedAt ?? openedAt, clock.now()) > maxOutageSeconds) throw refusal;
+  const reason = `cluster ${cluster} is not responding; the investigation continues when it does`;
+  // After a conflict, the next attempt writes it.
+  if (stored.value.reason !== reason)
+    await store.write([updateItem(schemas.incident, stored, { ...stored.value, reason })]);
+  return { clusterState: null, isUnreachable: true };
+}

@@ -1,3 +1,5 @@
+import { adviseWithLlm } from './advise-with-llm.ts';
+import { applyAdvice } from './apply-advice.ts';
 import { applyReasoning } from './apply-reasoning.ts';
 import { closeIncident } from './close-incident.ts';
 import { closeRemediation } from './close-remediation.ts';
@@ -39,6 +41,8 @@ export const workflowSteps = [
   planRunbook,
   planRemediation,
   startRemediations,
+  adviseWithLlm,
+  applyAdvice,
   closeIncident,
   escalateIncident,
   dryRunPlan,

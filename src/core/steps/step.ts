@@ -3,7 +3,7 @@ import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { PlatformTime } from '../../contracts/common/time.ts';
 import { type StepId, stepWiring } from '../../contracts/deployment/wiring.ts';
-import { scopeStepPorts } from '../access/tenancy/scoped-ports.ts';
+import { bindBulkheads, scopeStepPorts } from '../access/tenancy/scoped-ports.ts';
 import type { StepInput } from '../incidents/workflow-state.ts';
 import type { Ports } from '../ports.ts';
 
@@ -31,7 +31,11 @@ export function defineStep<N extends StepId, I, O extends Json>(definition: {
   input: z.ZodType<I>;
   run(ports: StepPorts<N>, input: I): Promise<O>;
 }): Step<N, I, O> {
-  const run = (ports: StepPorts<N>, input: I) => definition.run(scopeStepPorts(ports, input), input);
+  const run = (ports: StepPorts<N>, input: I) => {
+    const { tenant } = input as { tenant?: string };
+    const bound = tenant === undefined ? ports : bindBulkheads(ports, { tenant, step: definition.id });
+    return definition.run(scopeStepPorts(bound, input), input);
+  };
   return {
     ...definition,
     run,

@@ -1,42 +1,58 @@
 import * as z from 'zod';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
+import { requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
+import { needsInvestigation } from '../llm/investigation/findings.ts';
 import { listSources } from '../llm/sources.ts';
 import { requestTriage } from '../llm/triage.ts';
+import { hasMatchingRunbook } from '../proposals/sources/runbook.ts';
 import { keys } from '../store/keys.ts';
-import { loadItem, requireItem } from '../store/read.ts';
+import { loadItem } from '../store/read.ts';
 import { schemas, upsertItem } from '../store/schemas.ts';
-import { defineStep } from './step.ts';
+import { defineStep, type StepPorts } from './step.ts';
 
-/** Stores the model's assessment in the LLM partition. Returns `off` if no LLM is configured. */
+/** Matches the workflow state if this step has already let a runbook go first, and that gave no plan. */
+const AfterRunbook = z.object({ llmTriage: z.object({ result: z.object({ isRunbookFirst: z.literal(true) }) }) });
+
+/** `off`: no LLM is configured. `later`: the rules or a runbook can plan without it, so it is asked afterwards. */
+type Result = { verdict: 'done' | 'off' | 'later' } | { verdict: 'later'; isRunbookFirst: true };
+
+/** Asks for the model's assessment, if the plan has to wait for the model anyway. */
 export const triageWithLlm = defineStep({
   id: 'triage-with-llm',
   name: 'Triage with LLM',
-  input: z.strictObject({ ...StepInput.shape, clusterState: z.string() }),
-  async run(ports, { tenant, incident, clusterState }): Promise<{ verdict: 'done' | 'off' }> {
+  input: z.strictObject({ ...StepInput.shape, clusterState: z.string(), state: z.unknown().optional() }),
+  async run(ports, input): Promise<Result> {
     if (ports.llm.models === undefined) return { verdict: 'off' };
-    const { store } = ports;
-    const { value } = await requireItem(
-      store,
-      schemas.incident,
-      keys.incident(tenant, incident),
-      `incident ${incident}`,
-    );
-    const findings = selectRelevantFindings(value);
-    const key = keys.llmTriage(tenant, incident);
-    const stored = await loadItem(store, schemas.llmTriage, key);
-    // A retry must not pay for a second answer about the same evidence.
-    if (stored?.value.clusterState !== clusterState) {
-      const details = await loadIncidentDetails(store, value);
-      const result = await requestTriage(
-        ports,
-        value,
-        listSources(details, findings, details.reasoning?.citations ?? []),
-      );
-      // Ignore a conflict: a concurrent attempt has stored its result.
-      await store.write([upsertItem(schemas.llmTriage, key, stored, { clusterState, ...result })]);
+    // An execution that AWS started with an earlier definition passes no state, and has no step that asks later.
+    if (input.state !== undefined) {
+      const { value } = await requireIncident(ports.store, input);
+      const { belowConfidence } = (await ports.settings.read(input.tenant, 'llm')).value.agent;
+      if (value.diagnosis && !needsInvestigation(value.diagnosis, value.workload, belowConfidence))
+        return { verdict: 'later' };
+      if (!AfterRunbook.safeParse(input.state).success && (await hasMatchingRunbook(ports.store, value)))
+        return { verdict: 'later', isRunbookFirst: true };
     }
+    await storeTriage(ports, input);
     return { verdict: 'done' };
   },
 });
+
+/** Stores the model's assessment in the LLM partition. */
+export async function storeTriage(
+  ports: StepPorts<'triage-with-llm'>,
+  { tenant, incident, clusterState }: StepInput & { clusterState: string },
+): Promise<void> {
+  const { store } = ports;
+  const key = keys.llmTriage(tenant, incident);
+  const stored = await loadItem(store, schemas.llmTriage, key);
+  // A retry must not pay for a second answer about the same evidence.
+  if (stored?.value.clusterState === clusterState) return;
+  const { value } = await requireIncident(store, { tenant, incident });
+  const details = await loadIncidentDetails(store, value);
+  const sources = listSources(details, selectRelevantFindings(value), details.reasoning?.citations ?? []);
+  const result = await requestTriage(ports, value, sources);
+  // Ignore a conflict: a concurrent attempt has stored its result.
+  await store.write([upsertItem(schemas.llmTriage, key, stored, { clusterState, ...result })]);
+}

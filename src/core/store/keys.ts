@@ -79,6 +79,9 @@ export const keys = {
   tenants: () => buildKey('*#TENANTS', 'TENANTS'),
   projects: (tenant: string) => buildKey(`${tenant}#PROJECTS`, 'PROJECTS'),
   sharedRead: (tenant: string, scope: string) => buildKey(`${tenant}#READ#${scope}`, 'READ'),
+  readSlot: (tenant: string, cluster: string, slot: number) =>
+    buildKey(readSlotPartition(tenant, cluster), `${prefixes.readSlot}${slot}`),
+  circuit: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `${prefixes.circuit}${id}`),
   setting: (tenant: string, name: string, version: number) =>
     buildKey(`${tenant}#SETTING#${name}`, `V#${padSequence(version)}`),
   document: (tenant: string, id: string) => buildKey(documentPartition(tenant), id),
@@ -175,6 +178,8 @@ export const prefixes = {
   namedConnection: 'CONNECTION#',
   channel: 'CHANNEL#',
   channelThread: 'THREAD#',
+  circuit: 'CIRCUIT#',
+  readSlot: 'SLOT#',
   slackAccount: 'ACCOUNT#',
   credential: 'CREDENTIAL#',
 } as const;
@@ -229,3 +234,9 @@ export const suppressedPartition = (tenant: string): string => `${tenant}#SUPPRE
 export const settingPartition = (tenant: string, name: string): string => `${tenant}#SETTING#${name}`;
 /** Returns the partition key of a tenant's runbooks and their versions. */
 export const runbookPartition = (tenant: string): string => `${tenant}#RUNBOOKS`;
+
+/** The partition of a tenant's open circuits. */
+export const circuitPartition = (tenant: string): string => `${tenant}#CIRCUITS`;
+
+/** The partition of the leases that limit the concurrent reads of a cluster. */
+export const readSlotPartition = (tenant: string, cluster: string): string => `${tenant}#READ#${cluster}`;

@@ -51,6 +51,7 @@ import {
   IdempotencyRecord,
   KillSwitch,
   NotificationRecord,
+  OpenCircuit,
   OutboxRow,
   Receipt,
   RestoreRecord,
@@ -110,6 +111,7 @@ export const schemas = {
   tenants: defineSchema('TENANTS', Tenants),
   projects: defineSchema('PROJECTS', Projects),
   sharedRead: defineSchema('READ', SharedRead),
+  circuit: defineSchema('CIRCUIT', OpenCircuit),
   evidence: defineSchema('EVIDENCE', EvidenceRecord),
   finding: defineSchema('FINDING', FindingRecord, undefined, 3),
   remediation: defineSchema(

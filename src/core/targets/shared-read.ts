@@ -9,8 +9,8 @@ import type { Scope } from '../diagnosis/scope.ts';
 import { interpretEvidence } from '../diagnosis/target-kinds.ts';
 import { explainMissingCluster } from '../incidents/unlocated.ts';
 import type { ObjectStore, Ports, Store } from '../ports.ts';
-import { deriveId } from '../store/hash.ts';
-import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
+import { deriveId, hashJson } from '../store/hash.ts';
+import { incidentPartition, indexes, keys, prefixes, readSlotPartition } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { schemas, updateItem, upsertItem } from '../store/schemas.ts';
 import { openOutsideCluster, openTarget, type TargetPorts, type TargetReader } from './readers.ts';
@@ -22,12 +22,16 @@ const maxAgeSeconds = 30;
 const leaseSeconds = 120;
 /** A shared read may spend the follow-up query budgets of this many investigations. */
 const maxPooledBudgets = 5;
+/** On AWS each read occupies a Lambda instance, so this is the most that a cluster can occupy when it stops responding. */
+const maxReadsPerCluster = 16;
 
 /**
  * Returns the cluster state for an incident. Concurrent investigations with the same scope share one read: the first
  * takes a lease in the store, and the others use its result. Other targets are read for their own incident only.
  *
- * @returns Undefined while another investigation is reading. Call it again later.
+ * @returns Undefined while another investigation is reading this scope, or too many are reading the cluster. Call it
+ * again later.
+ * @throws NotSentError if the cluster's circuit is open.
  */
 export async function readSharedState(ports: ReadPorts, incident: Incident): Promise<StoredState | undefined> {
   const { store, clock } = ports;
@@ -51,8 +55,17 @@ export async function readSharedState(ports: ReadPorts, incident: Incident): Pro
   if (latest && latest.until > now && (await isUsable(store, incident, latest.state))) return latest.state;
   if (lease && lease.until > now && lease.incident !== incident.id) return undefined;
 
+  const slot = await findFreeSlot(store, incident, now);
+  if (slot === undefined) return undefined;
+
   const value: SharedRead = { latest, lease: { incident: incident.id, until: addSeconds(now, leaseSeconds) } };
-  if (!(await store.write([upsertItem(schemas.sharedRead, key, stored, value)])).ok) return undefined;
+  const slotValue = { lease: value.lease };
+  const { ok } = await store.write([
+    upsertItem(schemas.sharedRead, key, stored, value),
+    upsertItem(schemas.sharedRead, slot.key, slot.stored, slotValue),
+  ]);
+  if (!ok) return undefined;
+  const leasedSlot = { key: slot.key, rev: (slot.stored?.rev ?? 0) + 1, value: slotValue };
   const leased = { key, rev: (stored?.rev ?? 0) + 1, value };
   let result = latest;
   try {
@@ -60,9 +73,26 @@ export async function readSharedState(ports: ReadPorts, incident: Incident): Pro
     result = { state, until: addSeconds(clock.now(), maxAgeSeconds) };
     return state;
   } finally {
-    // This has no effect if the lease was taken over.
+    // Neither has an effect if its lease was taken over.
     await store.write([updateItem(schemas.sharedRead, leased, { latest: result })]);
+    await store.write([updateItem(schemas.sharedRead, leasedSlot, {})]);
   }
+}
+
+/** Incidents start their search at different slots, so that concurrent ones rarely compete for the same. */
+async function findFreeSlot(store: Store, incident: Incident, now: Instant) {
+  const { tenant, id } = incident;
+  const cluster = deriveId(requireCluster(incident));
+  const slots = await loadItems(store, schemas.sharedRead, readSlotPartition(tenant, cluster), prefixes.readSlot);
+  const first = Number.parseInt(hashJson(id).slice(0, 4), 16);
+  const candidates = Array.from({ length: maxReadsPerCluster }, (_, index) => {
+    const key = keys.readSlot(tenant, cluster, (first + index) % maxReadsPerCluster);
+    return { key, stored: slots.find((slot) => slot.key.sk === key.sk) };
+  });
+  return (
+    candidates.find(({ stored }) => stored?.value.lease?.incident === id) ??
+    candidates.find(({ stored }) => (stored?.value.lease?.until ?? now) <= now)
+  );
 }
 
 /** Stores collected evidence, so that the diagnosis can be reproduced. */

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { DemoCluster } from '../../adapters/demo/index.ts';
 import { attachEvidence } from '../../adapters/evidence/registry.ts';
 import { createKubernetesClusters } from '../../adapters/kubernetes/clusters.ts';
+import { serverLimits } from '../../adapters/kubernetes/connection.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type ClusterConfig, type ClusterInfo, clusterIdentities } from '../../contracts/deployment/clusters.ts';
 import type { Cluster, Clusters } from '../../core/ports.ts';
@@ -9,7 +10,7 @@ import type { LocalCluster } from './cluster-file.ts';
 
 /** Creates the `Clusters` port for kubeconfig clusters. Only the reader identity has evidence sources. */
 export function createKubeconfigClusters(configs: readonly LocalCluster[]): Clusters {
-  const clusters = createKubernetesClusters(configs);
+  const clusters = createKubernetesClusters(configs, serverLimits);
   // Callers share concurrent reads per cluster object.
   const withSignals = new WeakMap<Cluster, Cluster>();
   return {

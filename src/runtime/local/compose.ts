@@ -36,6 +36,8 @@ import type {
   WebSocketGateway,
 } from '../../core/ports.ts';
 import { createSettingsReader } from '../../core/store/settings.ts';
+import type { BulkheadLimits } from '../bulkheads/circuit.ts';
+import { withBulkheads } from '../bulkheads/ports.ts';
 import { instrumentPorts } from '../telemetry/ports.ts';
 import { recordStoreFailure } from '../telemetry/store.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
@@ -83,6 +85,7 @@ export interface ServerDependencies {
   random?: () => number;
   /** Decorates the ports. Simulation tests use this to inject crashes. */
   wrapPorts?: (ports: Ports) => Ports;
+  bulkheadLimits?: Partial<BulkheadLimits> | undefined;
   /** Schedules the group commit of queued writes. Defaults to the next microtask. */
   scheduleFlush?: (flush: () => void) => void;
   /** While this returns true, alerts are enqueued but not processed. */
@@ -169,7 +172,10 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     sns: dependencies.topics ?? createSnsTopics({ clock }),
   };
   const wrappedPorts = dependencies.wrapPorts?.(basePorts) ?? basePorts;
-  const ports = telemetry ? instrumentPorts(wrappedPorts, telemetry) : wrappedPorts;
+  const ports = withBulkheads(
+    telemetry ? instrumentPorts(wrappedPorts, telemetry) : wrappedPorts,
+    dependencies.bulkheadLimits,
+  );
   const engine = createEngine({
     machines: loadStateMachines(),
     executions,

@@ -7,6 +7,7 @@ import type { Clock, Item, Store } from '../../core/ports.ts';
 import { indexes } from '../../core/store/keys.ts';
 import { iterateIndex } from '../../core/store/read.ts';
 import { parseItem, schemas } from '../../core/store/schemas.ts';
+import { loadBacklog } from '../../core/targets/backlog.ts';
 import { logFailure } from './logger.ts';
 import type { Telemetry } from './telemetry.ts';
 
@@ -110,11 +111,14 @@ export async function recordStoredState(
   primaryTenant: string,
   now: Instant,
 ): Promise<void> {
-  const totals = { pending: 0, active: 0, stopped: 0, delay: 0 };
+  const totals = { pending: 0, active: 0, stopped: 0, delay: 0, circuits: 0, delayed: 0 };
   for (const tenant of await listTenants(store, primaryTenant)) {
     totals.pending += await countItems(store, indexes.approvalRequests(tenant));
     totals.active += await countItems(store, indexes.active(tenant));
     totals.stopped += Number(await isKillSwitchOn(store, tenant));
+    const backlog = await loadBacklog(store, tenant, now);
+    totals.circuits += backlog.openCircuits.length;
+    totals.delayed += backlog.delayedInvestigations;
     const [oldest] = (await store.queryIndex({ list: indexes.outbox(tenant), limit: 1 })).items;
     totals.delay = Math.max(totals.delay, getAgeSeconds(oldest && String(oldest.body.at), now));
   }
@@ -122,6 +126,8 @@ export async function recordStoredState(
   record('incidents_active', {}, totals.active);
   record('kill_switches_on', {}, totals.stopped);
   record('outbox_delay_seconds', {}, totals.delay);
+  record('circuits_open', {}, totals.circuits);
+  record('investigations_delayed', {}, totals.delayed);
 }
 
 async function countItems(store: Store, list: string): Promise<number> {

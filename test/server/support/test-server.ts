@@ -18,7 +18,7 @@ import { loadItems } from '../../../src/core/store/read.ts';
 import { createItem, parseItem, schemas } from '../../../src/core/store/schemas.ts';
 import { defaultTenant, getDefaultWebhooks, upsertWebhook } from '../../../src/runtime/local/bootstrap.ts';
 import { createLocalClusters, describeClusters } from '../../../src/runtime/local/clusters.ts';
-import { composeServer, type ServerComponents } from '../../../src/runtime/local/compose.ts';
+import { composeServer, type ServerComponents, type ServerDependencies } from '../../../src/runtime/local/compose.ts';
 import type { ServerTelemetry } from '../../../src/runtime/local/telemetry/prometheus.ts';
 import type { Worker } from '../../../src/runtime/local/worker.ts';
 import { listPendingApprovals } from './pending-approvals.ts';
@@ -75,6 +75,7 @@ export interface TestServerOptions {
   createTelemetry?: (database: Database, clock: Ports['clock']) => ServerTelemetry;
   config?: (defaults: DefaultConfig) => DefaultConfig;
   wrapPorts?: (ports: Ports) => Ports;
+  bulkheadLimits?: ServerDependencies['bulkheadLimits'];
   /** Overrides the WebSocket connection limit. */
   maxConnections?: number;
   /** By default, no user has an email address. */
@@ -145,6 +146,7 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
       secret: () => createHash('sha256').update(`secret ${++serial}`).digest('base64url'),
     },
     random: () => 0.5,
+    bulkheadLimits: options.bulkheadLimits,
     ...(options.wrapPorts && { wrapPorts: options.wrapPorts }),
     onLogEntry: ({ item }) => void published.push(schemas.log.schema.parse(item.body)),
     onError: (description, error) =>

@@ -3,6 +3,7 @@ import type { PortName } from '../../deployment/wiring.ts';
 import { analyticsRoutes } from '../analytics.ts';
 import { approvalRoutes, decisionRoutes, feedbackRoutes, proposalRoutes } from '../approvals.ts';
 import { sessionRoutes, tokenRoutes, webSocketTicketRoutes } from '../auth.ts';
+import { backlogRoutes } from '../backlog.ts';
 import { channelRoutes, slackLinkRoutes, slackRoutes } from '../channels.ts';
 import { connectionRoutes } from '../connections.ts';
 import { demoRoutes } from '../demo.ts';
@@ -62,6 +63,7 @@ const groups = [
   serviceRoutes,
   diagnosisRoutes,
   killSwitchRoutes,
+  backlogRoutes,
   deadLetterRoutes,
   userRoutes,
   webhookRoutes,

@@ -1,12 +1,18 @@
 import type { User } from '../../../contracts/auth/user.ts';
 import { getProjectLimit } from '../../../contracts/tenancy/project.ts';
-import type { KnowledgeIndex, Ports, Store } from '../../ports.ts';
+import type { BulkheadPort, Caller, KnowledgeIndex, Ports, Store } from '../../ports.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';
 import { schemas } from '../../store/schemas.ts';
 import { assertClusterOwner } from './clusters.ts';
 import { limitStoreToProjects } from './project-store.ts';
 import { assertPrimaryTenant } from './tenants.ts';
+
+/** Puts the ports for external systems behind the caller's bulkheads. */
+export function bindBulkheads<P extends object>(ports: P, caller: Caller): P {
+  const bind = ([name, port]: [string, Partial<BulkheadPort> | undefined]) => [name, port?.forCaller?.(caller) ?? port];
+  return Object.fromEntries(Object.entries(ports).map(bind));
+}
 
 /** Limits the ports of a route handler to the caller's tenant and projects. */
 export function scopeRequestPorts<P extends object>(ports: P, caller: User): P {

@@ -55,6 +55,10 @@ export async function selectRunbook(
   return { proposal: viable[0]?.proposal, refusals };
 }
 
+/** Whether an active runbook matches the incident and has not been tried. It may still be unable to run. */
+export const hasMatchingRunbook = async (store: Store, incident: Incident): Promise<boolean> =>
+  (await listCandidates(store, incident, undefined)).length > 0;
+
 /** Builds the same runbook again. If it failed, the next one that matches follows, unless a user requested it. */
 export async function rebuildFromRunbook(ports: RunbookPorts, options: RebuildOptions): Promise<RebuildResult> {
   const { previous, failure } = options;

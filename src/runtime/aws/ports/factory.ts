@@ -2,6 +2,7 @@ import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts
 import { Environment, type EnvironmentName } from '../../../contracts/deployment/environment.ts';
 import type { PortName } from '../../../contracts/deployment/wiring.ts';
 import type { Ports } from '../../../core/ports.ts';
+import { withBulkheads } from '../../bulkheads/ports.ts';
 import { instrumentPorts } from '../../telemetry/ports.ts';
 import { telemetry } from '../telemetry.ts';
 
@@ -46,7 +47,7 @@ export function createLazyRuntime<N extends PortName>(
     const environment = createEnvironmentReader(env);
     const names = Object.keys(factories) as N[];
     const ports = Object.fromEntries(names.map((name) => [name, factories[name](environment)])) as Pick<Ports, N>;
-    runtime = { ports: instrumentPorts(ports, telemetry), environment };
+    runtime = { ports: withBulkheads(instrumentPorts(ports, telemetry)), environment };
     return runtime;
   };
 }

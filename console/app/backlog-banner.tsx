@@ -1,0 +1,27 @@
+import Alert from '@cloudscape-design/components/alert';
+import type { ReactNode } from 'react';
+import { useBacklog } from '../api/queries.ts';
+import { Time } from '../components/time.tsx';
+import { toDisplayLine } from '../view-models/text.ts';
+
+const maxListed = 5;
+
+/** Warns on every page that a target does not respond, or that investigations are overdue. */
+export function BacklogBanner(): ReactNode {
+  const { openCircuits = [], delayedInvestigations = 0 } = useBacklog().data ?? {};
+  if (openCircuits.length === 0 && delayedInvestigations === 0) return null;
+  return (
+    <Alert type="warning" header="Some work is delayed">
+      {openCircuits.slice(0, maxListed).map(({ target, since }) => (
+        <div key={target}>
+          No response from {toDisplayLine(target, 120)}, first noticed <Time at={since} />.
+        </div>
+      ))}
+      {openCircuits.length > maxListed && <div>No response from {openCircuits.length - maxListed} more targets.</div>}
+      {delayedInvestigations > 0 && (
+        <div>Investigations with no progress for two minutes: {delayedInvestigations}.</div>
+      )}
+      {openCircuits.length > 0 && <div>Work for other targets continues.</div>}
+    </Alert>
+  );
+}

@@ -1,0 +1,36 @@
+import { requireIncident } from '../incidents/transitions.ts';
+import { emptyReasoning } from '../proposals/citations.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas, upsertItem } from '../store/schemas.ts';
+import { applyReasoning, describeTriage, readTriage } from './apply-reasoning.ts';
+import { defineStep, getStepIdempotencyKey } from './step.ts';
+
+/** Shows the model's assessment on the incident. It changes no finding or plan, because one may be under approval. */
+export const applyAdvice = defineStep({
+  id: 'apply-advice',
+  name: 'Apply advice',
+  input: applyReasoning.input,
+  run(ports, input) {
+    const { tenant, incident, now } = input;
+    const { store } = ports;
+    return commit(store, { tenant, incident, receipt: getStepIdempotencyKey('apply-advice', input) }, async () => {
+      const { investigation } = (await requireIncident(store, input)).value;
+      if (investigation !== undefined && investigation.execution !== input.execution) return { output: null };
+      const { triage, notes } = await readTriage(ports, input);
+      if (triage === undefined && notes.length === 0) return { output: null };
+      const key = keys.reasoning(tenant, incident);
+      const stored = await loadItem(store, schemas.reasoning, key);
+      const earlier = stored?.value ?? emptyReasoning;
+      const message = [...describeTriage(triage), ...notes.map((note) => note.message)].join(' ');
+      return {
+        output: null,
+        writes: [
+          upsertItem(schemas.reasoning, key, stored, { ...earlier, triage, notes: [...earlier.notes, ...notes] }),
+        ],
+        log: [buildSystemEntry('apply-advice', now, 'reasoning_applied', incident, { message })],
+      };
+    });
+  },
+});

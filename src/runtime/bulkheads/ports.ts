@@ -1,0 +1,276 @@
+import { systemClock } from '../../adapters/shared/system-clock.ts';
+import type { SendResult } from '../../contracts/channels/delivery.ts';
+import { NoResponseError, NotSentError } from '../../contracts/common/errors.ts';
+import type { BulkheadPortName } from '../../contracts/deployment/wiring.ts';
+import type { Caller, Cluster, FailedCompletion, Ports } from '../../core/ports.ts';
+import { deriveId } from '../../core/store/hash.ts';
+import { keys } from '../../core/store/keys.ts';
+import { type BulkheadLimits, Circuit, defaultBulkheadLimits, type Target, type TargetCall } from './circuit.ts';
+
+/** The circuits of one caller's tenant. */
+interface Bulkheads {
+  limits: BulkheadLimits;
+  getCircuit(target: Target): Circuit;
+  call<T>(target: Target, call: Omit<TargetCall<T>, 'lane'>): Promise<T>;
+}
+
+type Guard<Port> = (port: Port, bulkheads: Bulkheads) => Port;
+/** The names of a client's methods that return a promise. */
+type AsyncMethod<Client> = {
+  [Name in keyof Client]-?: NonNullable<Client[Name]> extends (...args: never[]) => Promise<unknown> ? Name : never;
+}[keyof Client];
+type MethodKinds<Client> = Record<AsyncMethod<Client>, 'read' | 'write' | 'local'>;
+
+/** Sends a client's calls through a circuit. A new method of a port fails the type check until it is listed. */
+function guardMethods<Client extends object>(
+  client: Client,
+  kinds: MethodKinds<Client>,
+  { call }: Bulkheads,
+  timeoutSeconds: number,
+  getTarget: (method: string, args: unknown[]) => Target,
+): Client {
+  const guarded = Object.entries(kinds).flatMap(([name, kind]) => {
+    const method: unknown = Reflect.get(client, name);
+    if (typeof method !== 'function' || kind === 'local') return [];
+    const send = (...args: unknown[]) =>
+      call(getTarget(name, args), { run: () => method.apply(client, args), isWrite: kind === 'write', timeoutSeconds });
+    return [[name, send]];
+  });
+  return { ...client, ...Object.fromEntries(guarded) };
+}
+
+const clusterMethods: MethodKinds<Cluster> = {
+  getRedactionKey: 'local',
+  list: 'read',
+  get: 'read',
+  listCustomResources: 'read',
+  findGitOpsObjects: 'read',
+  logs: 'read',
+  patch: 'write',
+  create: 'write',
+  delete: 'write',
+  evict: 'write',
+};
+
+const guardClusters: Guard<Ports['clusters']> = (clusters, bulkheads) => {
+  // Callers share concurrent reads per cluster object.
+  const guarded = new WeakMap<Cluster, Cluster>();
+  return {
+    async open(id, identity, attribution) {
+      const cluster = await clusters.open(id, identity, attribution);
+      // Any answer will do, including 403.
+      const target = { name: `cluster ${id}`, ping: () => cluster.get({ kind: 'Namespace', name: 'default' }) };
+      await bulkheads.getCircuit(target).admit(target);
+      const { signals } = cluster;
+      const client = guarded.get(cluster) ?? {
+        ...guardMethods(cluster, clusterMethods, bulkheads, 180, () => target),
+        ...(signals && {
+          signals: guardMethods(signals, { read: 'read' }, bulkheads, 180, (_, [signal]) => ({
+            name: `an evidence source of cluster ${id}`,
+            part: String(signal),
+          })),
+        }),
+      };
+      guarded.set(cluster, client);
+      return client;
+    },
+  };
+};
+
+const guardAws: Guard<Ports['aws']> = (aws, bulkheads) => ({
+  actions: aws.actions,
+  open: async (location, ...rest) =>
+    guardMethods(
+      await aws.open(location, ...rest),
+      {
+        describe: 'read',
+        readAlarm: 'read',
+        findServices: 'read',
+        readMetrics: 'read',
+        listChanges: 'read',
+        searchLogs: 'read',
+        apply: 'write',
+      },
+      bulkheads,
+      90,
+      // Each method and kind of resource is served by another AWS service.
+      (method, [subject]) => ({
+        name: `AWS account ${location.account} in ${location.region}`,
+        part: `${method} ${(subject as { kind?: string }).kind ?? ''}`,
+      }),
+    ),
+});
+
+const guardGit: Guard<Ports['git']> = (git, bulkheads) => ({
+  async open(repository, token) {
+    const client = await git.open(repository, token);
+    return guardMethods(
+      client,
+      {
+        describe: 'read',
+        getHead: 'read',
+        listDirectory: 'read',
+        readFile: 'read',
+        findPullRequest: 'read',
+        pushBranch: 'write',
+        deleteBranch: 'write',
+        openPullRequest: 'write',
+        closePullRequest: 'write',
+      },
+      bulkheads,
+      90,
+      () => ({ name: `repository ${repository.url}`, ping: () => client.describe() }),
+    );
+  },
+});
+
+const guardDocker: Guard<Ports['docker']> = (docker, bulkheads) =>
+  guardMethods(docker, { inspect: 'read', control: 'write', setMemoryLimit: 'write' }, bulkheads, 180, () => ({
+    name: 'the Docker Engine',
+  }));
+
+const guardConnectors: Guard<Ports['connectors']> = (connectors, { call, getCircuit, limits }) => {
+  const toTarget = (tenant: string, name: string): Target => ({
+    name: `connection ${name}`,
+    ping: () => connectors.test(tenant, name),
+  });
+  return {
+    ...connectors,
+    run: (tenant, name, request, options) =>
+      call(toTarget(tenant, name), {
+        run: () => connectors.run(tenant, name, request, options),
+        isWrite: !options.readOnly,
+        timeoutSeconds: 180,
+        // A slow command looks the same, and the ping tells them apart.
+        isUnanswered: (outcome, seconds) =>
+          seconds >= Math.min(limits.slowFailureSeconds, 0.9 * options.timeoutSeconds) &&
+          (outcome.status === 'rejected' || outcome.value.is === 'rejected' || outcome.value.is === 'aborted'),
+      }),
+    // A user who has corrected a connection need not wait for its circuit.
+    async test(tenant, name) {
+      const result = await connectors.test(tenant, name);
+      if (result.ok) await getCircuit(toTarget(tenant, name)).close();
+      return result;
+    },
+  };
+};
+
+const guardChannels: Guard<Ports['channels']> = (channels, { call, limits }) => {
+  const throttled = new Map<string, SendResult>();
+  return {
+    ...channels,
+    async send(channel, refs, message) {
+      if (message.event === 'test') return channels.send(channel, refs, message);
+      const earlier = throttled.get(channel.name);
+      return call<SendResult>(
+        { name: `channel ${channel.name}` },
+        {
+          async run() {
+            // A rate limit also applies to the messages that were already waiting.
+            const latest = throttled.get(channel.name);
+            if (latest !== undefined && latest !== earlier) return latest;
+            const result = await channels.send(channel, refs, message);
+            if (result.is === 'failed' && result.retryAfterSeconds) throttled.set(channel.name, result);
+            return result;
+          },
+          timeoutSeconds: 45,
+          isUnanswered: (outcome, seconds) =>
+            seconds >= limits.slowFailureSeconds && outcome.status === 'fulfilled' && outcome.value.is === 'failed',
+        },
+      ).catch((error: unknown) => ({ is: 'failed', reason: requireCircuitError(error).message }));
+    },
+  };
+};
+
+const guardLlm: Guard<Ports['llm']> = (llm, { call }) => ({
+  ...llm,
+  complete: (request) =>
+    call(
+      // One call includes its retries.
+      { name: `model ${request.model}`, threshold: 1, pauseSeconds: 60 },
+      {
+        run: () => llm.complete(request),
+        timeoutSeconds: request.deadlineSeconds + 10,
+        // A call that had only the rest of a deadline says nothing about the model.
+        isUnanswered: (outcome) =>
+          outcome.status === 'fulfilled' &&
+          !outcome.value.ok &&
+          outcome.value.isUnanswered === true &&
+          request.deadlineSeconds >= 0.9 * request.timeoutSeconds,
+      },
+    ).catch((error: unknown): FailedCompletion => {
+      const { message, hint } = requireCircuitError(error);
+      const mayBeBilled = !(error instanceof NotSentError);
+      return { ok: false, failure: { reason: 'unavailable', message, hint }, mayBeBilled };
+    }),
+});
+
+const guardEmbedder: Guard<Ports['embedder']> = (embedder, { call }) => ({
+  model: embedder.model,
+  embed: (texts, options) =>
+    call(
+      { name: `model ${embedder.model}`, part: options.purpose, threshold: 1 },
+      { run: () => embedder.embed(texts, options), timeoutSeconds: options.timeoutSeconds + 60 },
+    ),
+});
+
+/** For ports that return their failures. Any other error is rethrown. */
+function requireCircuitError(error: unknown): NotSentError | NoResponseError {
+  if (error instanceof NotSentError || error instanceof NoResponseError) return error;
+  throw error;
+}
+
+const guards: { [Name in BulkheadPortName]: Guard<Ports[Name]> } = {
+  clusters: guardClusters,
+  aws: guardAws,
+  git: guardGit,
+  docker: guardDocker,
+  connectors: guardConnectors,
+  channels: guardChannels,
+  llm: guardLlm,
+  embedder: guardEmbedder,
+};
+
+/** Targets have names that users choose, so the oldest circuits are forgotten. An open one is read again from the store. */
+const maxCircuits = 10_000;
+
+/**
+ * Gives each port for an external system a `forCaller`. Its result limits concurrency and time, and has a circuit breaker
+ * for each tenant and target. Apply it after all other decorators.
+ */
+export function withBulkheads<P extends Partial<Ports>>(ports: P, overrides: Partial<BulkheadLimits> = {}): P {
+  const { store, clock = systemClock } = ports;
+  if (store === undefined) return ports;
+  const limits = { ...defaultBulkheadLimits, ...overrides };
+  const circuits = new Map<string, Circuit>();
+
+  const openBulkheads = (caller: Caller): Bulkheads => {
+    const getCircuit = ({ name, part = '' }: Target): Circuit => {
+      const id = JSON.stringify([caller.tenant, name, part]);
+      const circuit =
+        circuits.get(id) ?? new Circuit({ store, clock }, keys.circuit(caller.tenant, deriveId(name, part)), limits);
+      circuits.set(id, circuit);
+      const [oldest] = circuits.keys();
+      if (oldest !== undefined && circuits.size > maxCircuits) circuits.delete(oldest);
+      return circuit;
+    };
+    return {
+      limits,
+      getCircuit,
+      call: (target, call) => getCircuit(target).execute(target, { ...call, lane: caller.step }),
+    };
+  };
+
+  const guardPort = <Name extends BulkheadPortName>(name: Name) => {
+    const port: Ports[Name] | undefined = (ports as Partial<Ports>)[name];
+    if (port === undefined) return [];
+    const bound = new Map<string, Ports[Name]>();
+    const forCaller = (caller: Caller) => {
+      const id = `${caller.tenant} ${caller.step}`;
+      if (!bound.has(id)) bound.set(id, guards[name](port, openBulkheads(caller)));
+      return bound.get(id);
+    };
+    return [[name, { ...port, forCaller }]];
+  };
+  return { ...ports, ...Object.fromEntries((Object.keys(guards) as BulkheadPortName[]).flatMap(guardPort)) };
+}
