@@ -13,7 +13,7 @@ import { indexes } from '../store/keys.ts';
 import { iterateIndex } from '../store/read.ts';
 import { parseItem, schemas } from '../store/schemas.ts';
 import { deliverOutbox } from './deliver-outbox.ts';
-import { defineStep } from './step.ts';
+import { defineStep, type StepPorts } from './step.ts';
 
 /** Newer items are probably still being processed normally. */
 const graceSeconds = 60;
@@ -23,13 +23,13 @@ const transientEmailErrors: ReadonlySet<string> = new Set(['Unavailable', 'Throt
 /**
  * Runs periodic maintenance: redelivers leftover outbox rows, escalates incidents with no running workflow, deletes
  * expired tickets and idempotency keys, checks suppressed alerts, anchors audit logs daily and applies retention.
- * It also queues the service probes that are due.
+ * It also queues the service probes that are due. A caller that sets `skipEmails` calls `retryEmails` itself.
  */
 export const sweep = defineStep({
   id: 'sweep',
   name: 'Sweep',
-  input: z.strictObject({ tenant: z.string() }),
-  async run(ports, { tenant }) {
+  input: z.strictObject({ tenant: z.string(), skipEmails: z.boolean().optional() }),
+  async run(ports, { tenant, skipEmails }) {
     const { store } = ports;
     const now = ports.clock.now();
     const before = addSeconds(now, -graceSeconds);
@@ -50,14 +50,14 @@ export const sweep = defineStep({
       await deliverOutbox.run(ports, { tenant, incident, id });
       return true;
     };
-    const emailRows: OutboxRow[] = [];
+    let hasEmails = false;
     for await (const item of iterateIndex(store, { list: indexes.outbox(tenant), limit: 100 })) {
       delivered += await attempt(async () => {
         // Parse inside the attempt, so that a row with an unknown schema does not block the rest.
         const row = parseItem(schemas.outbox, item).value;
         if (row.at > before) return false;
-        if (row.kind !== 'notify' && row.kind !== 'announce') return deliver(row);
-        emailRows.push(row);
+        if (!isEmail(row)) return deliver(row);
+        hasEmails = true;
         return false;
       });
     }
@@ -73,17 +73,38 @@ export const sweep = defineStep({
     for (const list of [indexes.tickets(tenant), indexes.idempotency(tenant)])
       await attempt(() => deleteExpired(store, list, now));
     await attempt(() => anchorLogs(store, tenant, now));
-    // Send emails late because mail servers can be slow. If the server is down, leave the rest for the next sweep.
-    for (const row of emailRows) {
-      const before = errors.length;
-      delivered += await attempt(() => deliver(row));
-      if (errors.slice(before).some((thrown) => transientEmailErrors.has(toMendgateError(thrown).code))) break;
-    }
+    // Last but one, because mail servers can be slow.
+    if (hasEmails && !skipEmails) delivered += await retryEmails(ports, tenant, (error) => errors.push(error));
     await attempt(() => pruneEndedIncidents(ports, tenant, now).then(() => true));
     if (errors.length > 0) throw errors[0];
     return { delivered, escalated };
   },
 });
+
+const isEmail = ({ kind }: Partial<Record<'kind', unknown>>): boolean => kind === 'notify' || kind === 'announce';
+
+/** Delivers the overdue emails of the outbox, and returns their number. If the server is down, it leaves the rest. */
+export async function retryEmails(
+  ports: StepPorts<'sweep'>,
+  tenant: string,
+  onError: (error: unknown) => void,
+): Promise<number> {
+  const before = addSeconds(ports.clock.now(), -graceSeconds);
+  let delivered = 0;
+  for await (const item of iterateIndex(ports.store, { list: indexes.outbox(tenant), limit: 100 })) {
+    if (!isEmail(item.body)) continue;
+    try {
+      const { incident, id, at } = parseItem(schemas.outbox, item).value;
+      if (at > before) continue;
+      await deliverOutbox.run(ports, { tenant, incident, id });
+      delivered += 1;
+    } catch (error) {
+      onError(error);
+      if (transientEmailErrors.has(toMendgateError(error).code)) break;
+    }
+  }
+  return delivered;
+}
 
 /** Deletes the expired items of an index that is sorted by `EXPIRY#ID`. */
 async function deleteExpired(store: Store, list: string, now: string): Promise<boolean> {

@@ -12,7 +12,7 @@ import { deliverOutbox } from '../../core/steps/deliver-outbox.ts';
 import { handleFailedExecution } from '../../core/steps/handle-failed-execution.ts';
 import { publishEvent } from '../../core/steps/publish-event.ts';
 import { sendHello } from '../../core/steps/send-hello.ts';
-import { sweep } from '../../core/steps/sweep.ts';
+import { retryEmails, sweep } from '../../core/steps/sweep.ts';
 import { parseItem, schemas } from '../../core/store/schemas.ts';
 import { tagError } from '../telemetry/logger.ts';
 import { processNextAlert, withYieldingWrites } from './alert-consumer.ts';
@@ -73,6 +73,7 @@ export function createWorker(options: WorkerOptions): Worker {
   const { ports, engine, executions, queue, changes } = options;
   const inFlight = new Set<string>();
   const notifications: OutboxKey[] = [];
+  let areEmailsDue = false;
   let sweptAt = ports.clock.now();
 
   const createJob = (name: string, run: () => Promise<void>): WorkerJob[] => {
@@ -119,8 +120,19 @@ export function createWorker(options: WorkerOptions): Worker {
         jobs.push(
           ...createJob('sweep', async () => {
             sweptAt = now;
+            areEmailsDue = true;
             await forEachTenant(ports.store, options.tenant, (tenant) => sweepTenant(options, tenant));
             await options.removeExpiredUploads(now);
+          }),
+        );
+      // Apart from the sweep, which must not wait for the mail server.
+      if (areEmailsDue)
+        jobs.push(
+          ...createJob('overdue emails', async () => {
+            areEmailsDue = false;
+            await forEachTenant(ports.store, options.tenant, (tenant) =>
+              retryEmails(ports, tenant, (error) => options.onError('sweep', error)),
+            );
           }),
         );
       for (const { name, hasVisibleMessages, processNext } of options.jobQueues)
@@ -139,7 +151,7 @@ export function createWorker(options: WorkerOptions): Worker {
 
 async function sweepTenant({ ports, trimExecutions }: WorkerOptions, tenant: string): Promise<void> {
   try {
-    await sweep.run(withYieldingWrites(ports), { tenant });
+    await sweep.run(withYieldingWrites(ports), { tenant, skipEmails: true });
   } finally {
     const before = await getExpiryCutoff(ports.settings, tenant, ports.clock.now());
     while (before !== undefined && trimExecutions(tenant, before) > 0) await setImmediate();
