@@ -85,9 +85,9 @@ test.each([
 
 test('notifies one channel about every incident while another channel hangs', async () => {
   const [hanging, receiver] = await Promise.all([startHangingServer(), startReceiver()]);
-  const server = await startTestServer({ config });
-  await addChannel(server, 'stuck', `${hanging.url}/hook`, { type: 'teams', events: ['incident_opened'] });
-  await addChannel(server, 'working', `${receiver.url}/hook`, { type: 'teams', events: ['incident_opened'] });
+  const server = await startTestServer({ config, scenario: 'demo-healthy' });
+  await addChannel(server, 'stuck', `${hanging.url}/hook`, { type: 'teams', events: ['escalated'] });
+  await addChannel(server, 'working', `${receiver.url}/hook`, { type: 'teams', events: ['escalated'] });
   const until = runScheduler(server);
   for (let index = 0; index < 3; index++) await submitAlert(server, { workload: `app-${index}` });
   await until(() => receiver.received.length >= 3 && hanging.requests.length >= 3);
