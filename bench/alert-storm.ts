@@ -13,7 +13,8 @@ import { type BenchServer, startServer } from './support/server.ts';
 const scale = Number(process.env.BENCH_SCALE ?? 1);
 const timeoutMs = 900_000;
 
-async function deliver({ address, data }: BenchServer, alerts: readonly object[]): Promise<void> {
+/** Sends one Alertmanager delivery. */
+export async function deliver({ address, data }: BenchServer, alerts: readonly object[]): Promise<void> {
   const secret = readFileSync(join(data, 'secrets', 'webhook.alertmanager'), 'utf8').trim();
   const response = await fetch(`${address}/webhooks/alertmanager/alertmanager`, {
     method: 'POST',
@@ -25,7 +26,7 @@ async function deliver({ address, data }: BenchServer, alerts: readonly object[]
 }
 
 /** Measures the time from a delivery until every workload has an approval request, and samples the server's memory. */
-async function measurePlans(server: BenchServer, namespace: string, names: readonly string[]) {
+export async function measurePlans(server: BenchServer, namespace: string, names: readonly string[]) {
   // Polling the API would slow the server down.
   const countPlans = () => server.child.output().stdout.split('approval required:').length - 1;
   const expected = countPlans() + names.length;
@@ -46,7 +47,8 @@ async function measurePlans(server: BenchServer, namespace: string, names: reado
   }
 }
 
-const withServer = <T>(args: readonly string[], use: (server: BenchServer) => Promise<T>): Promise<T> =>
+/** Runs a server with a new data directory. */
+export const withServer = <T>(args: readonly string[], use: (server: BenchServer) => Promise<T>): Promise<T> =>
   withTempDir(async (folder) => {
     const server = await startServer(join(folder, 'data'), { args });
     return use(server).finally(() => server.child.stop());

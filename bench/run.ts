@@ -1,6 +1,7 @@
 // Usage: npm run bench -- [NAME …] [--format json] [--no-cluster]
 // Exits with 1 if a target is missed, or 3 if a benchmark fails to run.
 
+import { benchmarkHangingCluster } from './hanging-cluster.ts';
 import { parseArgs } from 'node:util';
 import { benchmarkAlertIngestion } from './alert-ingestion.ts';
 import { benchmarkConcurrentPlans, benchmarkCrashRecovery } from './alert-storm.ts';
@@ -44,6 +45,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>
   learning: benchmarkLearning,
   'strategy-selection': benchmarkSelection,
   'storm-plans': benchmarkConcurrentPlans,
+  'hanging-cluster': benchmarkHangingCluster,
   'storm-crashes': benchmarkCrashRecovery,
   size: benchmarkPackageSize,
   console: async () => [...(await benchmarkConsoleSize()), ...(await benchmarkConsoleScroll())],
@@ -55,7 +57,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>
   stack: benchmarkAlertToApproval,
 };
 
-const needCluster = ['small-cluster', 'large-cluster', 'storm-plans', 'stack'];
+const needCluster = ['small-cluster', 'large-cluster', 'storm-plans', 'hanging-cluster', 'stack'];
 
 const { values, positionals: names } = parseArgs({
   allowPositionals: true,

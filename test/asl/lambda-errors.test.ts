@@ -5,7 +5,7 @@ import { listTaskStates, stateMachineNames } from '../../lib/workflows/definitio
 import { run, task } from './harness.ts';
 
 /** The workflow continues without these instead of waiting. */
-const optionalStates = ['Retrieve knowledge', 'Triage with LLM', 'Investigate with LLM', 'Reflect'];
+const optionalStates = ['Retrieve knowledge', 'Triage with LLM', 'Investigate with LLM', 'Advise with LLM', 'Reflect'];
 const states = stateMachineNames.flatMap(listTaskStates).filter(({ name }) => !optionalStates.includes(name));
 
 describe.each([

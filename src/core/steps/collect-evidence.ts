@@ -16,7 +16,7 @@ import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 const maxOutageSeconds = 300;
 
 /** `clusterState` is null if the step must run again: after other investigations' reads, or once the cluster is back. */
-type Result = { clusterState: string | null } | { clusterState: null; isUnreachable: true };
+type Result = { clusterState: string | null } | { clusterState: null; isStalled: true };
 
 /** Adds the cluster state to the incident. */
 export const collectEvidence = defineStep({
@@ -32,7 +32,8 @@ export const collectEvidence = defineStep({
       throw error;
     });
     if (state instanceof NotSentError) return waitForCluster(ports, before, state);
-    if (state === undefined) return { clusterState: null };
+    if (state === 'busy') return { clusterState: null };
+    if (state === 'stalled') return { clusterState: null, isStalled: true };
     const { sha256, at, bytes, reads, evidenceGaps } = state;
     return commit<{ clusterState: string }>(
       store,
@@ -76,5 +77,5 @@ async function waitForCluster(
   // After a conflict, the next attempt writes it.
   if (stored.value.reason !== reason)
     await store.write([updateItem(schemas.incident, stored, { ...stored.value, reason })]);
-  return { clusterState: null, isUnreachable: true };
+  return { clusterState: null, isStalled: true };
 }

@@ -24,16 +24,17 @@ const leaseSeconds = 120;
 const maxPooledBudgets = 5;
 /** On AWS each read occupies a Lambda instance, so this is the most that a cluster can occupy when it stops responding. */
 const maxReadsPerCluster = 16;
+const stalledSeconds = 3;
 
 /**
  * Returns the cluster state for an incident. Concurrent investigations with the same scope share one read: the first
  * takes a lease in the store, and the others use its result. Other targets are read for their own incident only.
  *
- * @returns Undefined while another investigation is reading this scope, or too many are reading the cluster. Call it
- * again later.
+ * @returns `busy` while another investigation is reading this scope or too many are reading the cluster, or `stalled` if
+ * none of those has finished lately. Call it again later.
  * @throws NotSentError if the cluster's circuit is open.
  */
-export async function readSharedState(ports: ReadPorts, incident: Incident): Promise<StoredState | undefined> {
+export async function readSharedState(ports: ReadPorts, incident: Incident): Promise<StoredState | 'busy' | 'stalled'> {
   const { store, clock } = ports;
   const target = openOutsideCluster(ports, incident, { session: incident.id, at: clock.now() });
   if (target !== undefined) return storeState(ports.objects, await target.collect({}));
@@ -53,10 +54,10 @@ export async function readSharedState(ports: ReadPorts, incident: Incident): Pro
   const { latest, lease } = stored?.value ?? {};
   const now = clock.now();
   if (latest && latest.until > now && (await isUsable(store, incident, latest.state))) return latest.state;
-  if (lease && lease.until > now && lease.incident !== incident.id) return undefined;
+  if (lease && lease.until > now && lease.incident !== incident.id) return 'busy';
 
   const slot = await findFreeSlot(store, incident, now);
-  if (slot === undefined) return undefined;
+  if (typeof slot === 'string') return slot;
 
   const value: SharedRead = { latest, lease: { incident: incident.id, until: addSeconds(now, leaseSeconds) } };
   const slotValue = { lease: value.lease };
@@ -64,7 +65,7 @@ export async function readSharedState(ports: ReadPorts, incident: Incident): Pro
     upsertItem(schemas.sharedRead, key, stored, value),
     upsertItem(schemas.sharedRead, slot.key, slot.stored, slotValue),
   ]);
-  if (!ok) return undefined;
+  if (!ok) return 'busy';
   const leasedSlot = { key: slot.key, rev: (slot.stored?.rev ?? 0) + 1, value: slotValue };
   const leased = { key, rev: (stored?.rev ?? 0) + 1, value };
   let result = latest;
@@ -89,9 +90,11 @@ async function findFreeSlot(store: Store, incident: Incident, now: Instant) {
     const key = keys.readSlot(tenant, cluster, (first + index) % maxReadsPerCluster);
     return { key, stored: slots.find((slot) => slot.key.sk === key.sk) };
   });
+  const newLeasesUntil = addSeconds(now, leaseSeconds - stalledSeconds);
   return (
     candidates.find(({ stored }) => stored?.value.lease?.incident === id) ??
-    candidates.find(({ stored }) => (stored?.value.lease?.until ?? now) <= now)
+    candidates.find(({ stored }) => (stored?.value.lease?.until ?? now) <= now) ??
+    (slots.some(({ value }) => (value.lease?.until ?? now) > newLeasesUntil) ? ('busy' as const) : ('stalled' as const))
   );
 }
 
