@@ -27,11 +27,14 @@ async function measureIncident(server: BenchServer, kube: KubeClient, namespace:
   const before = await getGeneration();
   const token = readFileSync(join(server.data, 'owner.token'), 'utf8').trim();
   const startTime = performance.now();
-  const response = await fetch(`${server.address}/api/v1/approvals/${formatApprovalName(request.approvalRequest)}/decision`, {
-    method: 'POST',
-    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-    body: JSON.stringify({ verdict: 'approved', planHash: request.approvalRequest.planHash }),
-  });
+  const response = await fetch(
+    `${server.address}/api/v1/approvals/${formatApprovalName(request.approvalRequest)}/decision`,
+    {
+      method: 'POST',
+      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+      body: JSON.stringify({ verdict: 'approved', planHash: request.approvalRequest.planHash }),
+    },
+  );
   if (!response.ok) throw new Error(`The approval was refused: ${await response.text()}`);
   await pollUntil('the change', async () => (await getGeneration()) > before || undefined, patience);
   return { planMs, startMs: performance.now() - startTime };

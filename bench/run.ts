@@ -1,7 +1,6 @@
 // Usage: npm run bench -- [NAME …] [--format json] [--no-cluster]
 // Exits with 1 if a target is missed, or 3 if a benchmark fails to run.
 
-import { benchmarkHangingCluster } from './hanging-cluster.ts';
 import { parseArgs } from 'node:util';
 import { benchmarkAlertIngestion } from './alert-ingestion.ts';
 import { benchmarkConcurrentPlans, benchmarkCrashRecovery } from './alert-storm.ts';
@@ -13,6 +12,7 @@ import { benchmarkConsoleSize } from './console-size.ts';
 import { benchmarkLargeCluster } from './diagnose-large-cluster.ts';
 import { benchmarkSmallCluster } from './diagnose-small-cluster.ts';
 import { benchmarkGuard } from './guard.ts';
+import { benchmarkHangingCluster } from './hanging-cluster.ts';
 import { benchmarkIdleMemory } from './idle-memory.ts';
 import { benchmarkLogIngestion } from './knowledge-ingestion.ts';
 import { benchmarkLearning, benchmarkSelection } from './learning.ts';

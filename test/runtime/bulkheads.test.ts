@@ -34,7 +34,9 @@ function setUp<P extends Partial<Ports>>(ports: P, wrapStore = (store: Store) =>
   };
 }
 
-const serve = (getCluster: () => Cluster): Pick<Ports, 'clusters'> => ({ clusters: { open: async () => getCluster() } });
+const serve = (getCluster: () => Cluster): Pick<Ports, 'clusters'> => ({
+  clusters: { open: async () => getCluster() },
+});
 const open = ({ clusters }: Pick<Ports, 'clusters'>) => clusters.open('prod', 'reader');
 
 async function setUpOutage(wrapStore?: (store: Store) => Store) {

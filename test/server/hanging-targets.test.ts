@@ -59,29 +59,32 @@ test.each([
   { problem: 'one cluster hangs in 24 namespaces', clusters: 1, namespaces: 24, answer: undefined, reads: 16 },
   { problem: '30 clusters hang', clusters: 30, namespaces: 1, answer: undefined, reads: 240 },
   { problem: 'a cluster never finishes its responses', clusters: 1, namespaces: 12, answer: sendOneByte, reads: 16 },
-])('runs an approved plan and plans another incident while $problem', async ({ clusters, namespaces, answer, reads }) => {
-  const hanging = await startHangingServer(answer);
-  const stuck = new Map(Array.from({ length: clusters }, (_, n) => [`stuck-${n}`, connectToCluster(hanging.url)]));
-  const api = await startApi(() => ({ ok: true }));
-  const wrapPorts = withClusters([...stuck.keys()], (id) => stuck.get(id));
-  const server = await startRunbookServer({ config, wrapPorts });
-  await server.connect(api.spec);
-  await server.activate(pause);
-  await server.alert('QueueStuck');
-  const plan = await server.nextRequest();
+])(
+  'runs an approved plan and plans another incident while $problem',
+  async ({ clusters, namespaces, answer, reads }) => {
+    const hanging = await startHangingServer(answer);
+    const stuck = new Map(Array.from({ length: clusters }, (_, n) => [`stuck-${n}`, connectToCluster(hanging.url)]));
+    const api = await startApi(() => ({ ok: true }));
+    const wrapPorts = withClusters([...stuck.keys()], (id) => stuck.get(id));
+    const server = await startRunbookServer({ config, wrapPorts });
+    await server.connect(api.spec);
+    await server.activate(pause);
+    await server.alert('QueueStuck');
+    const plan = await server.nextRequest();
 
-  const until = runScheduler(server);
-  const alerts = [...stuck.keys()].flatMap((cluster) =>
-    Array.from({ length: namespaces }, (_, n) => ({ cluster, namespace: `team-${n}`, deployment: 'web' })),
-  );
-  await server.deliver(buildAlertmanagerPayload(...alerts));
-  await until(() => hanging.waiting.size >= reads);
-  await server.answer(plan);
-  await until(() => api.listWrites().length > 0);
-  await server.deliver(server.alertPayload());
-  await until(() => findPendingApproval(server));
-  expect([hanging.requests.length, hanging.waiting.size]).toEqual([reads, reads]);
-});
+    const until = runScheduler(server);
+    const alerts = [...stuck.keys()].flatMap((cluster) =>
+      Array.from({ length: namespaces }, (_, n) => ({ cluster, namespace: `team-${n}`, deployment: 'web' })),
+    );
+    await server.deliver(buildAlertmanagerPayload(...alerts));
+    await until(() => hanging.waiting.size >= reads);
+    await server.answer(plan);
+    await until(() => api.listWrites().length > 0);
+    await server.deliver(server.alertPayload());
+    await until(() => findPendingApproval(server));
+    expect([hanging.requests.length, hanging.waiting.size]).toEqual([reads, reads]);
+  },
+);
 
 test('notifies one channel about every incident while another channel hangs', async () => {
   const [hanging, receiver] = await Promise.all([startHangingServer(), startReceiver()]);

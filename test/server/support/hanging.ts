@@ -6,7 +6,9 @@ import { createKubernetesCluster } from '../../../src/adapters/kubernetes/cluste
 import { defaultLimits, serverLimits } from '../../../src/adapters/kubernetes/connection.ts';
 
 /** A server that accepts requests and never answers, unless `answer` does. */
-export async function startHangingServer(answer: (request: IncomingMessage, response: ServerResponse) => void = () => {}) {
+export async function startHangingServer(
+  answer: (request: IncomingMessage, response: ServerResponse) => void = () => {},
+) {
   const requests: string[] = [];
   const waiting = new Set<ServerResponse>();
   const server = createServer((request, response) => {
