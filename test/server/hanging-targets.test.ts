@@ -92,9 +92,11 @@ test('notifies one channel about every incident while another channel hangs', as
   await addChannel(server, 'stuck', `${hanging.url}/hook`, { type: 'teams', events: ['escalated'] });
   await addChannel(server, 'working', `${receiver.url}/hook`, { type: 'teams', events: ['escalated'] });
   const until = runScheduler(server);
-  for (let index = 0; index < 3; index++) await submitAlert(server, { workload: `app-${index}` });
-  await until(() => receiver.received.length >= 3 && hanging.requests.length >= 3);
-  expect(hanging.waiting.size).toBe(hanging.requests.length);
+  for (let index = 0; index < 3; index++) {
+    await submitAlert(server, { workload: `app-${index}` });
+    await until(() => receiver.received.length > index && hanging.requests.length > index);
+  }
+  expect(hanging.waiting.size).toBe(3);
 });
 
 test('keeps sweeping while the mail server hangs', async () => {

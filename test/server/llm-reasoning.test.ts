@@ -1,4 +1,4 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Observation } from '../../src/contracts/llm/investigation.ts';
 import { pruneEndedIncidents } from '../../src/core/incidents/retention.ts';
 import type { Ports } from '../../src/core/ports.ts';
@@ -63,7 +63,7 @@ test('turns crashed LLM steps into notes and keeps the reason of the rule-based 
   expect(warnings).toMatchObject([{ stage: 'triage' }, { stage: 'investigation' }]);
 });
 
-test('keeps running jobs while more incidents wait for the model than the scheduler has slots', async () => {
+test('keeps running jobs while many incidents wait for the model', async () => {
   const incidents = 12;
   const allWaiting = Promise.withResolvers<ScriptedReply>();
   const { server, requests } = await startServerWithLlm({
@@ -72,8 +72,14 @@ test('keeps running jobs while more incidents wait for the model than the schedu
       return allWaiting.promise;
     },
   });
-  for (let index = 0; index < incidents; index++) await submitAlert(server, { workload: `app-${index}` });
-  onTestFinished(startScheduler(server.worker, server.ports.clock).stop);
+  const scheduler = startScheduler(server.worker, server.ports.clock);
+  onTestFinished(scheduler.stop);
+  // One at a time: the clock stands still, so an incident that waited for another's read would never continue.
+  for (let index = 0; index < incidents; index++) {
+    await submitAlert(server, { workload: `app-${index}` });
+    scheduler.wake();
+    await vi.waitUntil(() => requests.length > index, { timeout: 3_600_000, interval: 10 });
+  }
   await allWaiting.promise;
   expect(new Set(requests.map(({ messages }) => messages[0]?.text)).size).toBe(incidents);
 });
