@@ -12,7 +12,7 @@ import { listPendingApprovals } from './support/pending-approvals.ts';
 import { getDetails, startServerWithLlm, submitAlert, validTriage } from './support/reasoning.ts';
 import { findEndedIncident, findPendingApproval, type TestServerOptions, tenant } from './support/test-server.ts';
 
-const config: TestServerOptions['config'] = (defaults) => ({
+const config: NonNullable<TestServerOptions['config']> = (defaults) => ({
   ...defaults,
   workflow: { ...defaults.workflow, groupWaitSeconds: 0 },
 });
