@@ -19,7 +19,50 @@ interface Mutant {
   simulation: Omit<SimulationOptions, 'defaultConfig'>;
 }
 const successfulFix = { scenario: 'demo-memory', decision: 'approved', crashes: 8 } as const;
+const fourSteps = { ...successfulFix, lastStep: 'applied', crashes: 2 } as const;
 const mutants: Mutant[] = [
+  {
+    name: 'the kill switch is not read again between the read and the write of a step',
+    file: 'src/core/execution/operations.ts',
+    from: 'guardWrites(ports, proposal.tenant)',
+    to: 'ports',
+    simulation: { ...fourSteps, disturbances: ['kill switch'] },
+  },
+  {
+    name: 'an approval outlives an emergency stop',
+    file: 'src/core/routes/kill-switch.ts',
+    from: ' + Number(stopped)',
+    to: '',
+    simulation: { ...fourSteps, disturbances: ['kill switch'] },
+  },
+  {
+    name: 'an approval outlives a sign-out',
+    file: 'src/core/approvals/validity.ts',
+    from: 'isRevoked(user, decision)',
+    to: 'false',
+    simulation: { ...fourSteps, disturbances: ['sign-out'] },
+  },
+  {
+    name: 'a rollback runs without a valid approval',
+    file: 'src/core/execution/run-steps.ts',
+    from: 'await findRollbackLapse(ports, proposal)',
+    to: 'undefined',
+    simulation: { ...fourSteps, scenario: 'demo-leak', disturbances: ['sign-out'] },
+  },
+  {
+    name: 'deadlines stay where they are after a large step back',
+    file: 'src/adapters/sqlite/steady-clock.ts',
+    from: 'if (isFollowed) shiftDeadlines(database, stepMs);',
+    to: '',
+    simulation: { ...successfulFix, crashes: 0, disturbances: ['clock step'] },
+  },
+  {
+    name: 'a step forward counts as time in which the target was stable',
+    file: 'src/core/execution/verification/verify.ts',
+    from: 'secondsBetween(previous.nextCheckAt ?? now, now)',
+    to: '0',
+    simulation: { ...successfulFix, crashes: 0, disturbances: ['clock step'] },
+  },
   {
     name: 'the patch is applied before the intent is stored',
     file: 'src/core/execution/operations.ts',

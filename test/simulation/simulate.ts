@@ -5,7 +5,7 @@ import { openDatabase } from '../../src/adapters/sqlite/database.ts';
 import { createSqliteStore } from '../../src/adapters/sqlite/store.ts';
 import type { User } from '../../src/contracts/auth/user.ts';
 import { MendgateError } from '../../src/contracts/common/errors.ts';
-import { addSeconds, toInstant, toMillis } from '../../src/contracts/common/time.ts';
+import { addSeconds, secondsBetween, toInstant, toMillis } from '../../src/contracts/common/time.ts';
 import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { buildWebhookHeaders } from '../../src/core/access/auth/webhooks.ts';
@@ -24,6 +24,7 @@ import { composeServer, type ServerComponents } from '../../src/runtime/local/co
 import { listPendingApprovals } from '../server/support/pending-approvals.ts';
 import { allowPreparation } from '../server/support/plans.ts';
 import { type CrashInjector, createCrashInjector } from './crash-injector.ts';
+import { createDisturbances, type DisturbanceKind } from './disturbances.ts';
 import { formatWrite, type LastStep, listExpectedWrites, withMultiStepPlan } from './multi-step.ts';
 import { createSeededRandom } from './random.ts';
 import { createSubscriber } from './subscriber.ts';
@@ -38,6 +39,7 @@ export interface SimulationResult {
   status: string | undefined;
   appliedWrites: number;
   events: string[];
+  disturbances: DisturbanceKind[];
 }
 export interface SimulationOptions {
   scenario: 'demo-memory' | 'demo-leak';
@@ -48,6 +50,8 @@ export interface SimulationOptions {
   /** Runs a plan of four steps. Crashes then start only after its approval. */
   lastStep?: LastStep;
   crashes: number;
+  /** What else goes wrong once approval is requested. Any ending is then correct, as long as the invariants hold. */
+  disturbances?: readonly DisturbanceKind[];
   /** The probability that sending an email fails. */
   emailFailureRate?: number;
   defaultConfig: string;
@@ -79,9 +83,9 @@ const secrets: Secrets = { read: async () => [secret] };
 export async function simulate(seed: number, config: SimulationOptions): Promise<SimulationResult> {
   const random = createSeededRandom(seed);
   let now = startTime;
-  const clock = { now: () => now };
+  const trueClock = { now: () => now };
   const database = openDatabase(':memory:');
-  const demo = openDemoCluster({ path: ':memory:', clock });
+  const demo = openDemoCluster({ path: ':memory:', clock: trueClock });
   demo.seed(config.scenario);
   now = addSeconds(now, 60);
   const alertBody = new TextEncoder().encode(JSON.stringify(demo.buildAlert(config.scenario, now)));
@@ -103,6 +107,25 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
 
   // Direct access to committed data, bypassing crash injection.
   const store: Store = createSqliteStore(database);
+  const disturbances =
+    config.disturbances &&
+    createDisturbances({
+      kinds: config.disturbances,
+      random,
+      database,
+      store,
+      approver,
+      violations,
+      time: {
+        ...trueClock,
+        pass(seconds) {
+          now = addSeconds(now, seconds);
+        },
+      },
+      setKillSwitch: (stopped) =>
+        callRoute('put-kill-switch', { ...toJsonRequest({ stopped }), user: idleApprover }, { ...server.ports, store }),
+    });
+  const clock = disturbances?.clock ?? trueClock;
   const subscriber = createSubscriber({ store, clock, user: approver, seed });
   let executorCalls = 0;
   let hasUserActed = false;
@@ -118,7 +141,8 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
       clusters: {
         async open(_id, identity) {
           if (identity === 'executor') executorCalls += 1;
-          return demo.cluster(identity);
+          const cluster = demo.cluster(identity);
+          return disturbances?.wrapCluster(cluster, identity === 'executor') ?? cluster;
         },
       },
       encryptor: createAesEncryptor(new Uint8Array(32).fill(7)),
@@ -174,13 +198,12 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
       ({ server, injector } = startServer());
     }
   };
-  const callRoute = async (route: string, request: Partial<ApiRequest>): Promise<ApiResponse> => {
+  const callRoute = async (route: string, request: Partial<ApiRequest>, ports = server.ports): Promise<ApiResponse> => {
     for (const group of routeGroups) {
       const handler = (
         group.handle as Record<string, ((ports: Ports, request: ApiRequest) => Promise<ApiResponse>) | undefined>
       )[route];
-      if (handler)
-        return handler(server.ports, { params: {}, query: {}, headers: {}, body: new Uint8Array(), ...request });
+      if (handler) return handler(ports, { params: {}, query: {}, headers: {}, body: new Uint8Array(), ...request });
     }
     throw new Error(`no route ${route}`);
   };
@@ -200,13 +223,13 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     const isMissing =
       approvalRequest.kind === 'confirmation' && !listAppliedWrites(demo).some(({ ref }) => ref.kind === 'Deployment');
     hasUserActed = true;
+    const isRejected = disturbances ? approvalRequest.kind === 'confirmation' && random.chance(0.4) : isMissing;
+    const verdict = isRejected || config.decision === 'rejected' ? 'rejected' : 'approved';
+    disturbances?.recordDecision(approvalRequest, verdict);
     await callRoute('submit-decision', {
       params: { approvalRequest: formatApprovalName(approvalRequest) },
-      headers: { 'content-type': 'application/json' },
-      body: new TextEncoder().encode(
-        JSON.stringify({ verdict: isMissing ? 'rejected' : config.decision, planHash: approvalRequest.planHash }),
-      ),
-      user: approver,
+      ...toJsonRequest({ verdict, planHash: approvalRequest.planHash }),
+      user: (await disturbances?.loadApprover())?.value ?? approver,
     });
   };
 
@@ -246,9 +269,12 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   let resolvesAt: string | undefined;
   let resolved = config.fixedExternally !== true;
   let choices = 0;
+  let isRequested = false;
   for (; choices < maxChoices; choices++) {
-    await subscriber.ensureConnected();
+    if (disturbances === undefined) await subscriber.ensureConnected();
     const incident = await getCurrentIncident();
+    isRequested ||= incident?.status === 'waiting';
+    if (isRequested && !(incident && isEnded(incident))) await disturbances?.disturb();
     if (posts === 0 && incident && isEnded(incident) && (await isIdle(server, store, incident))) break;
     if ((hasUserActed || (config.lastStep === undefined && !isTeam)) && crashes < config.crashes && random.chance(0.12))
       injector.crashAt(1 + random.below(3), random.chance(0.5) ? 'before' : 'after');
@@ -282,25 +308,45 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     if (stray !== undefined) options.push(() => server.ports.workflows.succeed(stray, { verdict: 'approved' }));
     if (options.length === 0) {
       const wake = server.worker.nextWake();
-      now = wake === undefined || wake <= now ? addSeconds(now, 1) : toInstant(toMillis(wake));
+      const seconds = wake === undefined ? 0 : secondsBetween(clock.now(), wake);
+      // The server's clock can run slower than the true one.
+      if (wake === undefined || seconds <= 0 || disturbances) now = addSeconds(now, Math.max(1, seconds));
+      else now = toInstant(toMillis(wake));
       continue;
     }
     await drain(random.pick(options));
     await checkNow();
+    if (disturbances && incident?.status !== 'recovered' && (await getCurrentIncident())?.status === 'recovered')
+      disturbances.checkRecovery(defaultConfig.recovery.stabilityWindowSeconds);
     if (random.chance(0.3)) now = addSeconds(now, random.next() * 2);
   }
   await checkAtEnd(store, demo, config, violations, errors, choices >= maxChoices);
-  await checkEmails({ store, emails, crashes, violations, isEmailReliable: config.emailFailureRate === undefined });
+  if (disturbances === undefined)
+    await checkEmails({ store, emails, crashes, violations, isEmailReliable: config.emailFailureRate === undefined });
   const end = await getOnlyIncident(store, violations);
-  if (end !== undefined)
+  if (end !== undefined && disturbances === undefined)
     for (const message of subscriber.findViolations(await loadAuditLog(store, end.id))) violations.add(message);
   const appliedWrites = listAppliedWrites(demo).length;
   const events = end ? [...new Set((await loadAuditLog(store, end.id)).map(({ event }) => event))] : [];
   // Hundreds of seeds run in one process.
   database.close();
   demo.close();
-  return { seed, violations: [...violations], crashes, choices, status: end?.status, appliedWrites, events };
+  return {
+    seed,
+    violations: [...violations],
+    crashes,
+    choices,
+    status: end?.status,
+    appliedWrites,
+    events,
+    disturbances: disturbances?.injected ?? [],
+  };
 }
+
+const toJsonRequest = (body: object) => ({
+  headers: { 'content-type': 'application/json' },
+  body: new TextEncoder().encode(JSON.stringify(body)),
+});
 
 /** Caches the result of `read` until `getKey` returns a different value. */
 function memoizeByKey<T>(getKey: () => unknown, read: () => Promise<T>): () => Promise<T> {
@@ -391,6 +437,9 @@ async function checkAtEnd(
   if (!chain.ok) violations.add(`the chain is broken at ${chain.at}: ${chain.message}`);
   const rows = await loadItems(store, schemas.outbox, incidentPartition(defaultTenant, incident.id), prefixes.outbox);
   if (rows.length > 0) violations.add('an outbox row was never delivered');
+  const closings = log.filter((entry) => entry.event === 'remediation_closed').length;
+  if (closings !== 1) violations.add(`the remediation was closed ${closings} times`);
+  if (config.disturbances) return;
   const writes = listAppliedWrites(demo).map(formatWrite).join();
   if (config.decision === 'team') for (const message of checkTeamLog(log).violations) violations.add(message);
   const expected = getExpectedResult(config, log);
@@ -402,8 +451,6 @@ async function checkAtEnd(
   const learned = (episode && (await loadStrategies(store, episode)))?.[0]?.counts.attempts ?? 0;
   if (learned !== log.filter(({ event }) => event === 'execution_started').length)
     violations.add(`the strategy counts ${learned} attempts`);
-  const closings = log.filter((entry) => entry.event === 'remediation_closed').length;
-  if (closings !== 1) violations.add(`the remediation was closed ${closings} times`);
 }
 
 /** Checks that no email is lost and that duplicates occur only after a crash. */

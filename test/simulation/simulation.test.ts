@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { disturbanceKinds } from './disturbances.ts';
 import { type SimulationOptions, type SimulationResult, simulate } from './simulate.ts';
 
 const defaultConfig = fileURLToPath(new URL('../../layers/default-config', import.meta.url));
@@ -28,6 +29,8 @@ const simulations: Record<string, Omit<SimulationOptions, 'defaultConfig'>> = {
 /** Distributes about 100 seeds (override with SEEDS=n), favoring the simulations with several steps. */
 const getSeedCount = (name: string): number =>
   Math.ceil(Number(process.env.SEEDS ?? 100) * (name.startsWith('four steps') ? 0.16 : 0.06));
+
+const disturbedSeeds = Math.ceil(Number(process.env.SEEDS ?? 100) * 0.16);
 
 describe('one alert with random event order and crashes', () => {
   for (const [name, config] of Object.entries(simulations))
@@ -60,6 +63,25 @@ describe('one alert with random event order and crashes', () => {
     }
     expect([...missing]).toEqual([]);
   });
+
+  test.for([
+    ['helps', 'demo-memory'],
+    ['is rolled back', 'demo-leak'],
+  ] as const)(
+    'with emergency stops, sign-outs, clock steps and a hanging cluster, a plan that %s writes only while approved',
+    { timeout: 60_000 * disturbedSeeds },
+    async ([, scenario]) => {
+      const outcomes: SimulationResult[] = [];
+      for (let seed = 1; seed <= disturbedSeeds; seed++) {
+        const steps = seed % 3 === 0 ? {} : { lastStep: 'applied' as const };
+        const config = { scenario, ...steps, crashes: 4, disturbances: disturbanceKinds, defaultConfig };
+        outcomes.push(await simulate(seed, { ...config, decision: 'approved' }));
+      }
+      expect(outcomes.filter((outcome) => outcome.violations.length > 0)).toEqual([]);
+      expect(new Set(outcomes.flatMap(({ disturbances }) => disturbances))).toEqual(new Set(disturbanceKinds));
+      expect(outcomes.filter(({ appliedWrites }) => appliedWrites > 0).length).toBeGreaterThan(outcomes.length / 3);
+    },
+  );
 
   test('is deterministic for a seed', async () => {
     const config: SimulationOptions = { scenario: 'demo-memory', decision: 'approved', crashes: 6, defaultConfig };
