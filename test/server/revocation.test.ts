@@ -7,6 +7,7 @@ import { hashSecret } from '../../src/core/access/auth/tokens.ts';
 import { formatApprovalName } from '../../src/core/approvals/requests.ts';
 import { startApi, startRunbookServer } from './support/executions.ts';
 import { expectProblem, type HttpTestServer } from './support/http.ts';
+import { startLifecycleServer } from './support/lifecycle.ts';
 import { withExecutor } from './support/plans.ts';
 import { startReviewServer } from './support/reviews.ts';
 import { findEndedIncident, type TestServerOptions, tokenFor } from './support/test-server.ts';
@@ -233,4 +234,18 @@ test('signing a user out revokes their tokens although the clock has stepped bac
   expect(await read(token)).toBe(401);
   server.advance(-3600);
   expect(await read(await create())).toBe(200);
+});
+
+test('a step forward of the clock does not count as time in which the target was stable', async () => {
+  const server = await startLifecycleServer();
+  const request = await server.openApprovalRequest();
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  const path = `incidents/${request.incident}`;
+  await server.until(
+    'a passed check',
+    async () => JSON.stringify(await server.get(path)).match(/checks have passed/) ?? undefined,
+  );
+  await server.pass(3600);
+  expect(JSON.stringify(await server.get(path))).toContain('passed for 20 s of 60 s');
+  await server.reach('recovered');
 });

@@ -317,6 +317,8 @@ export const Verification = z.strictObject({
   /** When execution started. */
   startedAt: Instant,
   firstCheckAt: Instant.optional(),
+  /** When the next check is due. */
+  nextCheckAt: Instant.optional(),
   /** The highest progress so far, and when it last rose. */
   progress: z.number().optional(),
   progressAt: Instant.optional(),

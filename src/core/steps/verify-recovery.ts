@@ -1,3 +1,4 @@
+import { addSeconds } from '../../contracts/common/time.ts';
 import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
 import { scheduleRecheck } from '../execution/verification/recheck.ts';
 import { createCheckContext, getVerifier } from '../execution/verification/registry.ts';
@@ -40,12 +41,12 @@ export const verifyRecovery = defineStep({
       const { verdict, message, checks } = verification;
       // Only verdicts go to the audit log.
       if (verdict === 'verifying') {
-        const writes = [
-          updateItem(schemas.verification, stored, verification),
-          ...(await buildRemediationUpdate(store, context, now, { reason: message })),
-        ];
         const { minIntervalSeconds = 0 } = getVerifier(proposal.plan.verification);
         const waitSeconds = Math.max(minIntervalSeconds, getCheckInterval(settings, verification, now));
+        const writes = [
+          updateItem(schemas.verification, stored, { ...verification, nextCheckAt: addSeconds(now, waitSeconds) }),
+          ...(await buildRemediationUpdate(store, context, now, { reason: message })),
+        ];
         return { output: { verdict: 'continue', waitSeconds }, writes };
       }
       const conclusion = concludeVerification(proposal.plan, verification);

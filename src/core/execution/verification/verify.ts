@@ -12,6 +12,10 @@ export const maxExtendedWindowSeconds = 3600;
 const maxChecksPerWindow = 200;
 /** The interval grows to this share of the elapsed time, for the same reason. */
 const backoffShare = 0.02;
+/** Covers the time that a check itself takes. */
+const toleratedDelaySeconds = 15;
+/** The starts of the periods that verification measures. */
+const runningSince = ['firstCheckAt', 'progressAt', 'stableSince', 'failingSince'] as const;
 /** Covers a five-minute rule window and two Alertmanager group intervals. */
 const defaultAlertResolveSeconds = 900;
 /** Symptoms must persist for this share of the deadline. By default, that outlasts a caller's five-minute back-off. */
@@ -84,7 +88,22 @@ export function updateVerification({
     checks: current.checks + 1,
     usage: check.is === 'passed' ? check.usage : undefined,
   };
-  return { ...next, ...decide(next, observation) };
+  const observed = discountDelay(next, secondsBetween(previous.nextCheckAt ?? now, now), now);
+  return { ...observed, ...decide(observed, observation) };
+}
+
+/**
+ * Nothing was observed while a check was late, whether the server was down or its clock stepped forward. So that time
+ * counts toward neither the stability window nor a deadline.
+ */
+function discountDelay(verification: Verification, delaySeconds: number, now: Instant): Verification {
+  const result = { ...verification };
+  for (const field of runningSince) {
+    const since = result[field];
+    if (since !== undefined && delaySeconds > toleratedDelaySeconds)
+      result[field] = addSeconds(since, Math.min(delaySeconds - toleratedDelaySeconds, secondsBetween(since, now)));
+  }
+  return result;
 }
 
 const extend = (
