@@ -16,6 +16,7 @@ export const recheckNotice = `Checks continue for up to ${formatDuration(recheck
 export const scheduleRecheck = (verification: Verification, now: Instant): Verification => ({
   ...verification,
   recheckUntil: addSeconds(now, recheckSeconds),
+  nextCheckAt: now,
 });
 
 /** Whether the verdict can still become `recovered`. */
@@ -44,6 +45,7 @@ export function updateRecheck(previous: Verification, observation: Observation):
   const isStillUnhealthy = previous.verdict === 'timed_out' && observation.check.is !== 'passed';
   return {
     ...next,
+    nextCheckAt: addSeconds(observation.now, getRecheckInterval(next, observation.settings, observation.now)),
     ...(isStillUnhealthy ? { verdict: 'timed_out', message: previous.message } : { verdict: 'unverified' }),
   };
 }

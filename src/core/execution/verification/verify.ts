@@ -85,6 +85,7 @@ export function updateVerification({
     symptoms: observation.symptoms?.record ?? current.symptoms,
     failingSince: isIneffective(observation) ? (current.failingSince ?? now) : undefined,
     firstCheckAt: current.firstCheckAt ?? now,
+    nextCheckAt: undefined,
     checks: current.checks + 1,
     usage: check.is === 'passed' ? check.usage : undefined,
   };
