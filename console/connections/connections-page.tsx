@@ -5,7 +5,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { formatAddress, type NamedConnection } from '../../src/contracts/connectors/connection.ts';
+import { formatAccess, formatAddress, type NamedConnection } from '../../src/contracts/connectors/connection.ts';
 import type { Credential } from '../../src/contracts/connectors/credential.ts';
 import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
@@ -168,8 +168,7 @@ function ConnectionItem({ connection, open }: { connection: NamedConnection; ope
         )}
       </ItemHeader>
       <span>
-        <Badge>{spec.type}</Badge>{' '}
-        <Badge color={spec.readOnly ? 'grey' : 'blue'}>{spec.readOnly ? 'read-only' : 'read-write'}</Badge>{' '}
+        <Badge>{spec.type}</Badge> <Badge color={spec.readOnly ? 'grey' : 'blue'}>{formatAccess(spec)}</Badge>{' '}
         <InlineText text={formatAddress(spec)} />
         {spec.credential && ` · credential ${spec.credential}`}
       </span>

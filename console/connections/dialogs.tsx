@@ -1,6 +1,11 @@
 import type { ReactNode } from 'react';
 import type { RequestBody } from '../../src/contracts/api/client.ts';
-import { credentialTypes, type NamedConnection } from '../../src/contracts/connectors/connection.ts';
+import {
+  credentialTypes,
+  formatAccess,
+  type NamedConnection,
+  sharedAccess,
+} from '../../src/contracts/connectors/connection.ts';
 import {
   type Credential,
   CredentialStore,
@@ -119,8 +124,9 @@ export function ConnectionDialog({
       {
         name: 'access',
         label: 'Access',
-        initial: current?.spec.readOnly === false ? 'read-write' : 'read-only',
-        options: ['read-only', 'read-write'],
+        description: 'Unless a project owns the connection or it is shared, writes need a tenant-wide approver.',
+        initial: current ? formatAccess(current.spec) : 'read-only',
+        options: ['read-only', 'read-write', sharedAccess],
       },
     ];
     return withValues(fields, current?.spec);
@@ -129,7 +135,8 @@ export function ConnectionDialog({
     const body: object = {
       type: current?.spec.type,
       ...rest,
-      readOnly: access !== 'read-write',
+      readOnly: access !== 'read-write' && access !== sharedAccess,
+      shared: access === sharedAccess || undefined,
       port: port && Number(port),
       allowedOrigins: allowedOrigins?.split(/[\s,]+/),
       credential: credential === noCredential ? undefined : credential,

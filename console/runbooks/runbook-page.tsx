@@ -84,6 +84,10 @@ const changes = {
     title: 'Activate',
     text: 'This version will be proposed for matching incidents and run under the approval policy.',
   },
+  share: {
+    title: 'Share',
+    text: 'All projects can then see and run it. That includes all versions and the passages that they cite.',
+  },
   deactivate: { title: 'Deactivate', text: 'The runbook cannot run until an owner activates it again.' },
   archive: {
     title: 'Archive',
@@ -96,17 +100,18 @@ function Actions({ details }: { details: RunbookDetails }): ReactNode {
   const me = useCurrentUser();
   const [, navigate] = useLocation();
   const [change, setChange] = useState<Change>();
-  const { name, active, archived } = details.runbook;
+  const { name, active, archived, limitedTo } = details.runbook;
   const { version, source } = details.version;
   const hasErrors = details.problems.some(({ severity }) => severity === 'error');
   const items = [
     { id: 'yaml', text: 'Export as YAML' },
     { id: 'md', text: 'Export as Markdown' },
+    { id: 'share', text: 'Share with all projects', disabled: !canApprove(me) || !limitedTo },
     { id: 'deactivate', text: 'Deactivate', disabled: !canApprove(me) || !active },
     { id: 'archive', text: 'Archive', disabled: !canApprove(me) || archived === true },
   ];
   const select = (id: string) => {
-    if (id === 'deactivate' || id === 'archive') setChange(id);
+    if (id === 'share' || id === 'deactivate' || id === 'archive') setChange(id);
     else download(`${name}.${id}`, id === 'md' ? details.markdown : source);
   };
   return (

@@ -9,7 +9,12 @@ import {
   type RunbookProblem,
   type RunbookStep,
 } from '../../src/contracts/runbooks/definition.ts';
-import { describeRunbookStatus, type Runbook, type RunbookVersion } from '../../src/contracts/runbooks/runbook.ts';
+import {
+  describeRunbookAudience,
+  describeRunbookStatus,
+  type Runbook,
+  type RunbookVersion,
+} from '../../src/contracts/runbooks/runbook.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { Section } from '../components/section.tsx';
 import { InlineText, Paragraph, TextBlock } from '../components/untrusted-text.tsx';
@@ -19,7 +24,10 @@ import { DocumentLink, PassageList } from '../knowledge/citations.tsx';
 export function RunbookStatus({ runbook }: { runbook: Runbook }): ReactNode {
   const inactive = runbook.archived ? 'stopped' : 'pending';
   return (
-    <StatusIndicator type={runbook.active ? 'success' : inactive}>{describeRunbookStatus(runbook)}</StatusIndicator>
+    <StatusIndicator type={runbook.active ? 'success' : inactive}>
+      {describeRunbookStatus(runbook)}
+      {runbook.limitedTo && ` (only for ${describeRunbookAudience(runbook)})`}
+    </StatusIndicator>
   );
 }
 

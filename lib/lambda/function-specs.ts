@@ -110,7 +110,7 @@ const specs = {
   'connection-tester': {
     steps: ['check-connection'],
     timeoutSeconds: 20,
-    reads: ['namedConnections'],
+    reads: ['namedConnections', 'projects'],
     writes: [],
     usesConnections: true,
   },

@@ -47,6 +47,7 @@ import type {
   PageObservation,
 } from '../contracts/probes/observations.ts';
 import type { SettingRef } from '../contracts/remediation/policy.ts';
+import type { AccessScope } from '../contracts/tenancy/project.ts';
 
 /** All I/O interfaces of the core. Ports return expected outcomes as values and throw only `MendgateError`. */
 export interface Ports {
@@ -387,25 +388,30 @@ export interface AwsAccount extends AwsReader {
 
 /** Sends requests over a tenant's named connections. Credentials never leave this port. */
 export interface Connectors {
-  /** Returns undefined if the connection does not exist. It reads no credential and contacts no target. */
-  describe(tenant: string, connection: string): Promise<ConnectionInfo | undefined>;
+  /**
+   * Returns undefined if the connection does not exist. It reads no credential and contacts no target.
+   *
+   * @throws MendgateError `Forbidden` if it belongs to a project outside the scope.
+   */
+  describe(scope: AccessScope, connection: string): Promise<ConnectionInfo | undefined>;
   /**
    * Sends one request and never retries it.
    *
    * @throws MendgateError `Unavailable` only if the request was sent and its result is unknown.
    */
   run(
-    tenant: string,
+    scope: AccessScope,
     connection: string,
     request: ConnectorRequest,
     options: ConnectorOptions,
   ): Promise<ConnectorResult>;
   /** Connects, signs in and sends a request that changes nothing. */
-  test(tenant: string, connection: string): Promise<ConnectionTest>;
+  test(scope: AccessScope, connection: string): Promise<ConnectionTest>;
 }
 /** Provides connectors with a tenant's connections and secrets. */
 export interface ConnectionLookup {
-  findConnection(tenant: string, name: string): Promise<ConnectionSpec | undefined>;
+  /** @throws MendgateError `Forbidden` if it belongs to a project outside the scope. */
+  findConnection(scope: AccessScope, name: string): Promise<ConnectionSpec | undefined>;
   readSecret(tenant: string, credential: string): Promise<Secret>;
 }
 /** The credential values that Mendgate stores itself, apart from its own secrets. */

@@ -20,12 +20,13 @@ type Options = Partial<ConnectorOptions>;
 /** Returns shorthands for sending requests over one connection. */
 export function connectTo(settings: object, secret?: Secret, resolve?: Resolver) {
   const spec = ConnectionSpec.parse({ ...settings, ...(secret && { credential: 'secret' }) });
+  const scope = { tenant: 'default', projects: 'all' } as const;
   const connectors = createConnectors(
     { findConnection: async () => spec, readSecret: async () => secret ?? expect.unreachable() },
     resolve,
   );
   const run = (request: ConnectorRequest, options: Options = {}) =>
-    connectors.run('default', 'target', request, {
+    connectors.run(scope, 'target', request, {
       readOnly: spec.readOnly,
       timeoutSeconds: 60,
       maxOutputBytes: 65_536,
@@ -33,7 +34,7 @@ export function connectTo(settings: object, secret?: Secret, resolve?: Resolver)
     });
   return {
     run,
-    test: () => connectors.test('default', 'target'),
+    test: () => connectors.test(scope, 'target'),
     shell: (command: string, options?: Options) => run({ type: 'shell', command }, options),
     sql: (text: string, values: SqlRequest['values'] = [], options?: Options) =>
       run({ type: 'sql', text, values }, options),

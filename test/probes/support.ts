@@ -33,7 +33,7 @@ export function setEnvironment(variables: Record<string, string>): void {
 /** Probes services with the real adapters and the default settings. */
 export function probe(services: object[], variables: Record<string, string> = {}) {
   const { settings, close } = openSettings({ data: '/nonexistent' });
-  const ports = { clock: systemClock, settings, ...createProbePorts({ docker: true, probeCommands: true, variables }) };
+  const ports = { clock: systemClock, settings, ...createProbePorts({ docker: true, variables }) };
   const manifest = parseManifest(JSON.stringify({ services }), 'test', variables);
   return runProbes(ports, { tenant, id, manifest }).finally(close);
 }

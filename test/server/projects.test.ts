@@ -1,7 +1,9 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { IncidentDraft } from '../../src/contracts/api/runbooks.ts';
 import type { SearchResult } from '../../src/contracts/knowledge/search.ts';
 import { formatApprovalName } from '../../src/core/approvals/requests.ts';
 import { expectProblem, startTestServer } from './support/http.ts';
+import { manualRunbook } from './support/runbooks.ts';
 import { addClient, administer, type Client, shop } from './support/tenancy.ts';
 import { findEndedIncident, findPendingApproval } from './support/test-server.ts';
 
@@ -109,6 +111,75 @@ test("a runbook cannot use another project's connection", async () => {
   await administer(server, 'POST', '/runbooks/read/active', { version: 1 });
   await hr('POST', '/executions', { runbook: 'read' });
   const { id, reason } = await server.until('the end', () => findEndedIncident(server));
-  expect(reason).toMatch(/^Refused/);
+  expect(reason).toContain('runbook read cannot run');
   expect((await hr('GET', `/incidents/${id}`)).bytes.toString()).toContain('ledger belongs to another project');
+});
+
+describe('a draft', () => {
+  const page = {
+    path: 'runbooks/invoices.md',
+    text: '# Invoice worker stuck\n## Fix\n1. Call Meredith.\n2. Run `systemctl restart invoices`.',
+  };
+  type Server = Awaited<ReturnType<typeof setUp>>['server'];
+  async function draft(server: Server, client: Client, title = 'InvoiceWorkerStuck') {
+    const { incident } = (await client('POST', '/incidents', { title })).body;
+    return server.until('a draft', async () => {
+      const result = IncidentDraft.parse((await client('GET', `/incidents/${incident}/runbook-draft`)).body).draft;
+      return result === null || result.status === 'pending' ? undefined : result;
+    });
+  }
+  async function setUpDocument(project: string | undefined) {
+    const started = await setUp();
+    await administer(started.server, 'POST', '/knowledge/documents', { ...page, project });
+    await started.server.drain();
+    return { ...started, admin: await addClient(started.server, 'tess', {}) };
+  }
+
+  test.for(['finance', 'admin'] as const)('for an incident of %s is hidden until it is shared', async (author) => {
+    const clients = await setUpDocument('FINANCE');
+    const { server, hr, finance } = clients;
+    const path = `/runbooks/${(await draft(server, clients[author])).runbook?.name}`;
+    expect((await clients[author]('GET', path)).bytes.toString()).toContain('Meredith');
+    expect((await hr('GET', '/runbooks')).body.items).toEqual([]);
+    for (const suffix of ['', '?version=1', '/diff']) expectProblem(await hr('GET', path + suffix), 404, 'NotFound');
+    expect(await draft(server, hr)).not.toHaveProperty('runbook');
+
+    expectProblem(await finance('POST', `${path}/share`), 403, 'Forbidden');
+    await administer(server, 'POST', `${path}/share`);
+    expect((await hr('GET', path)).bytes.toString()).toContain('Meredith');
+  });
+
+  test('keeps its limit when it is edited and activated, and runs for no other project', async () => {
+    const { server, hr, finance } = await setUpDocument('FINANCE');
+    const name = (await draft(server, finance)).runbook?.name;
+    const steps = [{ name: 'Call', manual: 'Call Meredith.' }];
+    const source = JSON.stringify({ name, title: 'Invoices', match: { alerts: ['Late'] }, steps });
+    await administer(server, 'POST', '/runbooks', { source });
+    await administer(server, 'POST', `/runbooks/${name}/active`, { version: 2 });
+    expectProblem(await hr('POST', '/executions', { runbook: name }), 404, 'NotFound');
+    await hr('POST', '/incidents', { title: 'Late' });
+    await server.drain();
+    expect(await findPendingApproval(server)).toBeUndefined();
+    await finance('POST', '/incidents', { title: 'Late' });
+    await server.until('a request', () => findPendingApproval(server));
+  });
+
+  test('is made for each project if the document is shared', async () => {
+    const { server, hr, finance } = await setUpDocument(undefined);
+    const first = await draft(server, finance);
+    const second = await draft(server, hr);
+    expect([first.status, second.status]).toEqual(['created', 'created']);
+  });
+
+  test("a shared runbook does not gain a project's similar alert", async () => {
+    const embed = async (texts: readonly string[]) => texts.map(() => Float32Array.from([1, 0]));
+    const server = await startTestServer({ wrapPorts: (ports) => ({ ...ports, embedder: { model: 'test', embed } }) });
+    for (const id of ['FINANCE', 'HR']) await administer(server, 'POST', '/projects', { id });
+    await administer(server, 'POST', '/runbooks', { source: manualRunbook });
+    const finance = await addClient(server, 'fay', { projects: ['FINANCE'] });
+    expect(await draft(server, finance, 'Mail about the takeover is late')).toMatchObject({
+      status: 'existing',
+      runbook: { name: 'mail-queue', version: 1 },
+    });
+  });
 });

@@ -245,6 +245,9 @@ test('every route returns its declared response, and every change is audited', a
     await call(id, { runbook: 'mail-queue' });
   await call('draft-runbook', { incident }, { body: {}, status: 202 });
   await call('get-runbook-draft', { incident });
+  await server.drain();
+  const { draft } = (await call('get-runbook-draft', { incident })).body as { draft: { runbook: { name: string } } };
+  await call('share-runbook', { runbook: draft.runbook.name });
   await call('list-suppressed-alerts');
   await call('expire-silence', { silence: String(silenced.id) });
   await call('create-incident', {}, { body: { title: 'Slow checkout', cluster: 'demo' }, status: 202 });

@@ -3,6 +3,7 @@ import { ManifestList, ProbeRunDetails, ProbeRunPage } from '../../src/contracts
 import { formatApprovalName } from '../../src/core/approvals/requests.ts';
 import { keys } from '../../src/core/store/keys.ts';
 import { defaultTenant } from '../../src/runtime/local/bootstrap.ts';
+import { createProbePorts } from '../../src/runtime/local/probes/ports.ts';
 import { serve, setEnvironment, startDockerStandIn } from '../probes/support.ts';
 import { setUpSlack } from './support/channels.ts';
 import { startRunbookServer } from './support/executions.ts';
@@ -204,6 +205,28 @@ test("a stored manifest cannot use the server's environment, files, containers o
   const { report } = await run();
   expect(report?.services[0]?.probes.map(({ status }) => status)).toEqual(probes.map(() => 'unknown'));
   expect(seen).toEqual(['/shared-value']);
+});
+
+test('a command probe runs only a command that the operator listed, in the directory of the server', async () => {
+  const server = await startTestServer();
+  const listed = ['head -n 1 CHANGELOG.md', 'echo http://localhost/sign-in#first-code'];
+  Object.assign(server.ports.prober, createProbePorts({ probeCommand: listed }).prober);
+  const others = [
+    'fold -w 6 package.json',
+    'strings pack*',
+    'cat /proc/self/environ',
+    'head -n 1 CHANGELOG.md package.json',
+    'head -n 1 CHANGELOG.md; cat package.json',
+  ];
+  const { save, run } = createClient(server);
+  const probes = [...listed, ...others].map((command) => ({ type: 'command', command, directory: '/tmp' }));
+  await save([{ name: 'host', probes }]);
+  const results = (await run()).report?.services[0]?.probes ?? [];
+  expect(results.map(({ status, output }) => [status, output])).toEqual([
+    ['healthy', '# Changelog'],
+    ['healthy', 'http://localhost/sign-in#secret:redacted'],
+    ...others.map(() => ['unknown', undefined]),
+  ]);
 });
 
 test('an enhanced run links to its base report, and says so if there is no LLM', async () => {

@@ -123,3 +123,10 @@ test.for(['cloudwatch', 'api', 'probes'])('another tenant cannot take the webhoo
   const { other } = await setUp(['demo']);
   expectProblem(await other('POST', '/webhooks', { ...webhook, id }), 403, 'Forbidden');
 });
+
+test("another tenant cannot use the server's ODBC data sources", async () => {
+  const { other } = await setUp();
+  await other('PUT', '/credentials/db', { type: 'password', value: 'not-checked' });
+  const spec = { type: 'odbc', dsn: 'local', username: 'root', credential: 'db' };
+  expectProblem(await other('PUT', '/connections/db', spec), 403, 'Forbidden');
+});

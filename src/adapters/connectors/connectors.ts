@@ -2,6 +2,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import { type ConnectionSpec, type ConnectionTest, formatAddress } from '../../contracts/connectors/connection.ts';
 import type { ConnectorRequest, ConnectorResponse, ConnectorResult } from '../../contracts/connectors/request.ts';
+import type { AccessScope } from '../../contracts/tenancy/project.ts';
 import type { ConnectionLookup, Connectors } from '../../core/ports.ts';
 import { systemResolver } from '../shared/outbound.ts';
 import { Call, LimitError } from './call.ts';
@@ -87,33 +88,38 @@ function toTestResult(spec: ConnectionSpec, result: ConnectorResult): Connection
 
 /** Creates the `Connectors` port. Each request has its own network connection, so requests share no session state. */
 export function createConnectors(lookup: ConnectionLookup, resolve = systemResolver): Connectors {
-  async function send(tenant: string, name: string, request: ConnectorRequest, call: Call): Promise<ConnectorResult> {
-    const spec = await lookup.findConnection(tenant, name);
+  async function send(
+    scope: AccessScope,
+    name: string,
+    request: ConnectorRequest,
+    call: Call,
+  ): Promise<ConnectorResult> {
+    const spec = await lookup.findConnection(scope, name);
     if (spec === undefined) throw new Error('the connection does not exist. Add it with "mendgate connections set"');
     if (spec.readOnly && (!call.options.readOnly || isWrite(request)))
       throw new Error('the connection is read-only. Use one that allows writes');
     if (spec.credential !== undefined) {
-      call.secret = await lookup.readSecret(tenant, spec.credential);
+      call.secret = await lookup.readSecret(scope.tenant, spec.credential);
       call.mask.addSecret(call.secret);
     }
     call.signal.throwIfAborted();
     return dispatch(spec, request, call);
   }
-  const run: Connectors['run'] = (tenant, name, request, options) => {
+  const run: Connectors['run'] = (scope, name, request, options) => {
     const call = new Call(options, resolve);
-    return settle(name, call, send(tenant, name, request, call));
+    return settle(name, call, send(scope, name, request, call));
   };
   return {
     run,
-    async describe(tenant, name) {
-      const spec = await lookup.findConnection(tenant, name);
+    async describe(scope, name) {
+      const spec = await lookup.findConnection(scope, name);
       return spec && { name, type: spec.type, readOnly: spec.readOnly, address: formatAddress(spec) };
     },
-    async test(tenant, name) {
-      const spec = await lookup.findConnection(tenant, name);
+    async test(scope, name) {
+      const spec = await lookup.findConnection(scope, name);
       if (spec === undefined) return { ok: false, message: `Connection ${name} does not exist.` };
       try {
-        return toTestResult(spec, await run(tenant, name, buildTestRequest(spec), testOptions));
+        return toTestResult(spec, await run(scope, name, buildTestRequest(spec), testOptions));
       } catch (error) {
         return { ok: false, message: (error as Error).message };
       }

@@ -14,6 +14,21 @@ const inheritedVariables = ['PATH', 'HOME', 'LANG', 'DOCKER_HOST', 'KUBECONFIG',
 export const runHostCommand: Prober['runCommand'] = (probe, seconds) =>
   withTimeout(seconds, (signal) => run(probe, signal));
 
+/**
+ * Like `runHostCommand`, for probes that API users define. Any file that the server can read may give access as an
+ * owner, so they only select a command that the operator listed. It runs in the server's working directory.
+ */
+export const createListedCommandRunner =
+  (listed: readonly string[]): Prober['runCommand'] =>
+  async ({ command }, seconds) => {
+    if (listed.includes(command)) return runHostCommand({ type: 'command', command }, seconds);
+    throw new MendgateError(
+      'Forbidden',
+      'not run: the command is not in the list of this server',
+      'Ask the operator to start the server with --probe-command and the exact text of the command.',
+    );
+  };
+
 async function run({ command, directory = '.' }: ProbeOf<'command'>, signal: AbortSignal) {
   const env = Object.fromEntries(inheritedVariables.map((name) => [name, process.env[name]]));
   const child = spawn('bash', ['--norc', '-c', command], {

@@ -81,7 +81,6 @@ async function startTemporaryServer(
     search: { embeddings: 'off' },
     hostAccess: {
       dockerExecutor: dockerExecutor ?? true,
-      probeCommands: true,
       variables: readVariables(source.directory),
     },
     ...(defaultConfig !== undefined && { defaultConfig }),

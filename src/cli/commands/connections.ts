@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { RequestBody } from '../../contracts/api/client.ts';
-import { formatAddress, type NamedConnection } from '../../contracts/connectors/connection.ts';
+import { formatAccess, formatAddress } from '../../contracts/connectors/connection.ts';
 import { CredentialStore, CredentialType } from '../../contracts/connectors/credential.ts';
 import { ConnectionType } from '../../contracts/connectors/request.ts';
 import { defineCommand } from '../define-command.ts';
@@ -13,8 +13,6 @@ interface ConnectionOptions {
   allowOrigin?: string[];
   caFile?: string;
 }
-
-const formatAccess = ({ spec }: NamedConnection) => (spec.readOnly ? 'read-only' : 'read-write');
 
 /** The `connections` commands. */
 export const connectionsCommand = defineCommand({
@@ -34,7 +32,7 @@ export const connectionsCommand = defineCommand({
           list.items.map((item) => [
             item.name,
             item.spec.type,
-            formatAccess(item),
+            formatAccess(item.spec),
             item.spec.credential ?? '',
             formatAddress(item.spec),
           ]),
@@ -48,6 +46,7 @@ export const connectionsCommand = defineCommand({
         new Option('--type <type>', 'Kind of target').choices(ConnectionType.options).makeOptionMandatory(),
         new Option('--credential <name>', 'Credential to sign in with'),
         new Option('--allow-writes', 'Allow steps that change the target (default: read-only)'),
+        new Option('--shared', 'Let the approvers of any project approve those steps'),
         new Option('--host <host>', 'ssh, postgres, mysql: host name or address'),
         new Option('--port <port>', 'ssh, postgres, mysql: port (default: the standard port)').argParser(Number),
         new Option('--username <name>', 'User to sign in as'),
@@ -85,7 +84,7 @@ export const connectionsCommand = defineCommand({
       },
       print: (result, { commandPrefix, args: { name } }) =>
         printLine(
-          `Saved ${formatAccess(result)} connection ${name}. To test it: ${commandPrefix} connections test ${name}`,
+          `Saved ${formatAccess(result.spec)} connection ${name}. To test it: ${commandPrefix} connections test ${name}`,
         ),
     }),
     defineCommand({

@@ -5,7 +5,12 @@ import type { SavedRunbook } from '../../contracts/api/runbooks.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { formatRunbookProblem, maxRunbookLength } from '../../contracts/runbooks/definition.ts';
-import { describeRunbookOrigin, describeRunbookStatus, type Runbook } from '../../contracts/runbooks/runbook.ts';
+import {
+  describeRunbookAudience,
+  describeRunbookOrigin,
+  describeRunbookStatus,
+  type Runbook,
+} from '../../contracts/runbooks/runbook.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
@@ -33,10 +38,11 @@ export const runbooksCommand = defineCommand({
       print({ items }) {
         if (items.length === 0) return printLine('No runbooks found. Add some with `mendgate runbooks import`.');
         printTable(
-          ['NAME', 'STATUS', 'CONFIDENCE', 'UPDATED', 'TITLE'],
+          ['NAME', 'STATUS', 'VISIBLE TO', 'CONFIDENCE', 'UPDATED', 'TITLE'],
           items.map((runbook) => [
             runbook.name,
             describeRunbookStatus(runbook),
+            describeRunbookAudience(runbook),
             runbook.origin ? `${Math.round(runbook.origin.confidence * 100)}%` : '-',
             formatTimestamp(runbook.updatedAt),
             runbook.title,
@@ -106,6 +112,13 @@ export const runbooksCommand = defineCommand({
       run: ({ client, args: { name, version } }) =>
         client.call('activate-runbook', { params: { runbook: name }, body: { version: parseVersion(version) } }),
       print: printStatus,
+    }),
+    defineCommand({
+      usage: 'share <name>',
+      description: 'Let all projects see and run a drafted runbook',
+      examples: ['runbooks share disk-full'],
+      run: ({ client, args: { name } }) => client.call('share-runbook', { params: { runbook: name } }),
+      print: ({ name }) => printLine(`All projects can now see ${name}, with its versions and sources.`),
     }),
     defineCommand({
       usage: 'deactivate <name>',

@@ -100,7 +100,9 @@ export const startCommand = defineCommand({
       '--docker-executor [host]',
       'Also let approved plans change containers, optionally through another endpoint',
     ),
-    new Option('--probe-commands', 'Let probes run read-only commands on this host'),
+    new Option('--probe-command <command>', 'Let probes run exactly this command on this host (repeatable)').argParser(
+      collectValues,
+    ),
     new Option('--llm-provider <name>', 'LLM provider: openai, anthropic or bedrock').env('LLM_PROVIDER'),
     new Option('--llm-base-url <url>', 'Base URL of the LLM API (key: LLM_API_KEY)').env('LLM_BASE_URL'),
     new Option('--llm-model <name>', 'Model for investigation and planning').env('LLM_MODEL'),

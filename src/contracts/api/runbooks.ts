@@ -121,6 +121,15 @@ export const runbookRoutes = defineRoutes('runbooks', ['clock', 'store', 'settin
     response: Runbook,
     errors: ['NotFound', 'Unprocessable'],
   },
+  'share-runbook': {
+    endpoint: 'POST /api/v1/runbooks/:runbook/share',
+    summary: 'Let all projects see and run a drafted runbook',
+    description: 'This includes all of its versions and the passages that they cite.',
+    access: { role: 'approver' },
+    idempotency: 'inherent',
+    response: Runbook,
+    errors: ['NotFound'],
+  },
   'deactivate-runbook': {
     endpoint: 'DELETE /api/v1/runbooks/:runbook/active',
     summary: 'Stop a runbook from running',

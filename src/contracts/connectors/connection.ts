@@ -14,7 +14,11 @@ const BaseUrl = z
   .regex(/^https?:\/\/[^@?#\s]+$/, 'must be an HTTP or HTTPS URL without credentials or a query');
 const Origin = BaseUrl.regex(/^https?:\/\/[^/*]+\/?$/, 'must be an origin, such as https://example.com');
 
-const common = { readOnly: z.boolean().default(true), credential: Name };
+const common = {
+  readOnly: z.boolean().default(true),
+  shared: z.boolean().optional().describe('Lets the approvers of any project approve writes, unless a project owns it'),
+  credential: Name,
+};
 const database = {
   ...common,
   host: Host,
@@ -146,4 +150,13 @@ export function formatAddress(spec: ConnectionSpec): string {
     default:
       return [spec.url, ...spec.allowedOrigins].join(', ');
   }
+}
+
+/** The label of a connection to which any project's approvers can approve writes. */
+export const sharedAccess = 'read-write, shared';
+
+/** Formats what a connection allows. */
+export function formatAccess({ readOnly, shared }: ConnectionSpec): string {
+  if (readOnly) return 'read-only';
+  return shared ? sharedAccess : 'read-write';
 }

@@ -78,6 +78,7 @@ export const EventName = z.enum([
   'runbook_saved',
   'runbook_activated',
   'runbook_deactivated',
+  'runbook_shared',
   'runbook_archived',
   'logs_anchored',
   'backup_restored',

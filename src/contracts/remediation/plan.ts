@@ -124,6 +124,8 @@ export type RunbookVerification = z.infer<typeof RunbookVerification>;
 export const PlanRunbook = RunbookRef.extend({
   /** Why it was selected. */
   reason: z.string(),
+  /** The user who selected it, unless it matched an alert. */
+  requestedBy: z.string().optional(),
   /** The parameters of the user who requested it. */
   given: z.record(z.string(), Json),
   /** `alert`, `resource` and `causes`, fixed when it was selected. */

@@ -33,6 +33,8 @@ export const Runbook = z.strictObject({
   /** The number of versions that Mendgate has written since a user last changed the runbook. */
   unreviewed: z.int().min(0),
   origin: RunbookOrigin.optional(),
+  /** Until a draft is shared, the projects that can see and run it. If empty, only tenant-wide users can. */
+  limitedTo: z.array(z.string()).optional(),
   archived: z.literal(true).optional(),
   /** `match` is copied from the version, so that matching an incident takes one query. */
   active: z.strictObject({ version: z.int(), by: z.string(), at: Instant, match: RunbookMatch.optional() }).optional(),
@@ -62,6 +64,10 @@ export function describeRunbookStatus({ active, archived, latestVersion }: Runbo
   if (active === undefined) return archived ? 'archived' : `draft v${latestVersion}`;
   return `active v${active.version}${active.version < latestVersion ? `, draft v${latestVersion}` : ''}`;
 }
+
+/** Says who can see and run a runbook. */
+export const describeRunbookAudience = ({ limitedTo }: Runbook): string =>
+  limitedTo === undefined ? 'all projects' : limitedTo.join(', ') || 'tenant-wide users';
 
 /** Explains the confidence of a draft. */
 export function describeRunbookOrigin({ method, confidence, relevance, consistency }: RunbookOrigin): string {

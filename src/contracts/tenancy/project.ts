@@ -65,6 +65,39 @@ export function findOwningProject(projects: readonly Project[], target: Location
   return (findOwner(target.namespace) ?? findOwner(undefined))?.id;
 }
 
+/** Returns the project that owns a connection. */
+export const findConnectionOwner = (projects: readonly Project[], connection: string): string | undefined =>
+  projects.find(({ connections }) => connections.includes(connection))?.id;
+
+/** On whose behalf a connection or runbook is used. */
+export const AccessScope = z.strictObject({
+  tenant: z.string(),
+  projects: z.union([z.literal('all'), z.array(z.string()).readonly()]),
+});
+export type AccessScope = z.infer<typeof AccessScope>;
+
+/** Returns the scope of an incident or its proposal. One without a project is visible only to tenant-wide users. */
+export const getIncidentScope = ({
+  tenant,
+  project,
+}: {
+  tenant: string;
+  project?: string | undefined;
+}): AccessScope => ({
+  tenant,
+  projects: project === undefined ? 'all' : [project],
+});
+
+/** Returns the scope of a user or token. */
+export const getCallerScope = (caller: Principal & { tenant: string }): AccessScope => ({
+  tenant: caller.tenant,
+  projects: getProjectLimit(caller) ?? 'all',
+});
+
+/** Whether a scope includes something that is limited to these projects. Undefined means that it has no limit. */
+export const isInScope = ({ projects }: AccessScope, limit: readonly string[] | undefined): boolean =>
+  limit === undefined || projects === 'all' || limit.some((project) => projects.includes(project));
+
 /** Formats a scope as `CLUSTER` or `CLUSTER=NAMESPACE`. Cluster names can contain slashes. */
 export const formatScope = ({ cluster, namespace }: Location): string => {
   if (cluster === undefined) return 'a target without a cluster';

@@ -3,6 +3,7 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
+import { getIncidentScope } from '../../contracts/tenancy/project.ts';
 import { findAction } from '../actions/registry.ts';
 import { repeatChange } from '../actions/workloads/repeat-change.ts';
 import { isJsonEqual } from '../common/json.ts';
@@ -50,13 +51,13 @@ export function listSecretParams(params: Params): string[] {
 }
 
 async function getValidator(store: Store, proposal: Proposal): Promise<(params: Params) => EditIssue[]> {
-  const { plan, tenant, alternative } = proposal;
+  const { plan, alternative } = proposal;
   const refuse = (reason: string, hint = 'Approve it, reject it or select an alternative.') =>
     new MendgateError('Conflict', `this plan cannot be edited: ${reason}`, hint);
   if (plan.inputs !== undefined) throw refuse('it still needs values', 'Enter them with `mendgate approvals supply`.');
   if (alternative >= maxRevisions) throw refuse(`it was already revised ${maxRevisions} times`);
   if (plan.runbook !== undefined) {
-    const active = await loadActiveVersion(store, tenant, plan.runbook.name);
+    const active = await loadActiveVersion(store, getIncidentScope(proposal), plan.runbook.name);
     if (active === undefined || active.version !== plan.runbook.version)
       throw refuse('its runbook version is no longer active');
     return (params) => checkRunbookParams(active.definition, params);

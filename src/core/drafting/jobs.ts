@@ -1,4 +1,5 @@
 // The trusted side of drafting: it queues requests and saves what the LLM worker suggests. See decision 0048.
+
 import { parseDocument } from 'yaml';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
@@ -6,6 +7,8 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { LlmJob } from '../../contracts/llm/reasoning.ts';
 import type { DraftingSettings, DraftJob, DraftResult, DraftSuggestion } from '../../contracts/runbooks/drafting.ts';
 import type { Runbook } from '../../contracts/runbooks/runbook.ts';
+import { getIncidentScope, isInScope } from '../../contracts/tenancy/project.ts';
+import { listProjects } from '../access/tenancy/projects.ts';
 import { isJobOverdue } from '../common/job-timeout.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import type { Ports, Store } from '../ports.ts';
@@ -119,6 +122,8 @@ async function applySuggestion(
   const { name } = suggestion.kind === 'similar' ? suggestion : requireValidRunbook(suggestion.source);
   // Concurrent drafts from one source have the same name.
   const existing = runbooks.find((runbook) => runbook.name === name);
+  if (existing !== undefined && !isInScope(getIncidentScope(incident), existing.limitedTo))
+    return { result: { status: 'skipped', message: 'The name of the draft is in use. Draft it again.' } };
   if (existing !== undefined) return addAlert(store, existing, incident, change);
   if (suggestion.kind === 'similar')
     return { result: { status: 'skipped', message: `Runbook ${name} does not exist.` } };
@@ -126,6 +131,8 @@ async function applySuggestion(
   if (pauseReason !== undefined) return { result: { status: 'skipped', message: pauseReason } };
   const { output, ...changes } = await buildVersion(store, suggestion.source, change, {
     ...suggestion,
+    // The sources of a draft are its incident and what that incident may cite.
+    limitedTo: incident.project === undefined ? [] : [incident.project],
     base: { name, version: 0 },
   });
   return {
@@ -142,6 +149,9 @@ async function addAlert(store: Store, runbook: Runbook, incident: Incident, chan
   const unchanged = link('A similar runbook exists. Edit its match conditions if it applies to this alert.');
   // Without a list of alerts, adding one would narrow the conditions.
   if (runbook.latestMatch?.alerts === undefined || runbook.unreviewed >= maxUnreviewedVersions) return unchanged;
+  // The new version names the incident and its alert, so all who can read it must have access to the incident.
+  const readers = runbook.limitedTo ?? (await listProjects(store, tenant)).map(({ id }) => id);
+  if (readers.some((project) => project !== incident.project)) return unchanged;
   const document = parseDocument((await requireRunbookVersion(store, tenant, name, version)).source);
   document.addIn(['match', 'alerts'], toAlertPattern(incident));
   const source = document.toString({ lineWidth: 0, flowCollectionPadding: false });

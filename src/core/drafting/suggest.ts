@@ -9,6 +9,7 @@ import type { Citation } from '../../contracts/knowledge/citation.ts';
 import { maxRunbookLength } from '../../contracts/runbooks/definition.ts';
 import type { DraftingSettings, DraftJob, DraftSuggestion } from '../../contracts/runbooks/drafting.ts';
 import type { Runbook, RunbookOrigin } from '../../contracts/runbooks/runbook.ts';
+import { getIncidentScope, isInScope } from '../../contracts/tenancy/project.ts';
 import { findAction } from '../actions/registry.ts';
 import { getCause } from '../causes/registry.ts';
 import { loadCommandGuard } from '../command-guard/guard.ts';
@@ -38,7 +39,9 @@ interface Context {
   cause: Finding['cause'] | undefined;
   request: DraftJob['request'];
   settings: DraftingSettings;
+  /** All of the tenant's runbooks, and those that the incident's project can see. */
   runbooks: Runbook[];
+  visible: Runbook[];
 }
 
 interface Draft {
@@ -68,7 +71,8 @@ export async function suggestRunbook(ports: DraftPorts, incident: Incident): Pro
   const cause = incident.diagnosis?.findings.find(
     (finding) => finding.origin !== 'llm' && getCause(finding.cause.id)?.category !== 'unknown',
   )?.cause;
-  const suggestion = await findSuggestion(ports, { details, cause, request, settings, runbooks });
+  const visible = runbooks.filter(({ limitedTo }) => isInScope(getIncidentScope(incident), limitedTo));
+  const suggestion = await findSuggestion(ports, { details, cause, request, settings, runbooks, visible });
   const at = ports.clock.now();
   const save = (value: DraftJob) => upsertItem(schemas.draftJob, key, job, value);
   // Conflicts are ignored: a newer request has its own job.
@@ -93,11 +97,11 @@ function isDue(incident: Incident, job: DraftJob | undefined, { automatic }: Dra
 }
 
 async function findSuggestion(ports: DraftPorts, context: Context): Promise<Suggestion> {
-  const { details, cause, request, settings, runbooks } = context;
+  const { details, cause, request, settings, runbooks, visible } = context;
   const ownFix = draftFromPlan(details, cause?.id);
   if (ownFix !== undefined) return toSuggestion(ownFix, context);
   if (request?.name === undefined) {
-    const candidates = runbooks.filter(({ latestMatch }) => latestMatch?.causes?.includes(cause?.id ?? '') ?? true);
+    const candidates = visible.filter(({ latestMatch }) => latestMatch?.causes?.includes(cause?.id ?? '') ?? true);
     const similar = await findSimilarRunbook(ports.embedder, candidates, details.incident, settings.minSimilarity);
     if (similar !== undefined) return { kind: 'similar', name: similar.name };
   }
@@ -197,15 +201,18 @@ async function suggestFromEarlierFix(store: Store, context: Context): Promise<Su
   return draft && toSuggestion(draft, context);
 }
 
-function findByBasis(basis: string, { runbooks, request }: Context): Suggestion | undefined {
-  const runbook = request?.name === undefined ? runbooks.find(({ origin }) => origin?.basis === basis) : undefined;
+function findByBasis(basis: string, { visible, request }: Context): Suggestion | undefined {
+  const runbook = request?.name === undefined ? visible.find(({ origin }) => origin?.basis === basis) : undefined;
   return runbook && { kind: 'similar', name: runbook.name };
 }
 
 function toSuggestion({ body, origin, citations, ...draft }: Draft, context: Context): Suggestion {
   const { details, cause, request } = context;
   const title = normalizeLine(toLiteral(draft.title), 200);
-  const name = request?.name ?? chooseName(title, origin.basis, context.runbooks);
+  // Several projects can each draft from the same shared document.
+  const { project } = details.incident;
+  const suffix = project === undefined ? origin.basis : hashJson([origin.basis, project]);
+  const name = request?.name ?? chooseName(title, suffix, context.runbooks);
   // The values of a fix, such as a memory limit, suit only one resource. For others, the template is run by hand.
   const resource = origin.method === 'plan' ? details.incident.resource : undefined;
   const match = {
@@ -229,12 +236,14 @@ function toSuggestion({ body, origin, citations, ...draft }: Draft, context: Con
   );
 }
 
-function chooseName(title: string, basis: string, runbooks: readonly Runbook[]): string {
+function chooseName(title: string, suffix: string, runbooks: readonly Runbook[]): string {
   const slug = (
     title
       .toLowerCase()
       .slice(0, 50)
       .match(/[a-z\d]+/g) ?? []
   ).join('-');
-  return slug === '' || runbooks.some(({ name }) => name === slug) ? `${slug || 'runbook'}-${basis.slice(0, 6)}` : slug;
+  return slug === '' || runbooks.some(({ name }) => name === slug)
+    ? `${slug || 'runbook'}-${suffix.slice(0, 6)}`
+    : slug;
 }

@@ -5,6 +5,7 @@ import {
   type Proposal,
   stopChoices,
 } from '../../contracts/remediation/remediation.ts';
+import { getIncidentScope } from '../../contracts/tenancy/project.ts';
 import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { countVotes, stopLapse } from '../approvals/validity.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
@@ -64,11 +65,13 @@ async function findVoteLapse(store: Store, request: ApprovalRequest): Promise<La
 }
 
 /** Checks that the plan's runbook version, if it has one, is still active. */
-export async function findRunbookLapse(
-  store: Store,
-  { tenant, plan: { runbook } }: Proposal,
-): Promise<Lapse | undefined> {
-  if (!runbook || (await loadActiveVersion(store, tenant, runbook.name))?.version === runbook.version) return undefined;
+export async function findRunbookLapse(store: Store, proposal: Proposal): Promise<Lapse | undefined> {
+  const { runbook } = proposal.plan;
+  if (
+    !runbook ||
+    (await loadActiveVersion(store, getIncidentScope(proposal), runbook.name))?.version === runbook.version
+  )
+    return undefined;
   return { message: `version ${runbook.version} of runbook ${runbook.name} is no longer active`, isFinal: true };
 }
 

@@ -107,7 +107,7 @@ const count = (changes: readonly AlertChange[], wanted: IngestResult): number =>
 /** Applies new, refired and resolved alerts to an existing incident. Duplicates do not change it. */
 async function buildIncidentUpdate(
   store: Store,
-  { now }: IngestContext,
+  { now, user }: IngestContext,
   stored: Stored<Incident>,
   changes: readonly AlertChange[],
 ): Promise<IncidentChange> {
@@ -120,6 +120,7 @@ async function buildIncidentUpdate(
   const next: Incident = {
     ...(hasNewAlerts ? markDirty(stored.value) : stored.value),
     ...(hasNewAlerts && { lastAlertAt: now }),
+    ...(user !== undefined && { hasUserAlerts: true }),
     triage: updateSeverity(stored.value, changes),
     alerts: stored.value.alerts + joined,
     resolvedAlerts: (stored.value.resolvedAlerts ?? 0) + resolved - noLongerResolved,

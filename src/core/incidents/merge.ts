@@ -89,6 +89,7 @@ async function buildMoveWrites(
       ...stored.value,
       alerts: stored.value.alerts + sign * records.length,
       resolvedAlerts: (stored.value.resolvedAlerts ?? 0) + sign * resolved,
+      ...(stored === target && (move.actor.kind === 'user' || source.value.hasUserAlerts) && { hasUserAlerts: true }),
       updatedAt: move.now,
     });
   const moved = await Promise.all(records.map((record) => buildRecordMove(store, move, record)));
@@ -131,7 +132,7 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
     ...cancelled.writes,
     ...(isManual ? [await queueReconciliation(store, { tenant, incident: merge.target, now })] : []),
     updateItem(schemas.incident, target, {
-      ...(isManual ? { ...markDirty(target.value), lastAlertAt: now } : target.value),
+      ...(isManual ? { ...markDirty(target.value), lastAlertAt: now, hasUserAlerts: true } : target.value),
       title: merge.title ?? target.value.title,
       triage: raiseSeverity(target.value.triage, source.value.triage?.severity),
       updatedAt: now,

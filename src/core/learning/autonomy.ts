@@ -120,7 +120,7 @@ function matches({ cluster, namespace, name }: ResourceMatcher, proposal: Propos
 }
 
 /** The most cautious mode among the failing resource and everything that the plan changes. */
-function getMode({ proposal, settings }: AutonomyContext): OperatingMode {
+function getMode({ proposal, settings, facts }: AutonomyContext): OperatingMode {
   const resources = [
     getProblem(proposal).resource,
     proposal.plan.target,
@@ -129,6 +129,7 @@ function getMode({ proposal, settings }: AutonomyContext): OperatingMode {
   const modes = resources.map(
     (resource) => settings.overrides.find((item) => matches(item, proposal, resource))?.mode ?? settings.mode,
   );
+  if (facts.chosen?.hasChosenTarget) modes.push(settings.mode);
   return (['assistant', 'supervised'] as const).find((mode) => modes.includes(mode)) ?? 'autonomous';
 }
 
@@ -164,6 +165,7 @@ function findException({ band, matched }: PolicyDecision, context: AutonomyConte
   const { proposal, facts, settings, episodes } = context;
   if (!settings.bands.includes(band) && !(matched === 'defaultBand' && isAlwaysSafe(context)))
     return `"${matched}" selects a band that the autonomy setting does not list`;
+  if (facts.chosen?.isRequested) return facts.chosen.reason;
   if (!facts.hasRollback) return 'the plan has no tested rollback';
   if (facts.otherNamespaces?.length || facts.namespace !== getProblem(proposal).resource.namespace)
     return 'the plan changes another namespace';

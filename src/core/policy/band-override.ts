@@ -5,7 +5,7 @@ import type { PolicyFacts } from './facts.ts';
 
 /**
  * Evaluates a plan in the band that a user selected. An override never lifts a refusal, and it replaces an approval only
- * if one approval is all that the plan needs.
+ * if one approval is all that the plan needs. The user did not select it for a runbook that a caller requests.
  *
  * @param decision - The decision without the override.
  */
@@ -18,5 +18,7 @@ export function applyBandOverride(
   const { flags, verdict, explanation } = evaluateBand(policy, facts, band);
   const reason = `${explanation}: ${by} selected band "${band}" instead of "${decision.band}".`;
   const overridden = { ...decision, band, flags, verdict, matched: 'override', overriddenBy: by, reason };
-  return verdict !== 'allow' || (canSkipApproval && requiredApprovals === 1) ? overridden : decision;
+  return verdict !== 'allow' || (canSkipApproval && requiredApprovals === 1 && !facts.chosen?.isRequested)
+    ? overridden
+    : decision;
 }

@@ -32,24 +32,46 @@ export const compileCondition = (source: string): Predicate => compiled.memo(sou
  *
  * @throws MendgateError `InvalidInput` if it cannot be evaluated.
  */
-export function matchesCondition(source: string, facts: PolicyFacts): boolean {
+export const matchesCondition = (source: string, facts: PolicyFacts): boolean =>
+  compileCondition(source).test(toVariables(facts));
+
+function toVariables(facts: PolicyFacts) {
   const { severity, action, cause, risk, origin = 'rules', confidence, irreversible = false } = facts;
   const { workloads, replicas = 0, steps = 1, cluster = '', namespace = '', demo } = facts;
   const size = { workloads: BigInt(workloads), replicas: BigInt(replicas), steps: BigInt(steps) };
-  return compileCondition(source).test({
+  return {
     incident: { severity },
     plan: { action, cause, risk, origin, confidence, irreversible, ...size },
     target: { cluster, namespace, demo },
-  });
+  };
 }
 
-/** Whether a freeze or limit applies in any namespace that the plan changes. If its condition fails, it does. */
+/**
+ * Evaluates a condition without the facts that a caller selected. In CEL, a missing field is an error, which `&&` and
+ * `||` ignore if their other side decides the result.
+ *
+ * @returns Undefined if the result depends on those facts, or the condition fails.
+ */
+export function matchesWithoutChosenFacts(source: string, facts: PolicyFacts): boolean | undefined {
+  const variables = toVariables(facts);
+  const { chosen, demo } = facts;
+  try {
+    return compileCondition(source).test({
+      ...variables,
+      ...(chosen && { incident: {} }),
+      ...(chosen?.hasChosenTarget && { target: { demo } }),
+    });
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Whether a freeze or limit applies in any namespace that the plan changes. It does if its condition fails or depends on
+ * a fact that a caller selected.
+ */
 export function appliesTo({ when }: { when?: string | undefined }, facts: PolicyFacts): boolean {
   if (when === undefined) return true;
   const others = (facts.otherNamespaces ?? []).map((namespace) => ({ ...facts, namespace }));
-  try {
-    return [facts, ...others].some((item) => matchesCondition(when, item));
-  } catch {
-    return true;
-  }
+  return [facts, ...others].some((item) => matchesWithoutChosenFacts(when, item) ?? true);
 }

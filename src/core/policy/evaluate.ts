@@ -7,14 +7,14 @@ import type {
   PolicyDecision,
   SettingRef,
 } from '../../contracts/remediation/policy.ts';
-import { matchesCondition } from './conditions.ts';
-import type { PolicyFacts } from './facts.ts';
+import { matchesCondition, matchesWithoutChosenFacts } from './conditions.ts';
+import { defaultSeverity, type PolicyFacts } from './facts.ts';
 import { findExceededLimit } from './limits.ts';
 
 /**
  * Evaluates a policy. The first matching condition selects a band, and the band's flags determine the verdict. A
  * plan that changes several namespaces gets the strictest of their decisions. A plan is refused if it exceeds a limit on
- * blast radius, or if a condition cannot be evaluated.
+ * blast radius, or if a condition cannot be evaluated. Facts that a caller selected can only make the decision stricter.
  *
  * @param by - The policy document and version, recorded in the decision.
  */
@@ -39,15 +39,39 @@ const refuse = (decision: PolicyDecision, why: string): PolicyDecision => ({
 });
 
 function evaluateInNamespace(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
-  for (const id of policy.order) {
-    const condition = policy.conditions.find((candidate) => candidate.id === id);
+  const asGiven = evaluateConditions(policy, facts, by);
+  const { chosen } = facts;
+  if (chosen === undefined) return asGiven;
+  // The caller could have avoided a strict condition, so the plan is also evaluated as if it had no incident.
+  const target = chosen.hasChosenTarget && { cluster: '', namespace: '' };
+  const withoutIncident = (chosen.severity === 'replaced' ? Severity.options : [defaultSeverity]).map((severity) =>
+    evaluateConditions(policy, { ...facts, ...target, severity }, by),
+  );
+  // The caller could have matched a lenient condition, so it is also evaluated without those that depend on the choice.
+  const independent = listConditions(policy).find(({ when }) => matchesWithoutChosenFacts(when, facts));
+  const strictest = [applyBand(policy, facts, by, independent), ...withoutIncident].reduce(
+    pickStricterDecision,
+    asGiven,
+  );
+  if (strictest === asGiven) return asGiven;
+  return {
+    ...strictest,
+    reason: `${strictest.reason} Band "${asGiven.band}" does not apply, because ${chosen.reason}.`,
+  };
+}
+
+const listConditions = ({ order, conditions }: Policy): PolicyCondition[] =>
+  order.flatMap((id) => conditions.find((condition) => condition.id === id) ?? []);
+
+function evaluateConditions(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
+  for (const condition of listConditions(policy)) {
     try {
-      if (condition && matchesCondition(condition.when, facts)) return applyBand(policy, facts, by, condition);
+      if (matchesCondition(condition.when, facts)) return applyBand(policy, facts, by, condition);
     } catch (error) {
       // Skipping the condition could select a more lenient band.
       return refuse(
         applyBand(policy, facts, by, condition),
-        `condition "${id}" failed: ${toMendgateError(error).message}`,
+        `condition "${condition.id}" failed: ${toMendgateError(error).message}`,
       );
     }
   }

@@ -5,11 +5,12 @@ import type { BandOverride, Incident } from '../../contracts/incidents/incident.
 import { type DryRunResult, getOrigin, type Origin, type Plan, type Risk } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { Stored } from '../store/schemas.ts';
+import { type ChosenFacts, findChosenFacts } from './chosen-facts.ts';
 
 /** The facts about a plan that policy conditions can test. */
 export interface PolicyFacts {
-  /** Defaults to `rules`. */
-  origin?: Origin;
+  /** Defaults to `rules`. `requested` is a runbook that a caller selected, and that would otherwise be `rules`. */
+  origin?: Origin | 'requested';
   severity: Severity;
   risk: Risk;
   action: string;
@@ -35,20 +36,25 @@ export interface PolicyFacts {
   inputs?: 'missing' | 'supplied';
   /** Set if a user's rule selected the plan. */
   isFromUserRule?: true;
+  chosen?: ChosenFacts | undefined;
   /** Applied after the conditions, by `applyBandOverride`. */
   bandOverride?: BandOverride | undefined;
 }
 
+/** The severity of a plan without a triaged alert. */
+export const defaultSeverity: Severity = 'high';
+
 /** Whether a user's rule selected the plan. Such a plan always needs approval. */
 export const isFromUserRule = (plan: Plan): boolean => plan.preconditions.some(({ cause }) => isRuleCause(cause));
 
-/** Builds the input for policy evaluation. Severity defaults to `high` if there is no triaged alert. */
+/** Builds the input for policy evaluation. */
 export function buildPolicyFacts(input: {
   plan: Plan;
   cluster?: string | undefined;
   demo: boolean;
   bandOverride?: Incident['bandOverride'];
   hasSuppliedInputs?: boolean | undefined;
+  chosen?: ChosenFacts | undefined;
   severity: Severity | undefined;
   /** Undefined if no dry run was attempted, in which case the rollback is also unverified. */
   dryRun: (Pick<DryRunResult, 'ok'> & { rollback: Pick<DryRunResult['rollback'], 'ok'> }) | undefined;
@@ -64,9 +70,11 @@ export function buildPolicyFacts(input: {
     .map(({ type, ref }) => (type === 'kubernetes.delete' ? `${ref.kind.toLowerCase()}.delete` : plan.action.id));
   const irreversible = irreversibleActions.length > 0;
   const hasNothingToUndo = plan.steps.length > 0 && plan.steps.every(({ effect }) => effect !== 'reversible');
+  const origin = isLlmPlan ? 'llm' : (plan.origin ?? 'rules');
   return {
-    origin: isLlmPlan ? 'llm' : (plan.origin ?? 'rules'),
-    severity: severity ?? 'high',
+    origin: origin === 'rules' && input.chosen?.isRequested ? 'requested' : origin,
+    ...(input.chosen && { chosen: input.chosen }),
+    severity: severity ?? defaultSeverity,
     risk: plan.action.risk,
     action: plan.action.id,
     cause: plan.pattern,
@@ -105,5 +113,6 @@ export const getProposalFacts = ({
     severity: incident.value.triage?.severity,
     bandOverride: incident.value.bandOverride,
     hasSuppliedInputs: proposal.value.hasSuppliedInputs,
+    chosen: findChosenFacts(incident.value, proposal.value),
     dryRun: proposal.value.dryRun,
   });

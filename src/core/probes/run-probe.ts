@@ -101,7 +101,8 @@ function redact(text: string, secrets: ReadonlyMap<string, string>): string {
     for (const form of new Set([secret, encodeURIComponent(secret)]))
       result = result.replaceAll(form, 'secret:redacted');
   }
-  return redactText(result);
+  // A container probe can read the log of the server itself, which prints the owner's link when it starts.
+  return redactText(result.replace(/(?<=\/sign-in#)\S+/g, 'secret:redacted'));
 }
 
 function keepLastLines(text: string): string {

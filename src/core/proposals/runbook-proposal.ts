@@ -2,6 +2,7 @@ import { toMendgateError } from '../../contracts/common/errors.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Plan, PlanRunbook, SourcedCall } from '../../contracts/remediation/plan.ts';
+import { getIncidentScope } from '../../contracts/tenancy/project.ts';
 import { loadCommandGuard } from '../command-guard/guard.ts';
 import { redactText } from '../common/redaction.ts';
 import { isResultUnknown } from '../execution/executors/executor.ts';
@@ -58,14 +59,15 @@ async function addWebhookCluster({ store }: RunbookPorts, incident: Incident): P
 async function compile(ports: RunbookPorts, options: RunbookDraftOptions): Promise<Plan> {
   const { runbook, chosen } = options;
   const { tenant } = options.incident;
-  const active = await loadActiveVersion(ports.store, tenant, runbook.name);
-  if (active === undefined) throw createRunbookError('it is not active');
+  const scope = getIncidentScope(options.incident);
+  const active = await loadActiveVersion(ports.store, scope, runbook.name);
+  if (active === undefined) throw createRunbookError('it is not active, or not shared with this project');
   return compileRunbook({
     definition: active.definition,
     runbook: { ...runbook, version: active.version },
     inputs: chosen?.inputs ?? {},
     guard: await loadCommandGuard((await ports.settings.read(tenant, 'guard')).value),
-    describeConnection: (name) => ports.connectors.describe(tenant, name),
+    describeConnection: (name) => ports.connectors.describe(scope, name),
     // The plan builder takes the risk from the catalog.
     planAction: (id, params, target) =>
       planAction(ports, options, { id, params, risk: 'critical', source: 'runbook' }, target),

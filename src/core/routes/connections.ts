@@ -1,5 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { Name } from '../../contracts/connectors/credential.ts';
+import { getCallerScope } from '../../contracts/tenancy/project.ts';
 import {
   type Change,
   deleteConnection,
@@ -46,7 +47,7 @@ export const connectionHandlers = defineHandlers('connections', {
   'test-connection': async ({ store, connectionTester }, request) => {
     const { tenant, name } = parseChange(request, 'connection', 'NotFound');
     await requireConnection(store, tenant, name);
-    const result = await connectionTester.test(tenant, name);
+    const result = await connectionTester.test(getCallerScope(request.user), name);
     return ok({ ...result, message: redactText(result.message) });
   },
   'list-credentials': async ({ store }, { user }) => ok({ items: await listCredentials(store, user.tenant) }),

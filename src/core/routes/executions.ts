@@ -6,6 +6,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { OperationRecord, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
+import { type AccessScope, getCallerScope } from '../../contracts/tenancy/project.ts';
 import { assertTenantCluster } from '../access/tenancy/clusters.ts';
 import { authorizeTarget, selectProject } from '../access/tenancy/projects.ts';
 import { getCheckpointTopic } from '../execution/executors/runbook.ts';
@@ -32,7 +33,7 @@ export const executionHandlers = defineHandlers('executions', {
   'start-execution': async ({ store, clock, ids, inventory }, { user, body }) => {
     const { tenant, id: by } = user;
     if (body.cluster !== undefined) await assertTenantCluster({ store, inventory }, tenant, body.cluster);
-    const { name, title } = await checkRequest(store, tenant, body);
+    const { name, title } = await checkRequest(store, getCallerScope(user), body);
     const { incident = ids.next(), cluster, params } = body;
     const project = body.incident === undefined ? await resolveProject(store, user, body) : undefined;
     const at = clock.now();
@@ -128,7 +129,7 @@ const resolveProject = (store: Store, caller: User, { cluster, project }: StartE
 /** Rejects mistakes before an incident is opened for them. */
 async function checkRequest(
   store: Store,
-  tenant: string,
+  scope: AccessScope,
   { runbook, params, incident, cluster, dryRun }: StartExecutionRequest,
 ): Promise<RunbookDefinition> {
   if (dryRun && incident !== undefined)
@@ -137,8 +138,8 @@ async function checkRequest(
       'a dry run cannot use an incident, because that would withdraw its pending plans',
       'Give the parameters instead.',
     );
-  await requireItem(store, schemas.runbook, keys.runbook(tenant, runbook), `runbook ${runbook}`);
-  const definition = (await loadActiveVersion(store, tenant, runbook))?.definition;
+  await requireItem(store, schemas.runbook, keys.runbook(scope.tenant, runbook), `runbook ${runbook}`);
+  const definition = (await loadActiveVersion(store, scope, runbook))?.definition;
   if (definition === undefined)
     throw new MendgateError(
       'Conflict',

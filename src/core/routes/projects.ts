@@ -39,7 +39,7 @@ export const projectHandlers = defineHandlers('projects', {
     const project = await requireProject(ports.store, request);
     await changeProject(ports, request.user, project.id, ({ id, scopes, connections } = project) => {
       if (scopes.length + connections.length === 0) return undefined;
-      const hint = 'Remove them first. A connection without a project is shared with all projects.';
+      const hint = 'Remove them first. All projects can read through a connection that has no project.';
       throw new MendgateError('Conflict', `project ${id} still owns scopes or connections`, hint);
     });
     return ok(project);

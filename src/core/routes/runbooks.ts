@@ -12,6 +12,7 @@ import {
   requireRunbook,
   requireRunbookVersion,
   saveRunbook,
+  shareRunbook,
 } from '../runbooks/store.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { defineHandlers, ok, type UserRequest } from './handler.ts';
@@ -53,6 +54,8 @@ export const runbookHandlers = defineHandlers('runbooks', {
     const selected = { name: request.params.runbook, ...request.body };
     return ok(await activateRunbook(ports, selected, toChange(request, ports.clock)));
   },
+  'share-runbook': async ({ store, clock }, request) =>
+    ok(await shareRunbook(store, request.params.runbook, toChange(request, clock))),
   'deactivate-runbook': async ({ store, clock }, request) =>
     ok(await deactivateRunbook(store, { name: request.params.runbook }, toChange(request, clock))),
   'archive-runbook': async ({ store, clock }, request) =>

@@ -4,6 +4,7 @@ import { normalizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { type Actor, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Runbook, RunbookVersion } from '../../contracts/runbooks/runbook.ts';
+import { type AccessScope, isInScope } from '../../contracts/tenancy/project.ts';
 import { loadCommandGuard } from '../command-guard/guard.ts';
 import { redactText } from '../common/redaction.ts';
 import type { Ports, Store } from '../ports.ts';
@@ -42,14 +43,15 @@ export async function requireRunbookVersion(
   return (await requireItem(store, schemas.runbookVersion, key, `version ${version} of runbook ${name}`)).value;
 }
 
-/** Loads the version that may run. Returns undefined if the runbook does not exist or is not active. */
+/** Loads the version that may run. Returns undefined if the runbook does not exist, is not active or is outside the scope. */
 export async function loadActiveVersion(
   store: Store,
-  tenant: string,
+  scope: AccessScope,
   name: string,
 ): Promise<RunbookVersion | undefined> {
-  const active = (await loadItem(store, schemas.runbook, keys.runbook(tenant, name)))?.value.active;
-  return active && requireRunbookVersion(store, tenant, name, active.version);
+  const { active, limitedTo } = (await loadItem(store, schemas.runbook, keys.runbook(scope.tenant, name)))?.value ?? {};
+  if (active === undefined || !isInScope(scope, limitedTo)) return undefined;
+  return requireRunbookVersion(store, scope.tenant, name, active.version);
 }
 
 /** Loads a runbook. Throws `NotFound` if it does not exist. */
@@ -76,7 +78,7 @@ export function listVersions(
 
 type SaveOptions = Omit<SaveRunbookRequest, 'source'> &
   Partial<Pick<RunbookVersion, 'citations'>> &
-  Pick<Runbook, 'origin'>;
+  Pick<Runbook, 'origin' | 'limitedTo'>;
 
 /**
  * Stores YAML as the next version of the runbook that it names. The active version does not change.
@@ -131,6 +133,7 @@ export async function buildVersion(
     title,
     active,
     origin,
+    limitedTo: (stored?.value ?? options).limitedTo,
     latestVersion: version,
     latestMatch: match,
     unreviewed: actor.kind === 'user' ? 0 : unreviewed + 1,
@@ -217,6 +220,25 @@ export async function activateRunbook(
           detail: { version, previous, sha256: sha256Hex(new TextEncoder().encode(source)) },
         },
       ],
+    };
+  });
+  return (await requireRunbook(store, tenant, name)).value;
+}
+
+/** Lets all projects see and run a runbook, with all of its versions and the passages that they cite. */
+export async function shareRunbook(
+  store: Store,
+  name: string,
+  { tenant, actor, now }: RunbookChange,
+): Promise<Runbook> {
+  await commit(store, { tenant, incident: tenantLogId }, async () => {
+    const stored = await requireRunbook(store, tenant, name);
+    const { limitedTo, ...runbook } = stored.value;
+    if (limitedTo === undefined) return { output: null };
+    return {
+      output: null,
+      writes: [updateItem(schemas.runbook, stored, { ...runbook, updatedAt: now })],
+      log: [{ at: now, actor, event: 'runbook_shared', subject: name, detail: { previousProjects: limitedTo } }],
     };
   });
   return (await requireRunbook(store, tenant, name)).value;

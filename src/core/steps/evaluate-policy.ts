@@ -1,5 +1,6 @@
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { findUnownedTarget } from '../access/tenancy/plans.ts';
 import { warnOfQuorum } from '../approvals/approvers.ts';
 import { getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
 import {
@@ -13,6 +14,7 @@ import { isAllowedBySeverity } from '../policy/evaluate.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
 import { getEarliestRunTime } from '../policy/maintenance-window.ts';
+import type { Store } from '../ports.ts';
 import { applySafeguards } from '../proposals/safeguards.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { queueAnnouncement } from '../store/outbox.ts';
@@ -98,12 +100,13 @@ async function decide(
   const facts = getProposalFacts(context);
   const decision = askAgain(await decideApproval(ports, context.proposal.value, facts, now), context.proposal.value);
   const policy = await ports.settings.read(context.incident.value.tenant, 'policy');
-  const guarded = await applySafeguards(
+  const checked = await applySafeguards(
     ports.store,
     context.incident.value,
     decision,
     isAllowedBySeverity(policy.value, facts, policy.stamp),
   );
+  const guarded = facts.chosen?.isRequested ? await limitToProject(ports.store, context, checked) : checked;
   const warning =
     guarded.verdict === 'needs_approval' && (await warnOfQuorum(ports.store, context.proposal.value, quorum));
   return warning ? { ...guarded, warning: [guarded.warning, warning].filter(Boolean).join(' ') } : guarded;
@@ -118,4 +121,15 @@ function askAgain(decision: PolicyDecision, { previousLapse }: Proposal): Policy
     ...(decision.verdict === 'allow' && { verdict: 'needs_approval', reason: notice }),
     warning: [notice, decision.warning].filter(Boolean).join(' '),
   };
+}
+
+/** A member of a project must not get around a tenant-wide approver by requesting a runbook that the policy allows. */
+async function limitToProject(
+  store: Store,
+  { incident, proposal }: RemediationContext,
+  decision: PolicyDecision,
+): Promise<PolicyDecision> {
+  const name = decision.verdict === 'allow' && (await findUnownedTarget(store, incident.value, proposal.value.plan));
+  if (!name) return decision;
+  return { ...decision, verdict: 'needs_approval', reason: `Approval is required because no project owns ${name}.` };
 }

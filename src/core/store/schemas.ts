@@ -100,6 +100,10 @@ function addPlanSource({ finding = 'none', ...body }: Item['body']): Item['body'
   return { ...body, source: { type: body.runbook === undefined ? 'submission' : 'runbook' } };
 }
 
+/** Version 1 did not record the project of a draft's sources, so a draft that is not active is hidden from all projects. */
+const limitDraft = (body: Item['body']): Item['body'] =>
+  body.origin !== undefined && body.active === undefined ? { ...body, limitedTo: [] } : body;
+
 /** All item types. A test pins these schemas: changing one requires a new version and a migration. */
 export const schemas = {
   incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 6),
@@ -198,7 +202,7 @@ export const schemas = {
     list: indexes.knowledgeJobs(value.tenant),
     order: `${value.createdAt}#${value.id}`,
   })),
-  namedConnection: defineSchema('NAMEDCONNECTION', NamedConnection),
+  namedConnection: defineSchema('NAMEDCONNECTION', NamedConnection, undefined, 2),
   channel: defineSchema('CHANNEL', Channel, ({ tenant, name, spec }) =>
     spec.type === 'slack' ? { list: indexes.slackChannels(), order: `${tenant}#${name}` } : undefined,
   ),
@@ -226,7 +230,7 @@ export const schemas = {
     3,
   ),
   draftJob: defineSchema('DRAFTJOB', DraftJob),
-  runbook: defineSchema('RUNBOOK', Runbook),
+  runbook: defineSchema('RUNBOOK', Runbook, undefined, 2, { 1: limitDraft }),
   runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion),
   killSwitch: defineSchema('KILLSWITCH', KillSwitch, undefined, 2),
   idempotency: defineSchema('IDEM', IdempotencyRecord, (value) => ({

@@ -18,6 +18,7 @@ import { commit } from '../../store/commit.ts';
 import { channelPartition, keys, prefixes, targetPartition } from '../../store/keys.ts';
 import { listItems, loadItem, requireItem } from '../../store/read.ts';
 import { deleteItem, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
+import { assertPrimaryTenant } from '../tenancy/tenants.ts';
 
 type ConnectionPorts = Pick<Ports, 'store' | 'clock' | 'credentialWriter'>;
 
@@ -105,7 +106,8 @@ export async function requireCredentialOfType(
 /**
  * Creates or replaces a connection.
  *
- * @throws MendgateError `Unprocessable` if the tenant cannot use its credential or IAM role.
+ * @throws MendgateError `Unprocessable` if the tenant cannot use its credential or IAM role, or `Forbidden` for ODBC
+ * outside the primary tenant.
  */
 export async function putConnection(
   ports: ConnectionPorts,
@@ -121,10 +123,13 @@ export async function putConnection(
       `the name of the role must start with "${prefix}"`,
       `Create a role such as ${prefix}runbooks.`,
     );
-  const { type, readOnly, credential = null } = spec;
+  // A data source is a file on the server, and can name a local database or sign in as the server's user.
+  if (spec.type === 'odbc') await assertPrimaryTenant(store, tenant, "use the server's ODBC data sources");
+  const { type, readOnly, shared, credential = null } = spec;
   const detail = {
     type,
     readOnly,
+    ...(shared && { shared }),
     uses: credential,
     address: formatAddress(spec),
     ...('hostKey' in spec && { hostKey: spec.hostKey }),

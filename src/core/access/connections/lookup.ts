@@ -1,11 +1,13 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { Name, parseSecret, tenantTag } from '../../../contracts/connectors/credential.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
+import { findConnectionOwner, isInScope } from '../../../contracts/tenancy/project.ts';
 import type { ConnectionLookup, CredentialValues, Encryptor, ExternalSecrets, Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';
 import { deleteItem, schemas, upsertItem } from '../../store/schemas.ts';
+import { listProjects } from '../tenancy/projects.ts';
 import { requireCredential } from './connections.ts';
 
 /** Finds connections and their secrets. Nothing is cached, so a rotation or revocation applies to the next request. */
@@ -15,8 +17,16 @@ export function createConnectionLookup(
   external: ExternalSecrets,
 ): ConnectionLookup {
   return {
-    async findConnection(tenant, name) {
+    async findConnection(scope, name) {
       if (!Name.safeParse(name).success) return undefined;
+      const { tenant } = scope;
+      const owner = findConnectionOwner(await listProjects(store, tenant), name);
+      if (owner !== undefined && !isInScope(scope, [owner]))
+        throw new MendgateError(
+          'Forbidden',
+          `connection ${name} belongs to another project`,
+          "Use one of your project's connections, or ask that team to make the change.",
+        );
       return (await loadItem(store, schemas.namedConnection, keys.namedConnection(tenant, name)))?.value.spec;
     },
     async readSecret(tenant, name) {

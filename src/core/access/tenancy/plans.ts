@@ -2,10 +2,12 @@ import type { User } from '../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { ApprovalRequest, Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../../contracts/remediation/step.ts';
 import {
   canAccessProject,
+  findConnectionOwner,
   findOwningProject,
   formatScope,
   getProjectLimit,
@@ -25,12 +27,9 @@ interface PlanTarget {
   project: string | undefined;
 }
 
-function listTargets(step: PlanStep, incident: Incident, projects: readonly Project[]): PlanTarget[] {
-  if (step.type === 'runbook.step')
-    return [step.connection ?? [], step.rollbackConnection ?? []].flat().map(({ name }) => ({
-      name: `connection ${name}`,
-      project: projects.find(({ connections }) => connections.includes(name))?.id ?? incident.project,
-    }));
+/** Lists what a step changes, apart from connections. */
+function listObjects(step: PlanStep, incident: Incident, projects: readonly Project[]): PlanTarget[] {
+  if (step.type === 'runbook.step') return [];
   if (step.type === 'docker.change' || isAwsResource(step.ref)) return [{ name: step.ref.name, project: undefined }];
   const objects = step.type === 'kubernetes.evict' ? step.pods : [step.ref];
   return objects.map(({ namespace }) => {
@@ -42,7 +41,30 @@ function listTargets(step: PlanStep, incident: Incident, projects: readonly Proj
   });
 }
 
-/** Returns the name of something that a project's plan acts on although another project owns it. */
+async function listTargets(store: Reader, incident: Incident, { steps }: Plan): Promise<PlanTarget[]> {
+  const { tenant } = incident;
+  const projects = await listProjects(store, tenant);
+  const targets = steps.flatMap((step) => listObjects(step, incident, projects));
+  for (const step of steps.filter((step) => step.type === 'runbook.step'))
+    for (const { name } of [step.connection ?? [], step.rollbackConnection ?? []].flat()) {
+      const stored = await loadItem(store, schemas.namedConnection, keys.namedConnection(tenant, name));
+      const isOpenToProjects = step.effect === 'read_only' || stored?.value.spec.shared;
+      const project = findConnectionOwner(projects, name) ?? (isOpenToProjects ? incident.project : undefined);
+      targets.push({ name: `connection ${name}`, project });
+    }
+  return targets;
+}
+
+/** Returns the name of something that a project's plan changes although no project owns it and it is not shared. */
+export async function findUnownedTarget(store: Reader, incident: Incident, plan: Plan): Promise<string | undefined> {
+  if (incident.project === undefined) return undefined;
+  return (await listTargets(store, incident, plan)).find(({ project }) => project === undefined)?.name;
+}
+
+/**
+ * Returns the name of a namespace that a project's plan acts on although another project owns it. Connections are
+ * checked when they are resolved.
+ */
 export async function findForeignTarget(
   store: Reader,
   { tenant, incident: id, plan }: Proposal,
@@ -51,13 +73,14 @@ export async function findForeignTarget(
   if (incident?.project === undefined) return undefined;
   const projects = await listProjects(store, tenant);
   return plan.steps
-    .flatMap((step) => listTargets(step, incident, projects))
+    .flatMap((step) => listObjects(step, incident, projects))
     .find(({ project }) => project !== undefined && project !== incident.project)?.name;
 }
 
 /**
  * Whether a user's projects cover an approval request: its incident, and everything that its plan acts on. A change
- * to something that no project owns, such as a node of a shared cluster, needs tenant-wide access.
+ * to something that no project owns, such as a node of a shared cluster or a connection that is not shared, needs
+ * tenant-wide access.
  */
 export async function coversPlan(
   store: Reader,
@@ -69,8 +92,7 @@ export async function coversPlan(
   const incident = (await loadItem(store, schemas.incident, keys.incident(tenant, request.incident)))?.value;
   if (incident === undefined || !canAccessProject(user, incident.project)) return false;
   const proposal = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident.id, request.proposal));
-  const projects = await listProjects(store, tenant);
-  const targets = proposal?.value.plan.steps.flatMap((step) => listTargets(step, incident, projects));
+  const targets = proposal && (await listTargets(store, incident, proposal.value.plan));
   return targets?.every(({ project }) => canAccessProject(user, project)) ?? false;
 }
 

@@ -1,6 +1,6 @@
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import { getAudience, sharedAudience } from '../../../contracts/knowledge/document.ts';
-import type { Project } from '../../../contracts/tenancy/project.ts';
+import { isInScope, type Project } from '../../../contracts/tenancy/project.ts';
 import type { Item, Page, Store } from '../../ports.ts';
 import { getPartitionIncident, keys } from '../../store/keys.ts';
 import { parseList } from '../../store/read.ts';
@@ -65,6 +65,8 @@ function createVisibilityCheck(store: Store, tenant: string, projects: readonly 
         return parseList(schemas.document, [item])
           .map(({ value }) => getAudience(value.document))
           .some((audience) => audience === sharedAudience || isOwn(audience));
+      case schemas.runbook.type:
+        return parseList(schemas.runbook, [item]).some(({ value }) => isInScope({ tenant, projects }, value.limitedTo));
       case schemas.knowledgeJob.type:
         return parseList(schemas.knowledgeJob, [item]).some(({ value }) =>
           value.inputs.every(({ project }) => isOwn(project)),

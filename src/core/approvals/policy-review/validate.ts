@@ -18,7 +18,7 @@ import { listApprovers } from '../approvers.ts';
 const vocabularies: Readonly<Record<string, { values: readonly string[]; open?: RegExp }>> = {
   'incident.severity': { values: Severity.options },
   'plan.risk': { values: Risk.options },
-  'plan.origin': { values: Origin.options },
+  'plan.origin': { values: [...Origin.options, 'requested'] },
   'plan.action': {
     values: [...actions.map(({ id }) => id), repeatChange.id, ...ServiceFix.shape.action.options],
     open: /^runbook\./,

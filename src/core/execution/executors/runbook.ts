@@ -29,7 +29,7 @@ export const runbookExecutor: Executor<RunbookPlanStep> = {
     const question = detail.startsWith(name) ? detail : `${name}. ${detail}`.trim();
     if (manual !== undefined) return ask(index, `Manual step: ${question}`, 'Done: continue');
     const command = bind(step);
-    const text = command ? (await prepareCommand(ports, proposal.tenant, command, variables)).text : step.preview;
+    const text = command ? (await prepareCommand(ports, proposal, command, variables)).text : step.preview;
     const location = command ? ` on ${command.connection.name} (${command.connection.address})` : '';
     return { ...ask(index, `Checkpoint${location}: ${question}`, 'Run this step'), command: text };
   },
@@ -67,7 +67,7 @@ const ask = (index: number, message: string, label: string): Confirmation => ({
 
 async function runCommand(command: BoundCommand, variables: Variables, context: ExecutionContext): Promise<StepResult> {
   const { ports, proposal, attempt, output, reportProgress } = context;
-  const { text, send } = await prepareCommand(ports, proposal.tenant, command, variables);
+  const { text, send } = await prepareCommand(ports, proposal, command, variables);
   if (attempt !== 'poll') await reportProgress({ command: text, log: '', outputs: {} });
   const handle = attempt === 'poll' && typeof output.handle === 'string' ? output.handle : undefined;
   const live = createLiveLog((log) => reportProgress({ log }));

@@ -35,7 +35,7 @@ async function runCheck(
   variables: Variables,
   { ports, proposal }: CheckContext,
 ): Promise<RecoveryCheck> {
-  const { send } = await prepareCommand(ports, proposal.tenant, { ...check, isReadOnly: true }, variables);
+  const { send } = await prepareCommand(ports, proposal, { ...check, isReadOnly: true }, variables);
   const result = await send();
   const { is, message: detail } =
     result.is === 'completed' ? assessResponse(check.definition, result.response, variables) : result;

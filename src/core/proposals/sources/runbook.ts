@@ -2,6 +2,7 @@ import type { Json } from '../../../contracts/common/json.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../../contracts/learning/episode.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { getIncidentScope, isInScope } from '../../../contracts/tenancy/project.ts';
 import { loadRemediations } from '../../incidents/transitions.ts';
 import { getProblem } from '../../learning/fixes.ts';
 import { loadEpisodes } from '../../learning/memory.ts';
@@ -73,7 +74,9 @@ async function listCandidates(
   incident: Incident,
   request: Request | undefined,
 ): Promise<(RunbookDraftOptions['runbook'] & { conditions?: number })[]> {
-  const runbooks = (await listRunbooks(store, incident.tenant)).filter(({ active }) => active !== undefined);
+  const runbooks = (await listRunbooks(store, incident.tenant)).filter(
+    ({ active, limitedTo }) => active !== undefined && isInScope(getIncidentScope(incident), limitedTo),
+  );
   if (runbooks.length === 0 && request === undefined) return [];
   const records = await loadItems(
     store,
@@ -90,6 +93,7 @@ async function listCandidates(
       {
         name,
         reason: `Requested by ${by}`,
+        requestedBy: by,
         given: params,
         ...(isDryRun && { isDryRun }),
         variables: getIncidentVariables(incident, alert),

@@ -1,6 +1,7 @@
 import type { ConnectionInfo, ConnectorOptions } from '../../../contracts/connectors/request.ts';
 import type { OperationRecord, Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { RunbookCommand } from '../../../contracts/runbooks/definition.ts';
+import { getIncidentScope } from '../../../contracts/tenancy/project.ts';
 import { loadCommandGuard } from '../../command-guard/guard.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { redactText } from '../../common/redaction.ts';
@@ -48,17 +49,19 @@ export async function loadVariables(store: Store, proposal: Proposal): Promise<V
  * Resolves a command and checks the final text with the current guard rules. Every runbook request is sent through this.
  *
  * @returns The redacted command and a function that sends it.
- * @throws MendgateError if the connection has changed, a value is unsafe or the guard no longer permits the command.
+ * @throws MendgateError if the connection has changed or is another project's, a value is unsafe or the guard no longer
+ * permits the command.
  */
 export async function prepareCommand(
   { settings, connectors }: Pick<Ports, 'settings' | 'connectors'>,
-  tenant: string,
+  proposal: Proposal,
   { definition, connection, isReadOnly }: BoundCommand,
   variables: Variables,
 ) {
-  if (!isJsonEqual(await connectors.describe(tenant, connection.name), connection))
+  const scope = getIncidentScope(proposal);
+  if (!isJsonEqual(await connectors.describe(scope, connection.name), connection))
     throw createRunbookError(`connection ${connection.name} was changed or removed after the plan was created`);
-  const commandGuard = await loadCommandGuard((await settings.read(tenant, 'guard')).value);
+  const commandGuard = await loadCommandGuard((await settings.read(scope.tenant, 'guard')).value);
   const { request, text, guard } = renderCommand(definition, connection.type, createResolver(variables), commandGuard);
   assertPermitted(guard, isReadOnly || connection.readOnly);
   const limits = {
@@ -69,6 +72,6 @@ export async function prepareCommand(
   return {
     text: redactText(text),
     send: (options: Pick<ConnectorOptions, 'handle' | 'onOutput'> = {}) =>
-      connectors.run(tenant, connection.name, request, { ...limits, ...options }),
+      connectors.run(scope, connection.name, request, { ...limits, ...options }),
   };
 }

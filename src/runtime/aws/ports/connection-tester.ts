@@ -13,11 +13,11 @@ export const connectionTester = memoizePort((environment): Ports['connectionTest
     requestHandler: { ...clientOptions.requestHandler, requestTimeout: 23_000 },
   });
   return {
-    async test(tenant, connection) {
+    async test(scope, connection) {
       const name = environment('CONNECTION_TESTER');
       const command = new InvokeCommand({
         FunctionName: name,
-        Payload: JSON.stringify({ step: checkConnection.name, tenant, connection }),
+        Payload: JSON.stringify({ step: checkConnection.name, ...scope, connection }),
       });
       const { FunctionError, Payload } = await client.send(command).catch((error) => {
         throw mapAwsError(error, `function ${name}`);

@@ -69,7 +69,6 @@ export async function probeOffline(
     if (options.enhanced) llm = openOfflineLlm(config, process.env);
     const { prober } = createProbePorts({
       docker: true,
-      probeCommands: true,
       variables: readVariables(source.directory),
     });
     const ports = { clock: systemClock, settings, prober };

@@ -1,7 +1,7 @@
 import { disabledDocker } from '../../../adapters/docker/disabled.ts';
 import { createDocker, openContainerReader } from '../../../adapters/docker/docker.ts';
 import { createPageRenderer } from '../../../adapters/probes/browser.ts';
-import { runHostCommand } from '../../../adapters/probes/command.ts';
+import { createListedCommandRunner, runHostCommand } from '../../../adapters/probes/command.ts';
 import { networkProber, restrictedProber } from '../../../adapters/probes/network.ts';
 import { createRestrictedRenderer } from '../../../adapters/probes/restricted-browser.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
@@ -13,14 +13,18 @@ export interface HostAccess {
   docker?: boolean;
   /** Also allows changing containers, optionally through another endpoint. */
   dockerExecutor?: boolean | string;
-  probeCommands?: boolean;
-  /** The source of secrets. By default, only `MENDGATE_SECRET_*` variables, because API users can define probes. */
+  /** The commands that probes may run. */
+  probeCommand?: readonly string[];
+  /**
+   * The source of secrets, for probes from the user's own terminal. These can run any read-only command. By default,
+   * only `MENDGATE_SECRET_*` variables are read, because API users can define probes.
+   */
   variables?: NodeJS.ProcessEnv;
 }
 
 /** Creates the ports that probe services and change containers from this host. */
 export function createProbePorts(access: HostAccess = {}): Pick<Ports, 'prober' | 'docker'> {
-  const { dockerExecutor, docker = Boolean(dockerExecutor), probeCommands, variables } = access;
+  const { dockerExecutor, docker = Boolean(dockerExecutor), probeCommand = [], variables } = access;
   const { env } = process;
   // Chromium's sandbox does not work for root.
   const sandbox = env.MENDGATE_BROWSER_SANDBOX !== 'off' && process.getuid?.() !== 0;
@@ -31,7 +35,7 @@ export function createProbePorts(access: HostAccess = {}): Pick<Ports, 'prober' 
   const prober: Prober = {
     ...network,
     render: createRenderer({ browser: env.MENDGATE_BROWSER || undefined, sandbox }),
-    ...(probeCommands && { runCommand: runHostCommand }),
+    runCommand: variables ? runHostCommand : createListedCommandRunner(probeCommand),
     ...(docker && { openContainers: openContainerReader }),
     async prepare(types) {
       if (types.has('browser')) await import('playwright-core');
