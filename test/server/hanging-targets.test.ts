@@ -86,6 +86,22 @@ test.each([
   },
 );
 
+test('keeps at most 16 steps, and so 16 Lambda instances, waiting for one cluster', async () => {
+  const stuck = connectToCluster((await startHangingServer()).url);
+  const open = vi.fn(() => stuck);
+  const server = await startTestServer({ config, wrapPorts: withClusters([], open) });
+  const until = runScheduler(server);
+  const alerts = Array.from({ length: 24 }, (_, n) => ({ namespace: `team-${n}`, deployment: 'web' }));
+  await server.deliver(buildAlertmanagerPayload(...alerts));
+  await until(async () => (await server.incidents()).filter(({ triage }) => triage).length === alerts.length);
+  // An investigation that loses the race for a lease tries again a second later.
+  for (let second = 0; second < alerts.length; second++) {
+    server.advance(1);
+    await until(() => server.worker.due().length === 0);
+  }
+  expect(open).toHaveBeenCalledTimes(16);
+});
+
 test('notifies one channel about every incident while another channel hangs', async () => {
   const [hanging, receiver] = await Promise.all([startHangingServer(), startReceiver()]);
   const server = await startTestServer({ config, scenario: 'demo-healthy' });

@@ -4,7 +4,7 @@ import { Incident } from '../../contracts/incidents/incident.ts';
 import type { OpenCircuit } from '../../contracts/store/items.ts';
 import type { Store } from '../ports.ts';
 import { circuitPartition, indexes, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
+import { listItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 
 /** Longer than the waits between a workflow's attempts. */
@@ -20,7 +20,7 @@ const Progress = Incident.pick({ status: true, updatedAt: true }).strip();
 
 /** Lists a tenant's open circuits, and counts the investigations that have made no progress for two minutes. */
 export async function loadBacklog(store: Store, tenant: string, now: Instant): Promise<Backlog> {
-  const circuits = await loadItems(store, schemas.circuit, circuitPartition(tenant), prefixes.circuit);
+  const circuits = await listItems(store, schemas.circuit, circuitPartition(tenant), prefixes.circuit);
   const open = circuits.map(({ value }) => value).filter((circuit) => isCurrent(circuit, now));
   return {
     openCircuits: [...new Map(open.map(({ target, since }) => [target, { target, since }])).values()],

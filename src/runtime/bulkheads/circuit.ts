@@ -67,7 +67,7 @@ const maxSecondsBeforePing = 80;
 
 const settle = async <T>(run: () => Promise<T>): Promise<PromiseSettledResult<T>> =>
   (await Promise.allSettled([(async () => run())()]))[0];
-const hasNoResponse = (outcome: PromiseSettledResult<unknown>): boolean =>
+const hasNoResponse = (outcome: PromiseSettledResult<unknown>): outcome is PromiseRejectedResult =>
   outcome.status === 'rejected' && outcome.reason instanceof NoResponseError;
 
 /** Stops waiting after `seconds`. The result of the call is then unknown. */
@@ -99,6 +99,8 @@ export class Circuit {
   private open: OpenCircuit | undefined;
   private stored: Stored<OpenCircuit> | undefined;
   private refresh: { at: string; done: Promise<void> } | undefined;
+  /** Why the last ping failed, if this process sent it. */
+  private pingError: NoResponseError | undefined;
   private pinging: Promise<boolean> | undefined;
 
   constructor(ports: Pick<Ports, 'store' | 'clock'>, key: Key, limits: BulkheadLimits) {
@@ -182,7 +184,10 @@ export class Circuit {
   /** Calls that fail together share one ping. */
   private isPingUnanswered(target: Target): Promise<boolean> {
     this.pinging ??= settle(() => runWithTimeout(target, this.limits.pingSeconds, async () => target.ping?.()))
-      .then(hasNoResponse)
+      .then((outcome) => {
+        this.pingError = hasNoResponse(outcome) ? outcome.reason : undefined;
+        return this.pingError !== undefined;
+      })
       .finally(() => {
         this.pinging = undefined;
       });
@@ -230,9 +235,10 @@ export class Circuit {
   }
 
   private refuse({ target, since }: OpenCircuit): NotSentError {
+    const reason = this.pingError === undefined ? '' : ` (${this.pingError.message})`;
     return new NotSentError(
-      `${target} has not responded since ${since}, so the request was not sent`,
-      'Check that it is running and reachable. Requests resume by themselves once it responds.',
+      `${target} has not responded since ${since}, so the request was not sent${reason}`,
+      this.pingError?.hint ?? 'Check that it is running and reachable. Requests resume by themselves once it responds.',
     );
   }
 }

@@ -4,7 +4,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openDataDirectory } from '../../../src/adapters/filesystem/data-directory.ts';
 import { createApiClient } from '../../../src/cli/client/api-client.ts';
 import type { CheckResult } from '../../../src/cli/doctor/report.ts';
-import { startServer } from '../../../src/runtime/local/start.ts';
+import { type StartOptions, startServer } from '../../../src/runtime/local/start.ts';
+import { writeKubeconfig } from '../../adapters/kubernetes/fake-api-server.ts';
 import { startScriptedServer } from '../../llm/scripted-server.ts';
 import { startApi } from '../../server/support/executions.ts';
 import { createTempDir, mendgate } from '../run-cli.ts';
@@ -23,7 +24,7 @@ function writeFile(name: string, text: string, directory = createTempDir()): str
   return join(directory, name);
 }
 
-async function start(options: { url?: string } = {}) {
+async function start(options: Pick<StartOptions, 'url' | 'clusters'> = {}) {
   const data = createTempDir();
   const errors: string[] = [];
   const server = await startServer({
@@ -74,6 +75,16 @@ test('finds an unreachable connection, and a console that cannot reach the API',
     console: expect.stringContaining('HTTP 500'),
     'connection tools': expect.any(String),
   });
+});
+
+test('reports an open circuit, and still says why its cluster cannot be reached', async () => {
+  const path = await writeKubeconfig({ server: 'http://127.0.0.1:2', user: { token: 't0ken' } });
+  const { data } = await start({ clusters: [{ kind: 'kubeconfig', id: 'prod', path, reader: 'main' }] });
+  for (let run = 0; run < 2; run++)
+    expect(await findProblems(data)).toEqual({
+      'cluster prod (reader)': expect.stringContaining('ECONNREFUSED'),
+      'open circuit': expect.stringContaining('cluster prod'),
+    });
 });
 
 test.runIf(existsSync('/dev/full'))('a server with a full disk is not ready, says why once, and recovers', async () => {

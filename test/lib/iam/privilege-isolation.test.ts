@@ -162,11 +162,11 @@ describe('models and knowledge', () => {
     expect(invokers('amazon.nova-pro-v1:0')).toEqual([]);
   });
 
-  test.each(llmFunctions)('%s writes only LLM partitions and cannot start other work', (id) => {
+  test.each(llmFunctions)('%s writes only LLM partitions and circuits, and cannot start other work', (id) => {
     const writes = roleStatements(id).filter(({ Action }) =>
       /dynamodb:(?!GetItem|Query|ConditionCheck)/.test(String(Action)),
     );
-    const partitions = ['acme#LLM#*', 'acme#LLMBUDGET#*', `\${*}#LLMBUDGET#health`];
+    const partitions = ['acme#LLM#*', 'acme#LLMBUDGET#*', `\${*}#LLMBUDGET#health`, 'acme#CIRCUITS'];
     expect(writes.map(({ Condition }) => Condition)).toEqual([
       { 'ForAllValues:StringLike': { 'dynamodb:LeadingKeys': partitions } },
     ]);
