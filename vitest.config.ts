@@ -32,6 +32,7 @@ const integrationTests = [
   'test/{crash,lib}/**/*.test.ts',
   'test/simulation/simulation.test.ts',
   'test/upgrade/data-directory.test.ts',
+  'test/worst-case/*.test.ts',
   'test/cli/{end-to-end,program}.test.ts',
   'test/cli/commands/{approvals,backup,knowledge,proposals,start,users,watch}.test.ts',
   'test/repository/{build,launcher,package,prepare}.test.ts',

@@ -10,7 +10,11 @@ import { root, startServer } from './support/server.ts';
 export async function benchmarkPackageSize(): Promise<Measurement[]> {
   const load = await sampleSystemLoad();
   const all = [
-    ...new Set(['mendgate.js', 'onnx-worker.js'].flatMap((entry) => findReachableChunks(join(root, 'dist', entry)))),
+    ...new Set(
+      ['mendgate.js', 'onnx-worker.js', 'parser-worker.js'].flatMap((entry) =>
+        findReachableChunks(join(root, 'dist', entry)),
+      ),
+    ),
   ];
   const atStart = await listStartupChunks();
   const packed = await measurePackage([...all, ...onnxRuntimeFiles.map((name) => join(root, 'dist', name))]);

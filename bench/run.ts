@@ -26,6 +26,7 @@ import { benchmarkRunbookExecutions } from './runbook-executions.ts';
 import { benchmarkHelp, benchmarkStartup } from './startup.ts';
 import type { Measurement } from './support/measurement.ts';
 import { createReport, formatReport } from './support/report.ts';
+import { benchmarkWorstCase } from './worst-case.ts';
 
 /** The benchmarks most sensitive to earlier load run first. */
 const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>> = {
@@ -47,6 +48,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>
   'storm-plans': benchmarkConcurrentPlans,
   'hanging-cluster': benchmarkHangingCluster,
   'storm-crashes': benchmarkCrashRecovery,
+  'worst-case': benchmarkWorstCase,
   size: benchmarkPackageSize,
   console: async () => [...(await benchmarkConsoleSize()), ...(await benchmarkConsoleScroll())],
   retrieval: async () => [

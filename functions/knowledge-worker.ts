@@ -3,6 +3,7 @@ import { createJobHandler } from '../src/runtime/aws/handlers/queue.ts';
 import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
 import { embedder, knowledge } from '../src/runtime/aws/ports/knowledge.ts';
 import { knowledgeJobs } from '../src/runtime/aws/ports/messaging.ts';
+import { parser } from '../src/runtime/aws/ports/parser.ts';
 import { uploads } from '../src/runtime/aws/ports/s3.ts';
 import { clock } from '../src/runtime/aws/ports/system.ts';
 import { withSelfTest } from '../src/runtime/aws/self-test/check.ts';
@@ -16,6 +17,7 @@ const handleEvent = createJobHandler(processKnowledgeJob, {
   knowledgeJobs,
   knowledge,
   embedder,
+  parser,
 });
 
 /** Parses, indexes and embeds documents from the knowledge queue. */

@@ -23,7 +23,11 @@ export const onnxRuntimeFiles = ['ort-wasm-simd-threaded.mjs', 'ort-wasm-simd-th
 /** esbuild options shared by the release bundle and the bundle size tests. */
 export const bundleOptions = {
   ...sharedBundleOptions,
-  entryPoints: { mendgate: 'src/cli/main.ts', 'onnx-worker': 'src/adapters/onnx/worker.ts' },
+  entryPoints: {
+    mendgate: 'src/cli/main.ts',
+    'onnx-worker': 'src/adapters/onnx/worker.ts',
+    'parser-worker': 'src/runtime/parser/worker.ts',
+  },
   // These load binaries from their own package directories. Bundled packages are development dependencies.
   external: Object.keys(manifest.dependencies),
   outdir: dist,

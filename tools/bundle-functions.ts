@@ -32,6 +32,9 @@ export const functionBundleOptions = {
   legalComments: 'none',
 } as const satisfies BuildOptions;
 
+/** The processes that functions start. */
+export const workerEntryPoints = { 'parser-worker': 'src/runtime/parser/worker.ts' };
+
 /** Copies the packages that are not bundled, without their tests and the addons compiled for this machine. */
 export function copyPackages(outdir: string): void {
   const options = { recursive: true, filter: (path: string) => !/ssh2\/(test|examples|.*\/build)$/.test(path) };
@@ -62,7 +65,7 @@ if (import.meta.main) {
   const tempDir = `${assetPaths.functions}.${process.pid}`;
   const { outputFiles, metafile } = await build({
     ...functionBundleOptions,
-    entryPoints,
+    entryPoints: { ...entryPoints, ...workerEntryPoints },
     outdir: tempDir,
     write: false,
     metafile: true,

@@ -21,8 +21,6 @@ import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 
 type DeadLetterData = z.infer<typeof DeadLetterDetails>;
-/** Larger payloads make the text area unresponsive. */
-const maxEditableLength = 64 * 1024;
 
 /** Shows a dead letter and lets owners edit and replay it. */
 export function DeadLetterDetailPage(): ReactNode {
@@ -68,6 +66,9 @@ function DeadLetterContent({ deadLetter }: { deadLetter: DeadLetterData }): Reac
       ) : (
         <TextBlock text={deadLetter.text} label="Payload" />
       )}
+      {deadLetter.truncated && (
+        <Alert type="info">Only the start of this payload is shown. A replay uses all of it.</Alert>
+      )}
       {deadLetter.text !== null && <ReplayForm deadLetter={deadLetter} text={deadLetter.text} />}
     </SpaceBetween>
   );
@@ -101,7 +102,7 @@ function ReplayForm({ deadLetter, text }: { deadLetter: DeadLetterData; text: st
           <Button variant="primary" loading={replay.isPending} onClick={() => replay.mutate(undefined)}>
             Replay original
           </Button>
-          <Button disabled={text.length > maxEditableLength} onClick={() => setDraft(text)}>
+          <Button disabled={deadLetter.truncated === true} onClick={() => setDraft(text)}>
             Edit and replay
           </Button>
         </SpaceBetween>

@@ -49,6 +49,7 @@ const partitions = {
   documents: keys.document,
   contentHashes: keys.contentHash,
   knowledgeJobs: keys.knowledgeJob,
+  uploadUsage: keys.uploadUsage,
   embeddingRun: keys.embeddingRun,
   /** An incident's LLM calls, questions and results. Results take effect only after `apply-reasoning` validates them. */
   llmResults: keys.llmIncidentUsage,

@@ -98,7 +98,7 @@ const specs = {
   'knowledge-api': {
     routes: ['knowledge'],
     timeoutSeconds: apiTimeoutSeconds,
-    writes: [...userPartitions, 'idempotencyKeys', 'documents', 'knowledgeJobs', 'embeddingRun'],
+    writes: [...userPartitions, 'idempotencyKeys', 'documents', 'knowledgeJobs', 'uploadUsage', 'embeddingRun'],
     knowledge: 'read',
     unusedActions: uploadConsumerActions,
   },
@@ -193,7 +193,7 @@ const specs = {
   'knowledge-worker': {
     steps: ['process-knowledge-job'],
     timeoutSeconds: 900,
-    writes: ['documents', 'contentHashes', 'knowledgeJobs', 'embeddingRun'],
+    writes: ['documents', 'contentHashes', 'knowledgeJobs', 'uploadUsage', 'embeddingRun'],
     knowledge: 'write',
   },
   'llm-triage': {

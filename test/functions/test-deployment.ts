@@ -6,6 +6,7 @@ import { createDynamoAuditTrail } from '../../src/adapters/dynamodb/audit-table.
 import { createDynamoStore } from '../../src/adapters/dynamodb/store.ts';
 import { readLayerConfig } from '../../src/adapters/filesystem/default-config.ts';
 import { gitHosts } from '../../src/adapters/git/hosts.ts';
+import { inlineParser } from '../../src/adapters/parser/parser.ts';
 import { openDatabase } from '../../src/adapters/sqlite/database.ts';
 import { createSqliteObjectStore } from '../../src/adapters/sqlite/object-store.ts';
 import type { Webhook } from '../../src/contracts/alerts/webhook.ts';
@@ -83,6 +84,7 @@ export async function createTestDeployment() {
     workflows: () => workflows,
     settings: () => createSettingsReader(store, readLayerConfig(join(root, 'layers', 'default-config'))),
     git: () => gitHosts,
+    parser: () => inlineParser,
     sns: () => sns,
     secrets: () => ({ read: async (name: string) => secretVersions.get(name) ?? [] }),
     secretWriter: () => ({

@@ -7,7 +7,12 @@ import { promisify } from 'node:util';
 import { build, type Metafile } from 'esbuild';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { bundleOptions } from '../../tools/build.ts';
-import { copyPackages, functionBundleOptions, listFunctionEntryPoints } from '../../tools/bundle-functions.ts';
+import {
+  copyPackages,
+  functionBundleOptions,
+  listFunctionEntryPoints,
+  workerEntryPoints,
+} from '../../tools/bundle-functions.ts';
 import { createTempDir, repoPath } from '../cli/run-cli.ts';
 import { installation } from './installation.ts';
 import { listLazyImports } from './lazy-imports.ts';
@@ -15,7 +20,12 @@ import { listLazyImports } from './lazy-imports.ts';
 const functions = mkdtempSync(join(tmpdir(), 'mendgate-functions-'));
 afterAll(() => rmSync(functions, { recursive: true, force: true }));
 const entryPoints = listFunctionEntryPoints();
-const lambda = await build({ ...functionBundleOptions, entryPoints, outdir: functions, metafile: true });
+const lambda = await build({
+  ...functionBundleOptions,
+  entryPoints: { ...entryPoints, ...workerEntryPoints },
+  outdir: functions,
+  metafile: true,
+});
 copyPackages(functions);
 const cli = await build({ ...bundleOptions, write: false, metafile: true });
 

@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, '..', '..');
 /** Allowlist of published files. Anything else, such as sources, tests or a data directory, fails the test. */
 const shipped = [
   /^bin\/(mendgate|node24)\.js$/,
-  /^dist\/(mendgate|onnx-worker)\.js$/,
+  /^dist\/(mendgate|onnx-worker|parser-worker)\.js$/,
   /^dist\/ort-wasm-simd-threaded\.(mjs|wasm)$/,
   /^dist\/chunks\/[\w.-]+\.js$/,
   /^dist\/(chunks\/)?[\w.-]+\.js\.LEGAL\.txt$/,

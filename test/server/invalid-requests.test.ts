@@ -30,7 +30,8 @@ const invalidRequests: Readonly<
   }),
   'oversized body': (route) => ({
     request: { ...withAuth(route), headers: { 'content-length': String(route.maxBodyBytes + 1) } },
-    codes: ['TooLarge'],
+    // This request has no webhook credentials, and they are checked first.
+    codes: [route.auth === 'webhook' ? 'Unauthorized' : 'TooLarge'],
   }),
   unauthenticated: (route) =>
     route.auth === 'none' ? undefined : { request: minimalBody(route), codes: ['Unauthorized'] },

@@ -183,6 +183,7 @@ export const portPermissions: Readonly<Record<PortName, readonly IamPermission[]
   // Uses only public HTTPS endpoints.
   sns: [],
   git: [],
+  parser: [],
   uploads: [
     { actions: ['s3:GetObject', 's3:PutObject', 's3:DeleteObject'], resource: 'UploadsBucket', prefix: '' },
     { actions: ['s3:ListBucket'], resource: 'UploadsBucket' },

@@ -1,4 +1,5 @@
 import { rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { MendgateError } from '../../contracts/common/errors.ts';
 import { getDataLayout } from './layout.ts';
 
 /** Leaves room for the jobs in progress to record their results. */
@@ -10,6 +11,21 @@ const diskFull = 'the disk of the data directory is full';
 export function getFreeBytes(directory: string): number {
   const { blocks, bavail, bsize } = statfsSync(directory);
   return blocks === 0 ? Number.POSITIVE_INFINITY : bavail * bsize;
+}
+
+/**
+ * Keeps a fifth of the volume, and at most 2 GiB, for alerts, plans and the audit log.
+ *
+ * @throws MendgateError `Unavailable` if adding to the knowledge base would use that space.
+ */
+export function assertRoomForKnowledge(directory: string): void {
+  const { blocks, bsize } = statfsSync(directory);
+  if (getFreeBytes(directory) >= Math.min((blocks * bsize) / 5, 2 * 1024 ** 3)) return;
+  throw new MendgateError(
+    'Unavailable',
+    'the disk is nearly full, and the rest is reserved for alerts and approvals',
+    'Ask the operator to free up space or enlarge the volume.',
+  );
 }
 
 /** Returns why a data directory cannot be written, if it cannot. The text has no path, because `/readyz` is public. */

@@ -28,7 +28,11 @@ const CreateKnowledgeJobRequest = z.strictObject({
     .refine(
       (files) => files.flatMap((file) => file.parts).length <= maxPartsPerJob,
       `must have at most ${maxPartsPerJob} parts in total`,
-    ),
+    )
+    .refine((files) => {
+      const parts = files.flatMap((file) => file.parts);
+      return new Set(parts).size === parts.length;
+    }, 'each part can be used only once'),
 });
 nameSchema({ CreateKnowledgeJobRequest }, 'The uploaded files to ingest.');
 
@@ -84,7 +88,7 @@ export const knowledgeRoutes = defineRoutes(
       endpoint: 'POST /api/v1/knowledge/uploads',
       summary: 'Upload a part of a file',
       description:
-        'Send raw bytes as `application/octet-stream`. A file can be split at any byte. Parts are deleted once a job has parsed them, or after three days.',
+        'Send raw bytes as `application/octet-stream`. A file can be split at any byte. Parts are deleted once a job has parsed them, or after three days. Until then, they count against a quota of 1 GiB for each user and 2 GiB for each tenant.',
       access: { role: 'approver', scope: 'knowledge', projectMembers: true },
       mediaType: 'application/octet-stream',
       maxBodyBytes: 1024 * 1024,
@@ -92,6 +96,7 @@ export const knowledgeRoutes = defineRoutes(
       idempotency: 'inherent',
       response: UploadedPart,
       statuses: [201],
+      errors: ['Unprocessable'],
     },
     'create-knowledge-job': {
       endpoint: 'POST /api/v1/knowledge/jobs',
@@ -126,6 +131,7 @@ export const knowledgeRoutes = defineRoutes(
       idempotency: 'response',
       response: KnowledgeJob,
       statuses: [202],
+      errors: ['Unprocessable'],
     },
     'list-knowledge-documents': {
       endpoint: 'GET /api/v1/knowledge/documents',

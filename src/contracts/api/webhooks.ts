@@ -20,8 +20,12 @@ export const DeadLetterList = pageSchema(DeadLetter);
 export type DeadLetterList = z.infer<typeof DeadLetterList>;
 nameSchema({ DeadLetterList }, 'A page of dead letters, newest first.');
 
-/** A dead letter with its payload as text. `text` is null if the payload is no longer stored. */
-export const DeadLetterDetails = DeadLetter.extend({ text: z.string().nullable() });
+/** A dead letter with its redacted payload as text. `text` is null if the payload is no longer stored. */
+export const DeadLetterDetails = DeadLetter.extend({
+  text: z.string().nullable(),
+  /** Set if `text` is only the start of the payload. A replay without a body uses all of it. */
+  truncated: z.literal(true).optional(),
+});
 nameSchema({ DeadLetterDetails }, 'A dead letter with its payload as text.');
 
 /** The new delivery created by replaying a dead letter. */
@@ -88,7 +92,7 @@ nameSchema({ TestWebhookRequest }, 'An optional payload to test a webhook with.'
 /** The route that monitoring systems send alerts to. */
 export const receiveWebhookRoutes = defineRoutes(
   'receive-webhook',
-  ['clock', 'ids', 'store', 'alerts', 'secrets', 'sns'],
+  ['clock', 'ids', 'store', 'alerts', 'secrets', 'sns', 'parser'],
   {
     'receive-webhook': {
       endpoint: 'POST /webhooks/:source/:webhook',
@@ -106,7 +110,7 @@ export const receiveWebhookRoutes = defineRoutes(
 );
 
 /** Routes for reading and replaying dead letters. */
-export const deadLetterRoutes = defineRoutes('dead-letters', ['clock', 'ids', 'store', 'objects', 'alerts'], {
+export const deadLetterRoutes = defineRoutes('dead-letters', ['clock', 'ids', 'store', 'objects', 'alerts', 'parser'], {
   'list-dead-letters': {
     endpoint: 'GET /api/v1/dead-letters',
     summary: 'List dead letters',
@@ -137,7 +141,7 @@ export const deadLetterRoutes = defineRoutes('dead-letters', ['clock', 'ids', 's
 /** Routes for managing webhooks. */
 export const webhookRoutes = defineRoutes(
   'webhooks',
-  ['clock', 'ids', 'store', 'inventory', 'alerts', 'secretWriter'],
+  ['clock', 'ids', 'store', 'inventory', 'alerts', 'secretWriter', 'parser'],
   {
     'list-webhooks': {
       endpoint: 'GET /api/v1/webhooks',

@@ -9,6 +9,7 @@ export const portNames = [
   'store',
   'objects',
   'uploads',
+  'parser',
   'alerts',
   'knowledgeJobs',
   'llmJobs',
@@ -80,7 +81,7 @@ const outboxPorts = [
 
 /** The ports that each step uses. */
 export const stepWiring = {
-  'open-incident': ['inventory', 'store', 'objects', 'settings'],
+  'open-incident': ['parser', 'inventory', 'store', 'objects', 'settings'],
   'triage-incident': ['store', 'settings'],
   'collect-evidence': ['prober', 'clock', 'store', 'objects', 'clusters', 'aws', 'settings'],
   'diagnose-incident': ['store', 'objects', 'settings'],
@@ -142,7 +143,16 @@ export const stepWiring = {
   'websocket-default': ['websockets'],
   'handle-failed-execution': ['store', 'workflows'],
   sweep: ['probeJobs', 'ids', 'objects', ...outboxPorts],
-  'process-knowledge-job': ['clock', 'store', 'settings', 'uploads', 'knowledgeJobs', 'knowledge', 'embedder'],
+  'process-knowledge-job': [
+    'parser',
+    'clock',
+    'store',
+    'settings',
+    'uploads',
+    'knowledgeJobs',
+    'knowledge',
+    'embedder',
+  ],
   'process-probe-job': ['clock', 'store', 'settings', 'prober', 'reportFiles', 'alerts'],
   'process-channel-job': ['clock', 'store', 'settings', 'site', 'channels', 'channelJobs'],
   'check-connection': ['store', 'connectors'],

@@ -93,6 +93,13 @@ export const KnowledgeJobRecord = z.strictObject({
 });
 export type KnowledgeJobRecord = z.infer<typeof KnowledgeJobRecord>;
 
+/** Bytes that count against the upload quota of a user. `day` is the UTC date of the upload. */
+export const UploadCharge = z.strictObject({ user: z.string(), day: z.iso.date(), bytes: Count });
+export type UploadCharge = z.infer<typeof UploadCharge>;
+
+/** The sum of a tenant's charges for each user and day. */
+export const UploadUsage = z.strictObject({ charges: z.array(UploadCharge) });
+
 /** A document with the IDs of its chunks, so that deletion does not depend on an eventually consistent search. */
 export const DocumentRecord = z.strictObject({
   document: KnowledgeDocument,

@@ -6,7 +6,6 @@ import type { Webhook } from '../../contracts/alerts/webhook.ts';
 import { toMillis } from '../../contracts/common/time.ts';
 import { parseUntrustedJson } from '../common/parse-json.ts';
 import type { Ports } from '../ports.ts';
-import { alertLimits } from './normalize.ts';
 import { hasValidSignature } from './signatures.ts';
 
 /**
@@ -91,6 +90,8 @@ function fromBase64(text: string): Uint8Array | undefined {
 /** SNS stops retrying after an hour, so an older message is a replay. */
 const maxSnsMessageAgeMs = 3600_000;
 const maxClockSkewMs = 300_000;
+/** The sender is not authenticated yet. The envelope is flat, and holds the message as one escaped string. */
+const snsLimits = { bytes: 2 * 1024 * 1024, depth: 8, nodes: 1000 };
 
 /**
  * Parses an SNS message and checks its topic, type header and age, but not its signature. These checks run first so
@@ -105,7 +106,7 @@ export function parseSnsMessage(
 ): SnsMessage | undefined {
   let payload: unknown;
   try {
-    payload = parseUntrustedJson(request.body, alertLimits);
+    payload = parseUntrustedJson(request.body, snsLimits);
   } catch {
     return undefined;
   }

@@ -4,9 +4,14 @@ import { alertLimits } from './normalize.ts';
 /**
  * Decodes a request body according to its `Content-Encoding`. Decompression stops at the size limit.
  *
+ * @param reserveMemory - Called for each decompressed piece. Its errors are passed on.
  * @throws MendgateError `Unsupported` for an encoding other than gzip, `TooLarge`, or `InvalidInput` if it is corrupt.
  */
-export async function decompressBody(body: Uint8Array, contentEncoding = ''): Promise<Uint8Array> {
+export async function decompressBody(
+  body: Uint8Array,
+  contentEncoding = '',
+  reserveMemory?: (bytes: number) => void,
+): Promise<Uint8Array> {
   const encoding = contentEncoding.trim().toLowerCase();
   if (encoding === '' || encoding === 'identity') return body;
   if (encoding !== 'gzip' && encoding !== 'x-gzip')
@@ -21,9 +26,11 @@ export async function decompressBody(body: Uint8Array, contentEncoding = ''): Pr
     for await (const chunk of new Blob([new Uint8Array(body)]).stream().pipeThrough(new DecompressionStream('gzip'))) {
       size += chunk.length;
       if (size > alertLimits.bytes) break;
+      reserveMemory?.(chunk.length);
       chunks.push(chunk);
     }
-  } catch {
+  } catch (error) {
+    if (error instanceof MendgateError) throw error;
     throw new MendgateError('InvalidInput', 'the body is not valid gzip', 'Compress it or remove content-encoding.');
   }
   if (size > alertLimits.bytes)

@@ -24,8 +24,8 @@ export interface AlertDelivery {
   delivery: Omit<QueuedDelivery, 'source' | 'bytes' | 'cluster'>;
   /** The same when the sender retries, unlike `delivery.id`. */
   deliveryId: string;
-  /** The request body, not yet redacted. */
-  bytes: Uint8Array;
+  /** Returns the redacted request body. It is called only if the body has to be stored. */
+  redactBody(): Promise<Uint8Array>;
   alerts: readonly Alert[];
   now: string;
   /** The user who submitted the alerts, if they did not come from a webhook. */

@@ -12,6 +12,8 @@ export const alertLimits = {
   depth: 32,
   /** The number of JSON values: about twice that of a realistic body of the maximum size. */
   nodes: 600_000,
+  /** Twice as many as a realistic body of the maximum size has. */
+  alerts: 20_000,
   labels: 100,
   /** How many of a vendor's tags are searched for the resource. */
   tags: 1000,

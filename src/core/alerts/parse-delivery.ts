@@ -4,7 +4,7 @@ import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import { compileMapping } from '../access/auth/webhooks.ts';
 import { parseUntrustedJson } from '../common/parse-json.ts';
-import { redactJson, redactText } from '../common/redaction.ts';
+import { isVariable, redactJson, redactText } from '../common/redaction.ts';
 import { deriveDeliveryId } from './fingerprint.ts';
 import { alertLimits } from './normalize.ts';
 import { convertFormToJson } from './parse-form.ts';
@@ -34,15 +34,48 @@ export function redactAlert(alert: Alert): Alert {
 
 /** Redacts a webhook body for storage or display. A body without secrets is returned byte for byte. */
 export function redactPayload(bytes: Uint8Array, contentType = ''): Uint8Array {
-  let body: unknown;
-  try {
-    body = parseUntrustedJson(convertFormToJson(bytes, contentType), alertLimits);
-  } catch {
-    body = decodeInvalidPayload(bytes, contentType);
-  }
+  const body = decodePayload(bytes, contentType);
   const redacted = redactJson(body);
-  if (redacted === body) return bytes;
-  return new TextEncoder().encode(typeof redacted === 'string' ? redacted : JSON.stringify(redacted));
+  return redacted === body ? bytes : new TextEncoder().encode(formatPayload(redacted));
+}
+
+const maxPreviewLength = 64 * 1024;
+
+/** Returns the start of a webhook body as redacted text. Of a long body, little more than that is redacted. */
+export function previewPayload(bytes: Uint8Array, contentType: string): { text: string; truncated?: true } {
+  if (bytes.length <= maxPreviewLength) return { text: new TextDecoder().decode(redactPayload(bytes, contentType)) };
+  // The end of the excerpt is dropped after redaction, because a secret that was cut there may not be recognized.
+  const excerpt = takeJson(decodePayload(bytes, contentType), { length: 2 * maxPreviewLength });
+  return { text: truncateText(formatPayload(redactJson(excerpt)), maxPreviewLength), truncated: true };
+}
+
+/** Keeps the first values. Redaction uses the structure, so the JSON cannot be cut as text. */
+function takeJson(value: unknown, budget: { length: number }): unknown {
+  if (typeof value === 'string') {
+    const text = value.slice(0, Math.max(0, budget.length));
+    budget.length -= text.length;
+    return text;
+  }
+  if (typeof value !== 'object' || value === null) return value;
+  // The name of a variable can follow its value, and tells whether it is secret.
+  const name = isVariable(value) ? { name: value.name.slice(0, alertLimits.labelName) } : {};
+  const entries: [string, unknown][] = [];
+  for (const [key, child] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
+    if (budget.length <= 0) break;
+    budget.length -= 1;
+    entries.push([typeof key === 'string' ? String(takeJson(key, budget)) : '', takeJson(child, budget)]);
+  }
+  return Array.isArray(value) ? entries.map(([, child]) => child) : { ...Object.fromEntries(entries), ...name };
+}
+
+const formatPayload = (body: unknown): string => (typeof body === 'string' ? body : JSON.stringify(body));
+
+function decodePayload(bytes: Uint8Array, contentType: string): unknown {
+  try {
+    return parseUntrustedJson(convertFormToJson(bytes, contentType), alertLimits);
+  } catch {
+    return decodeInvalidPayload(bytes, contentType);
+  }
 }
 
 /** Undoes UTF-16 and form encoding, which would hide secrets from the redactor. */
@@ -58,7 +91,8 @@ export function validateDelivery(delivery: RawDelivery): Omit<ParsedDelivery, 'd
   return { alerts, ignored };
 }
 
-interface RawDelivery {
+/** A webhook body and what is needed to read it. */
+export interface RawDelivery {
   source: DeliverySource;
   bytes: Uint8Array;
   contentType: string;

@@ -1,18 +1,19 @@
 import { type ASTNode, Environment } from '@marcbachmann/cel-js';
 import { LRUCache } from 'lru-cache';
-import { RE2JS } from 're2js';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
+import { compilePattern, createPatternBudget, estimatePatternCost } from './patterns.ts';
 
 const maxSourceLength = 8192;
-const maxPatternLength = 512;
 /** The budget of one evaluation. A character costs 1; an operation or any other value costs `stepCost`. */
 const maxCost = 20_000_000;
 const maxPredicateCost = 200_000;
 const stepCost = 20;
 /** `all`, `exists` and `||` continue after an error, and creating one takes as long as many operations. */
 const errorCost = 500;
+/** Converts the cost of compiling a pattern to that of an evaluation. */
+const patternCost = 100;
 /** The functions whose time is bounded by what the meter counts. Others, such as `lastIndexOf`, take far longer. */
 const meteredFunctions = [
   ...['has', 'all', 'exists', 'exists_one', 'filter', 'map', 'orValue', 'hasValue', 'size', 'int', 'double', 'string'],
@@ -29,7 +30,6 @@ const maxSearchLength = 250;
 export type Expression = (variables: Readonly<Record<string, unknown>>) => Json;
 
 const cache = new LRUCache<string, Expression>({ max: 200 });
-const patterns = new LRUCache<string, RE2JS>({ max: 100, memoMethod: (pattern) => RE2JS.compile(pattern) });
 
 /**
  * Compiles a user's CEL expression, with optional field selection (`a.?b.orValue("")`) and RE2 regular expressions.
@@ -60,6 +60,8 @@ function compile(source: string, variables: readonly string[]): Expression {
 export interface Predicate {
   /** Takes `int` fields as bigints. @throws MendgateError `InvalidInput` if evaluation fails. */
   test(variables: Readonly<Record<string, unknown>>): boolean;
+  /** The regular expressions that it contains. */
+  patterns: string[];
   /** The string literals that it compares fields such as `plan.risk` with. */
   comparisons: { field: string; value: string }[];
 }
@@ -72,13 +74,14 @@ export interface Predicate {
  */
 export function compilePredicate(source: string, variables: Record<string, Record<string, string>>): Predicate {
   return translateErrors(() => {
-    const { run, type, ast } = parse(source, maxPredicateCost, (environment) => {
+    const { run, type, ast, patterns } = parse(source, maxPredicateCost, (environment) => {
       for (const [name, schema] of Object.entries(variables)) environment.registerVariable({ name, schema });
     });
     if (type !== 'bool') throw new Error(`the result must be true or false, but has type ${type}`);
-    listPatternNodes(ast).flatMap(listStrings).forEach(compilePattern);
+    for (const pattern of patterns) compilePattern(pattern);
     return {
       test: (values) => translateErrors(() => run(values) === true),
+      patterns,
       comparisons: listNodes(ast).flatMap(listComparisons),
     };
   });
@@ -92,7 +95,7 @@ export function compilePredicate(source: string, variables: Record<string, Recor
  */
 export function compileMeteredCondition(source: string, variables: readonly string[]) {
   return translateErrors(() => {
-    const { run, ast } = parse(source, maxCost, (environment) => {
+    const { run, ast, patterns } = parse(source, maxCost, (environment) => {
       for (const name of variables) environment.registerVariable(name, 'dyn');
     });
     listNodes(ast).forEach(assertMetered);
@@ -102,7 +105,7 @@ export function compileMeteredCondition(source: string, variables: readonly stri
         if (typeof result !== 'boolean') throw new Error('the result must be true or false');
         return result;
       });
-    return { test, patterns: listPatternNodes(ast).flatMap(listStrings) };
+    return { test, patterns };
   });
 }
 
@@ -126,12 +129,15 @@ function parse(source: string, budget: number, declare: (environment: Environmen
   });
   declare(environment);
   environment.registerFunction('string.matchesRE2(string): bool', (text: string, pattern: string) => {
+    if (!literals.includes(pattern)) meter.charge(patternCost * estimatePatternCost(pattern.slice(0, 2000)));
     const regex = compilePattern(pattern);
     meter.charge(regex.programSize() * (text.length + stepCost));
     return regex.matcher(text).find();
   });
   const program = environment.parse(source);
   instrument(program.ast, meter);
+  const literals = listPatternNodes(program.ast).flatMap(listStrings);
+  createPatternBudget()(literals);
   const { valid, error, type } = program.check();
   if (!valid) throw error;
   function run(values: Readonly<Record<string, unknown>>, shared?: CostMeter): unknown {
@@ -142,13 +148,7 @@ function parse(source: string, budget: number, declare: (environment: Environmen
       if (shared) shared.remaining = meter.remaining;
     }
   }
-  return { run, type, ast: program.ast };
-}
-
-/** Compiles an RE2 pattern, or returns it from a cache. @throws Error if it is invalid or too long. */
-export function compilePattern(pattern: string): RE2JS {
-  if (pattern.length > maxPatternLength) throw new Error(`pattern longer than ${maxPatternLength} characters`);
-  return patterns.memo(pattern);
+  return { run, type, ast: program.ast, patterns: literals };
 }
 
 function listOperands(node: ASTNode): ASTNode[] {

@@ -53,14 +53,25 @@ export function classifyHeading(heading: string): Phase | 'context' | undefined 
   );
 }
 
+/** Twice what a runbook can hold. The Markdown parser takes up to 10 microseconds per character. */
+const maxDocumentLength = 65_536;
+/** The parser reads nested quotes and lists recursively. */
+const deepNesting = /^[ \t]{0,80}(?:(?:>|[-+*][ \t]|\d{1,9}[.)][ \t])[ \t]{0,8}){20}/m;
+
 /** Reads the instructions of a document, in order. Prose counts only under a heading such as "Fix". */
 export function extractInstructions(chunks: readonly Chunk[]): Instruction[] {
-  return [...Map.groupBy(chunks, ({ title }) => title)].flatMap(([title, section]) => {
+  let remaining = maxDocumentLength;
+  const read = chunks.filter(({ text }) => {
+    remaining -= text.length;
+    return remaining >= 0;
+  });
+  return [...Map.groupBy(read, ({ title }) => title)].flatMap(([title, section]) => {
     const headings = title.split(' > ');
     const kinds = headings.flatMap((heading) => classifyHeading(heading) ?? []);
     const phase = kinds.find((kind) => kind !== 'step') ?? kinds[0];
     const text = section.map((chunk) => chunk.text).reduce(joinOverlapping);
     if (phase === 'context' || (phase === undefined && !/^\s*(1[.)] |```)/m.test(text))) return [];
+    if (deepNesting.test(text)) return [];
     return readEntries(new Lexer().blockTokens(text)).flatMap((entry) => {
       const start = (entry.command ?? entry.text).split('\n')[0]?.slice(0, 60) ?? '';
       const chunk = section.find((candidate) => candidate.text.includes(start)) ?? section[0];
@@ -71,9 +82,11 @@ export function extractInstructions(chunks: readonly Chunk[]): Instruction[] {
   });
 }
 
+const maxOverlapLength = 8000;
+
 /** Consecutive chunks of a section repeat some text. */
 function joinOverlapping(first: string, second: string): string {
-  for (let length = Math.min(first.length, second.length); length >= 8; length--)
+  for (let length = Math.min(first.length, second.length, maxOverlapLength); length >= 8; length--)
     if (first.endsWith(second.slice(0, length))) return first + second.slice(length);
   return `${first}\n${second}`;
 }

@@ -1,6 +1,5 @@
 // The trusted side of drafting: it queues requests and saves what the LLM worker suggests. See decision 0048.
 
-import { parseDocument } from 'yaml';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -10,6 +9,7 @@ import type { Runbook } from '../../contracts/runbooks/runbook.ts';
 import { getIncidentScope, isInScope } from '../../contracts/tenancy/project.ts';
 import { listProjects } from '../access/tenancy/projects.ts';
 import { isJobOverdue } from '../common/job-timeout.ts';
+import { parseYamlDocument } from '../common/parse-yaml.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import type { Ports, Store } from '../ports.ts';
 import { parseRunbook, requireValidRunbook } from '../runbooks/parse.ts';
@@ -152,7 +152,7 @@ async function addAlert(store: Store, runbook: Runbook, incident: Incident, chan
   // The new version names the incident and its alert, so all who can read it must have access to the incident.
   const readers = runbook.limitedTo ?? (await listProjects(store, tenant)).map(({ id }) => id);
   if (readers.some((project) => project !== incident.project)) return unchanged;
-  const document = parseDocument((await requireRunbookVersion(store, tenant, name, version)).source);
+  const { document } = parseYamlDocument((await requireRunbookVersion(store, tenant, name, version)).source);
   document.addIn(['match', 'alerts'], toAlertPattern(incident));
   const source = document.toString({ lineWidth: 0, flowCollectionPadding: false });
   if (parseRunbook(source).definition === undefined) return unchanged;

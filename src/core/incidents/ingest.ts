@@ -21,7 +21,6 @@ import {
   markDirty,
   takeAlertBatch,
 } from '../alerts/incoming.ts';
-import { redactPayload } from '../alerts/parse-delivery.ts';
 import { suppressAlerts } from '../alerts/suppression.ts';
 import type { Ports, Store, Write } from '../ports.ts';
 import { buildSystemEntry, commitWithDynamicScope } from '../store/commit.ts';
@@ -34,6 +33,9 @@ import { queueInvestigation } from './transitions.ts';
 
 /** What became of one alert. `ordinal` is its position in the delivery. */
 export type IngestedAlert = { ordinal: number; result: IngestResult; incident: string };
+
+/** Limits the work between two calls of the store. */
+const alertsPerSlice = 1500;
 
 interface IncidentChange {
   writes: Write[];
@@ -54,28 +56,30 @@ export async function ingestAlerts(
     ...input,
     workflow: (await ports.settings.read(tenant, 'workflow')).value,
     storePayload() {
-      raw ??= ports.objects.put(redactPayload(input.bytes, input.delivery.contentType));
+      raw ??= input.redactBody().then((bytes) => ports.objects.put(bytes));
       return raw;
     },
   };
-  const incoming = input.alerts.map(
-    (alert, ordinal): IncomingAlert => ({
-      alert,
-      ordinal,
-      hash: computeFingerprint(tenant, webhook, alert),
-      idempotencyKey: deriveId(input.deliveryId, ordinal),
-    }),
-  );
-  const admitted = await suppressAlerts(ports, input, incoming);
   const ingested: IngestedAlert[] = [];
-  for (const [key, group] of Map.groupBy(admitted, ({ alert }) =>
-    getCorrelationKey(getCorrelationScope(alert), alert),
-  )) {
-    for (let pending = group; pending.length > 0; ) {
-      const done = await ingestBatch(ports.store, context, key, takeAlertBatch(pending));
-      const ordinals = new Set(done.map(({ ordinal }) => ordinal));
-      pending = pending.filter(({ ordinal }) => !ordinals.has(ordinal));
-      ingested.push(...done);
+  for (let start = 0; start < input.alerts.length; start += alertsPerSlice) {
+    const incoming = input.alerts.slice(start, start + alertsPerSlice).map(
+      (alert, index): IncomingAlert => ({
+        alert,
+        ordinal: start + index,
+        hash: computeFingerprint(tenant, webhook, alert),
+        idempotencyKey: deriveId(input.deliveryId, start + index),
+      }),
+    );
+    const admitted = await suppressAlerts(ports, input, incoming);
+    for (const [key, group] of Map.groupBy(admitted, ({ alert }) =>
+      getCorrelationKey(getCorrelationScope(alert), alert),
+    )) {
+      for (let pending = group; pending.length > 0; ) {
+        const done = await ingestBatch(ports.store, context, key, takeAlertBatch(pending));
+        const ordinals = new Set(done.map(({ ordinal }) => ordinal));
+        pending = pending.filter(({ ordinal }) => !ordinals.has(ordinal));
+        ingested.push(...done);
+      }
     }
   }
   return ingested.sort((a, b) => a.ordinal - b.ordinal);

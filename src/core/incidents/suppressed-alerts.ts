@@ -51,7 +51,7 @@ async function release(ports: SweepPorts, listed: Stored<SuppressedAlert>, now: 
   await ingestAlerts(ports, {
     delivery: { id: ports.ids.next(), tenant, webhook, receivedAt: now, contentType: 'application/json' },
     deliveryId: delivery,
-    bytes: utf8ToBytes(JSON.stringify(alert)),
+    redactBody: async () => utf8ToBytes(JSON.stringify(alert)),
     alerts: [alert],
     now,
   });

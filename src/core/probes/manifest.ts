@@ -1,8 +1,9 @@
-import { type Document, isNode, LineCounter, parseDocument } from 'yaml';
+import { type Document, isNode } from 'yaml';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import { listDependencies, listProbes, ServiceManifest } from '../../contracts/probes/manifest.ts';
+import { parseYamlDocument } from '../common/parse-yaml.ts';
 
 /** Values for the variables of a manifest or Compose file. */
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -13,7 +14,6 @@ interface Problem {
   message: string;
 }
 
-const maxLength = 1024 * 1024;
 const maxDepth = 8;
 const maxProblems = 10;
 const variablePattern = /\$\$(?=\{)|\$\{(?!secret:\w+\})(?:(\w+)(?::-([^{}]*))?\})?/g;
@@ -58,9 +58,7 @@ export function readYaml(source: string, file: string): { value: unknown; reject
       'Correct the file. See docs/guides/service-probes.md.',
     );
   };
-  if (source.length > maxLength) throw invalid([`${file}: the file is larger than 1 MiB`]);
-  const lineCounter = new LineCounter();
-  const document = parseDocument(source, { lineCounter, merge: true, prettyErrors: false, logLevel: 'error' });
+  const { document, lineCounter } = parseYamlDocument(source, { merge: true });
   const locate = (offset: number) => {
     const { line, col } = lineCounter.linePos(offset);
     return `${file}:${line}:${col}`;
@@ -70,7 +68,7 @@ export function readYaml(source: string, file: string): { value: unknown; reject
   if (document.errors.length > 0)
     throw invalid(document.errors.map(({ pos, message }) => `${locate(pos[0])}: ${message}`));
   try {
-    return { value: document.toJS({ maxAliasCount: 2000 }), reject: (problems) => invalid(problems.map(format)) };
+    return { value: document.toJS(), reject: (problems) => invalid(problems.slice(0, maxProblems).map(format)) };
   } catch (error) {
     throw invalid([`${file}: ${(error as Error).message}`]);
   }

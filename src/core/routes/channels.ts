@@ -44,8 +44,7 @@ export const slackLinkHandlers = defineHandlers('slack-link', {
 
 /** Receives signed interactions from Slack. */
 export const slackHandlers = defineHandlers('slack', {
-  'receive-slack-interaction': async (ports, { params, bytes, headers, tooLarge }) => {
-    if (tooLarge) throw tooLarge;
+  'receive-slack-interaction': async (ports, { params, headers, readBody }) => {
     const app = { tenant: params.tenant, credential: params.credential };
     const { 'x-slack-request-timestamp': timestamp = '', 'x-slack-signature': signature = '' } = headers;
     if (!isRecentTimestamp(timestamp, [ports.clock.now(), ports.clock.readHostTime?.() ?? ports.clock.now()]))
@@ -54,6 +53,7 @@ export const slackHandlers = defineHandlers('slack', {
         'the Slack timestamp is missing or more than five minutes off',
         "Check the server's clock.",
       );
+    const bytes = await readBody(undefined);
     if (!(await ports.channels.verifySlackRequest(app, { timestamp, signature, body: bytes })))
       throw new MendgateError(
         'Unauthorized',

@@ -1,7 +1,8 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { deliveryTasks } from '../alerts/delivery-tasks.ts';
 import type { QueuedDelivery } from '../alerts/incoming.ts';
-import { parseDelivery, redactPayload } from '../alerts/parse-delivery.ts';
+import { runRequestTask } from '../common/parser-task.ts';
 import { commit } from '../store/commit.ts';
 import { sha256Hex } from '../store/hash.ts';
 import { indexes, keys } from '../store/keys.ts';
@@ -24,7 +25,7 @@ export const deadLetterHandlers = defineHandlers('dead-letters', {
       cursor: page.cursor ?? null,
     });
   },
-  'get-dead-letter': async ({ store, objects }, { user, params }) => {
+  'get-dead-letter': async ({ store, objects, parser }, { user, params, reserveMemory }) => {
     const id = params.deadLetter;
     const deadLetter = await requireItem(
       store,
@@ -33,12 +34,15 @@ export const deadLetterHandlers = defineHandlers('dead-letters', {
       `dead letter ${id}`,
     );
     const bytes = await objects.get(deadLetter.value.raw);
+    if (bytes === undefined) return ok({ ...deadLetter.value, text: null });
+    reserveMemory?.(bytes.length);
     // The original is kept only for replays.
-    const text = bytes && new TextDecoder().decode(redactPayload(bytes, deadLetter.value.contentType));
-    return ok({ ...deadLetter.value, text: text ?? null });
+    const { contentType } = deadLetter.value;
+    const preview = await runRequestTask(parser, user.tenant, deliveryTasks.preview, { bytes, contentType });
+    return ok({ ...deadLetter.value, ...preview });
   },
   /** Queues the original payload again, or the request body if the user supplies a corrected one. */
-  'replay-dead-letter': async ({ store, objects, alerts, clock, ids }, request) => {
+  'replay-dead-letter': async ({ store, objects, alerts, clock, ids, parser }, request) => {
     const id = request.params.deadLetter;
     const { tenant } = request.user;
     const deadLetter = await requireItem(store, schemas.deadLetter, keys.deadLetter(tenant, id), `dead letter ${id}`);
@@ -53,15 +57,15 @@ export const deadLetterHandlers = defineHandlers('dead-letters', {
         'the payload or webhook of this dead letter no longer exists',
         'Send the alert again from its source.',
       );
+    if (bytes !== request.bytes) request.reserveMemory?.(bytes.length);
     const receivedAt = clock.now();
     // If the payload is still invalid, the error goes to the caller and no new dead letter is created.
     const { mapping } = webhook.value;
-    const parsed = parseDelivery({
+    const parsed = await runRequestTask(parser, tenant, deliveryTasks.validate, {
       source,
       mapping,
       bytes,
       contentType: contentType || 'application/json',
-      receivedAt,
     });
     const delivery: QueuedDelivery = {
       id: ids.next(),
@@ -97,6 +101,6 @@ export const deadLetterHandlers = defineHandlers('dead-letters', {
       };
     });
     await alerts.send(JSON.stringify(delivery));
-    return { status: 202, body: { delivery: delivery.id, alerts: parsed.alerts.length } };
+    return { status: 202, body: { delivery: delivery.id, alerts: parsed.alerts } };
   },
 });

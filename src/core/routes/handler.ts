@@ -133,11 +133,25 @@ export interface ApiRequest {
   body: Uint8Array;
   /** The signed-in user. Set only for routes with `user` authentication. */
   user?: Principal;
-  /** Set, with an empty body, if a webhook request was too large to read. The handler reports it and throws it. */
-  tooLarge?: MendgateError;
+  /** Set, with an empty `body`, for a webhook request whose body has not been read yet. */
+  readBody?: BodyReader;
+  /**
+   * Counts other data that the request holds until it ends. Absent if a process serves one request at a time.
+   *
+   * @throws MendgateError `Unavailable` if the sender's requests hold too much.
+   */
+  reserveMemory?: (bytes: number) => void;
   /** Absent if a gateway limits the request rate instead. */
   limitRate?: RateLimiter;
 }
+/**
+ * Reads the body of a webhook request, once the handler has checked the headers. A second call returns the same body,
+ * and counts it against the tenant from then on.
+ *
+ * @param tenant - The sender's tenant, or undefined if the body is needed to authenticate the sender.
+ * @throws MendgateError `TooLarge`, `Unavailable` if bodies hold too much memory, or `InvalidInput` if it is incomplete.
+ */
+export type BodyReader = (tenant: string | undefined) => Promise<Uint8Array>;
 /**
  * Counts a request of an authenticated caller.
  *
@@ -152,7 +166,7 @@ export interface ApiResponse<Body = unknown, Status extends number = number> {
 }
 
 /** What every handler receives. */
-interface BaseRequest<Params> extends Pick<ApiRequest, 'headers' | 'tooLarge' | 'limitRate'> {
+interface BaseRequest<Params> extends Pick<ApiRequest, 'headers' | 'reserveMemory' | 'limitRate'> {
   params: Params;
   /** The body as it was sent. */
   bytes: Uint8Array;
@@ -162,6 +176,7 @@ export type UserRequest<Param extends string = never> = BaseRequest<Record<Param
 /** A validated request. It has `user` and `body` only if the route declares them. Without a schema, `query` is as sent. */
 type HandlerRequest<Id extends RouteId, R = RoutesById[Id]> = BaseRequest<RouteParams<Id>> &
   (R extends { auth: 'user' } ? { user: Principal } : unknown) &
+  (R extends { auth: 'webhook' } ? { readBody: BodyReader } : unknown) &
   (R extends { query: infer Query } ? { query: z.output<Query> } : Pick<ApiRequest, 'query'>) &
   (R extends { body: infer Body; handlerParsesBody?: never } ? { body: z.output<Body> } : unknown);
 
@@ -223,6 +238,7 @@ async function dispatch(
 function validateRequest(route: Route, { query, body: bytes, ...rest }: ApiRequest) {
   const request = { ...rest, bytes };
   return {
+    readBody: async () => bytes,
     ...request,
     query: route.query ? parseFields(route.query, query, 'parameters') : query,
     body: route.body && !route.handlerParsesBody ? parseBody(request, route.body) : undefined,

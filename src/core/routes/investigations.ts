@@ -7,7 +7,7 @@ import { authorizeTarget, selectProject } from '../access/tenancy/projects.ts';
 import { resolveClusters } from '../alerts/clusters.ts';
 import { extractAlertContext } from '../alerts/labels.ts';
 import { alertLimits } from '../alerts/normalize.ts';
-import { redactAlert } from '../alerts/parse-delivery.ts';
+import { redactAlert, redactPayload } from '../alerts/parse-delivery.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { ingestAlerts } from '../incidents/ingest.ts';
 import { getLoopState, loadLoopStatus } from '../incidents/loop-status.ts';
@@ -114,7 +114,7 @@ async function submitAlert(
   const [ingested] = await ingestAlerts(ports, {
     delivery: { id, tenant, webhook, receivedAt: now, contentType: 'application/json' },
     deliveryId: id,
-    bytes: request.bytes,
+    redactBody: async () => redactPayload(request.bytes),
     alerts: [alert],
     now,
     user,

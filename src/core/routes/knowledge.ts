@@ -4,6 +4,7 @@ import { listDocuments, requestRemoval } from '../knowledge/documents.ts';
 import { getEmbeddingStatus, requestEmbedding } from '../knowledge/ingestion/embedding.ts';
 import { encodeChunk } from '../knowledge/ingestion/export-format.ts';
 import { createJob, enqueueDocument, getPartKey, toJobView } from '../knowledge/ingestion/jobs.ts';
+import { withUploadQuota } from '../knowledge/ingestion/quota.ts';
 import { searchKnowledge } from '../knowledge/retrieval/search.ts';
 import { listSolutions } from '../learning/graph.ts';
 import type { Store } from '../ports.ts';
@@ -27,9 +28,11 @@ const describeFiles = (files: readonly { path: string }[]) => ({
 /** Handlers for loading, listing and searching the knowledge base. */
 export const knowledgeHandlers = defineHandlers('knowledge', {
   'search-knowledge': async (ports, { user, body }) => ok(await searchKnowledge(ports, user.tenant, body)),
-  'upload-knowledge-part': async ({ uploads, ids }, { user, bytes }) => {
-    const id = ids.next();
-    await uploads.put(getPartKey(user.tenant, id), bytes);
+  'upload-knowledge-part': async (ports, { user, bytes }) => {
+    const id = ports.ids.next();
+    await withUploadQuota(ports, user, { id, bytes: bytes.length }, () =>
+      ports.uploads.put(getPartKey(user.tenant, id), bytes),
+    );
     return { status: 201, body: { id } };
   },
   'create-knowledge-job': async (ports, { user, body }) => {
@@ -43,7 +46,10 @@ export const knowledgeHandlers = defineHandlers('knowledge', {
   'add-knowledge-document': async (ports, { user, body: document }) => {
     document.project = await selectProject(ports.store, user, document.project);
     const { tenant, id: createdBy } = user;
-    const job = await enqueueDocument(ports, tenant, document, { id: ports.ids.next(), createdBy });
+    const id = ports.ids.next();
+    const job = await withUploadQuota(ports, user, { id, bytes: Buffer.byteLength(document.text) }, () =>
+      enqueueDocument(ports, tenant, document, { id, createdBy }),
+    );
     await recordChange(ports, user, 'knowledge_added', job.id, describeFiles([document]));
     return { status: 202, body: job };
   },

@@ -5,8 +5,9 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import { truncateText } from '../../contracts/common/text.ts';
 import { parseSnsMessage, verifyWebhookSecret } from '../alerts/authenticate.ts';
 import { decompressBody } from '../alerts/decompress.ts';
+import { deliveryTasks } from '../alerts/delivery-tasks.ts';
 import type { QueuedDelivery } from '../alerts/incoming.ts';
-import { validateDelivery } from '../alerts/parse-delivery.ts';
+import { runRequestTask } from '../common/parser-task.ts';
 import { isSubscriptionChangeRecorded } from '../incidents/subscription-change.ts';
 import type { Ports } from '../ports.ts';
 import { keys } from '../store/keys.ts';
@@ -46,7 +47,7 @@ async function handleSubscriptionChange(
 }
 
 /**
- * Receives webhook deliveries. Unauthenticated requests are discarded, and 202 is returned only after the delivery is
+ * Receives webhook deliveries. Only a signed body is read before its sender is authenticated. 202 is returned only after the delivery is
  * queued. An authenticated delivery that is rejected is queued as a dead letter before the error is returned.
  */
 export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
@@ -54,16 +55,18 @@ export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
     const source = AlertSource.safeParse(request.params.source);
     const webhookId = request.params.webhook;
     const webhook = (await loadItem(ports.store, schemas.webhook, keys.webhook(webhookId)))?.value;
-    if (!source.success || webhook === undefined || webhook.source !== source.data)
-      throw request.tooLarge ?? unauthorizedError();
+    if (!source.success || webhook === undefined || webhook.source !== source.data) throw unauthorizedError();
+    const { auth, tenant } = webhook;
+    const { headers, query } = request;
+    const isSigned = auth.kind === 'sns' || auth.kind === 'signature';
+    const sent = { headers, query, body: isSigned ? await request.readBody(undefined) : new Uint8Array() };
     const receivedAt = ports.clock.now();
-    const sent = { headers: request.headers, query: request.query, body: request.bytes };
-    const message = webhook.auth.kind === 'sns' ? parseSnsMessage(sent, webhook.auth.topics, receivedAt) : undefined;
+    const message = auth.kind === 'sns' ? parseSnsMessage(sent, auth.topics, receivedAt) : undefined;
     const isAuthenticated =
-      webhook.auth.kind === 'sns'
+      auth.kind === 'sns'
         ? message !== undefined && (await ports.sns.verify(message)) === 'valid'
         : await verifyWebhookSecret(ports, webhook, sent);
-    if (!isAuthenticated) throw request.tooLarge ?? unauthorizedError();
+    if (!isAuthenticated) throw unauthorizedError();
 
     const contentType = request.headers['content-type'] ?? '';
     const delivery: QueuedDelivery = {
@@ -75,22 +78,31 @@ export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
       ...(webhook.mapping && { mapping: webhook.mapping }),
       receivedAt,
       contentType,
-      bytes: Buffer.from(request.bytes).toString('base64'),
+      bytes: '',
     };
+    let bytes = sent.body;
+    // Encoded last, so that a delivery that waits for the parser is held only once.
+    const encode = (): QueuedDelivery => ({ ...delivery, bytes: Buffer.from(bytes).toString('base64') });
     if (message !== undefined && message.Type !== 'Notification')
-      return { status: 202, body: await handleSubscriptionChange(ports, message, delivery) };
+      return { status: 202, body: await handleSubscriptionChange(ports, message, encode()) };
+    // A delivery that the sender did not finish is not reported, but one that is too large is.
+    const tooLarge = await request.readBody(tenant).then(
+      (body) => {
+        bytes = body;
+      },
+      (error: unknown) => (toMendgateError(error).code === 'TooLarge' ? error : Promise.reject(error)),
+    );
     try {
       await request.limitRate?.('webhook', webhook);
-      if (request.tooLarge) throw request.tooLarge;
-      const bytes = await decompressBody(request.bytes, request.headers['content-encoding']);
-      if (bytes !== request.bytes) delivery.bytes = Buffer.from(bytes).toString('base64');
-      const parsed = validateDelivery({ ...delivery, bytes });
-      await ports.alerts.send(JSON.stringify(delivery));
-      return { status: 202, body: { delivery: delivery.id, alerts: parsed.alerts.length, ignored: parsed.ignored } };
+      if (tooLarge) throw tooLarge;
+      bytes = await decompressBody(bytes, headers['content-encoding'], request.reserveMemory);
+      const parsed = await runRequestTask(ports.parser, tenant, deliveryTasks.validate, { ...delivery, bytes });
+      await ports.alerts.send(JSON.stringify(encode()));
+      return { status: 202, body: { delivery: delivery.id, ...parsed } };
     } catch (thrown) {
       const error = toMendgateError(thrown);
       if (isReported(error))
-        await ports.alerts.send(JSON.stringify({ ...delivery, unreadable: truncateText(error.message, 1000) }));
+        await ports.alerts.send(JSON.stringify({ ...encode(), unreadable: truncateText(error.message, 1000) }));
       throw error;
     }
   },

@@ -7,8 +7,9 @@ import {
   updateWebhook,
   warnOfUnknownClusters,
 } from '../access/auth/webhooks.ts';
+import { deliveryTasks } from '../alerts/delivery-tasks.ts';
 import type { QueuedDelivery } from '../alerts/incoming.ts';
-import { validateDelivery } from '../alerts/parse-delivery.ts';
+import { runRequestTask } from '../common/parser-task.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { indexes } from '../store/keys.ts';
 import { parseList } from '../store/read.ts';
@@ -67,10 +68,13 @@ export const webhookHandlers = defineHandlers('webhooks', {
       contentType: 'application/json',
       bytes: bytes.toString('base64'),
     };
-    const { alerts, ignored } = validateDelivery({ ...delivery, bytes });
-    await recordChange(ports, caller, 'webhook_tested', webhook, { delivery: id, alerts: alerts.length });
+    const { alerts, ignored } = await runRequestTask(ports.parser, tenant, deliveryTasks.validate, {
+      ...delivery,
+      bytes,
+    });
+    await recordChange(ports, caller, 'webhook_tested', webhook, { delivery: id, alerts });
     await ports.alerts.send(JSON.stringify(delivery));
-    return { status: 202, body: { delivery: id, alerts: alerts.length, ignored } };
+    return { status: 202, body: { delivery: id, alerts, ignored } };
   },
   'rotate-webhook-secret': async (ports, { user, params }) => {
     const { tenant, id } = user;

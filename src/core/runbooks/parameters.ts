@@ -1,8 +1,9 @@
-import { RE2JS } from 're2js';
+import type { RE2JS } from 're2js';
 import type { Json } from '../../contracts/common/json.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import type { PlanInput } from '../../contracts/remediation/plan.ts';
 import type { RunbookDefinition, RunbookParameter } from '../../contracts/runbooks/definition.ts';
+import { compilePattern as compileBoundedPattern } from '../common/patterns.ts';
 import { redactText } from '../common/redaction.ts';
 import { attempt, createResolver, createRunbookError, type Resolver, type Scalar, type Variables } from './template.ts';
 
@@ -78,8 +79,8 @@ function findBrokenLimit(
 /** Compiles a parameter's pattern. Throws `Unprocessable` if it is not valid RE2. */
 export function compilePattern(pattern: string): RE2JS {
   try {
-    return RE2JS.compile(pattern);
+    return compileBoundedPattern(pattern, 2000);
   } catch {
-    throw createRunbookError(`${pattern} is not an RE2 regular expression`);
+    throw createRunbookError(`${pattern} is not an RE2 regular expression, or is too complex`);
   }
 }

@@ -1,4 +1,4 @@
-import { type Document, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from 'yaml';
+import { type Document, isMap, isNode, isScalar, visit } from 'yaml';
 import type * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { controlCharacters, normalizeLine } from '../../contracts/common/text.ts';
@@ -9,6 +9,7 @@ import {
   type RunbookProblem,
 } from '../../contracts/runbooks/definition.ts';
 import type { CommandGuard } from '../command-guard/guard.ts';
+import { parseYamlDocument } from '../common/parse-yaml.ts';
 import { type Issue, validateDefinition } from './validate.ts';
 
 /** `definition` is set if the source matches the schema, even if there are other errors. */
@@ -28,8 +29,7 @@ const maxProblems = 100;
  * @param guard - If given, expressions and commands are checked too, as activation requires.
  */
 export function parseRunbook(source: string, guard?: CommandGuard): ParsedRunbook {
-  const lineCounter = new LineCounter();
-  const document = parseDocument(source.slice(0, maxRunbookLength), { lineCounter, prettyErrors: false });
+  const { document, lineCounter } = parseYamlDocument(source.slice(0, maxRunbookLength));
   const locate = (issues: readonly LocatedIssue[]): RunbookProblem[] =>
     issues
       .toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))

@@ -9,6 +9,7 @@ import {
 import { findAction } from '../actions/registry.ts';
 import type { CommandGuard } from '../command-guard/guard.ts';
 import { compileExpression } from '../common/cel.ts';
+import { createPatternBudget } from '../common/patterns.ts';
 import { assertPermitted, renderCommand } from './commands/render.ts';
 import { compilePattern, parseParameter } from './parameters.ts';
 import {
@@ -43,6 +44,11 @@ const actionFields = ['uses', 'with', 'target'];
 /** Checks what the schema cannot: expressions, references, where values go, and the command guard's verdicts. */
 export function validateDefinition(definition: RunbookDefinition, guard: CommandGuard): Issue[] {
   const { match, connection, prerequisites, steps, verification } = definition;
+  try {
+    createPatternBudget()(Object.values(definition.parameters).flatMap(({ pattern }) => pattern ?? []));
+  } catch (error) {
+    return [{ severity: 'error', path: ['parameters'], message: (error as Error).message }];
+  }
   const at = (path: PropertyKey[], stepCount = 0): Context => ({
     definition,
     guard,

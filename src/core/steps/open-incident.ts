@@ -1,12 +1,21 @@
 import * as z from 'zod';
+import { toMendgateError } from '../../contracts/common/errors.ts';
 import { Instant } from '../../contracts/common/time.ts';
 import { resolveClusters } from '../alerts/clusters.ts';
+import { deliveryTasks } from '../alerts/delivery-tasks.ts';
 import { type IngestResult, QueuedDelivery } from '../alerts/incoming.ts';
-import { parseDelivery } from '../alerts/parse-delivery.ts';
+import { runRequestTask } from '../common/parser-task.ts';
 import { recordDeadLetter } from '../incidents/dead-letters.ts';
 import { ingestAlerts } from '../incidents/ingest.ts';
 import { isSubscriptionChangeRecorded, recordSubscriptionChange } from '../incidents/subscription-change.ts';
 import { defineStep } from './step.ts';
+
+/** Returns the message of an exceeded limit, and throws any other error. */
+function describeLimit(error: unknown): string {
+  const { code, message } = toMendgateError(error);
+  if (code !== 'TooLarge') throw error;
+  return message;
+}
 
 /**
  * Processes a queued webhook delivery. Each alert opens an incident, joins one or is counted as a duplicate. Ids are
@@ -25,9 +34,18 @@ export const openIncident = defineStep({
     if (unreadable !== undefined) results.push(await recordDeadLetter(ports, delivery, bytes, unreadable, now));
     if (subscription !== undefined) await recordSubscriptionChange(ports.store, delivery, subscription, now);
     if (subscription !== undefined || unreadable !== undefined) return { results };
-    const parsed = parseDelivery({ ...delivery, bytes });
+    const { tenant, contentType } = delivery;
+    const parsed = await runRequestTask(ports.parser, tenant, deliveryTasks.parse, { ...delivery, bytes }).catch(
+      describeLimit,
+    );
+    // Another attempt would exceed the limit again.
+    if (typeof parsed === 'string') return { results: [await recordDeadLetter(ports, delivery, bytes, parsed, now)] };
+    const redactBody = () =>
+      runRequestTask(ports.parser, tenant, deliveryTasks.redact, { bytes, contentType }).catch((error) =>
+        Buffer.from(`The payload was not stored: ${describeLimit(error)}.`),
+      );
     const alerts = await resolveClusters(ports, delivery, parsed.alerts);
-    const ingested = await ingestAlerts(ports, { ...parsed, alerts, delivery, bytes, now });
+    const ingested = await ingestAlerts(ports, { ...parsed, alerts, delivery, redactBody, now });
     return { results: ingested.map(({ result }) => result) };
   },
 });

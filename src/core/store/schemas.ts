@@ -20,6 +20,8 @@ import {
   DocumentRecord,
   EmbeddingRun,
   KnowledgeJobRecord,
+  UploadCharge,
+  UploadUsage,
 } from '../../contracts/knowledge/ingestion.ts';
 import { DailyTotals, Episode, Reflection } from '../../contracts/learning/episode.ts';
 import { Strategy, StrategyVersion } from '../../contracts/learning/strategy.ts';
@@ -213,6 +215,8 @@ export const schemas = {
   slackAccount: defineSchema('SLACKACCOUNT', SlackAccount, undefined, 2),
   credential: defineSchema('CREDENTIAL', Credential),
   credentialValue: defineSchema('CREDENTIALVALUE', EncryptedValue),
+  uploadCharge: defineSchema('UPLOADCHARGE', UploadCharge),
+  uploadUsage: defineSchema('UPLOADUSAGE', UploadUsage),
   embeddingRun: defineSchema('EMBEDDINGRUN', EmbeddingRun),
   manifest: defineSchema('MANIFEST', StoredManifest),
   scheduleState: defineSchema('SCHEDULE', ScheduleState),

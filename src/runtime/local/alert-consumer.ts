@@ -45,7 +45,13 @@ export function withYieldingWrites(ports: Ports): Ports {
     await setImmediate();
     return result;
   };
-  return { ...ports, store: { ...ports.store, write } };
+  // Duplicates and unknown resolved alerts are only read.
+  let reads = 0;
+  const get: Ports['store']['get'] = async (key) => {
+    if (++reads % 500 === 0) await setImmediate();
+    return ports.store.get(key);
+  };
+  return { ...ports, store: { ...ports.store, get, write } };
 }
 
 /** Records a dead letter and opens an incident for it, so that the failure is visible to users. */

@@ -7,6 +7,7 @@ import { createExternalSecrets } from '../../adapters/credentials/external-secre
 import { createMemoryUploadStore, type LocalUploadStore } from '../../adapters/filesystem/upload-store.ts';
 import { gitHosts } from '../../adapters/git/hosts.ts';
 import { disabledLlm } from '../../adapters/llm/disabled.ts';
+import { inlineParser } from '../../adapters/parser/parser.ts';
 import { disabledMailer } from '../../adapters/shared/email.ts';
 import { disabledEmbedder, disabledReranker } from '../../adapters/shared/embeddings.ts';
 import { createSnsTopics } from '../../adapters/sns/topics.ts';
@@ -59,6 +60,8 @@ export interface ServerDependencies {
   aws?: Ports['aws'];
   /** Kept in memory by default. */
   uploads?: LocalUploadStore;
+  /** Parses in this thread by default. */
+  parser?: Ports['parser'];
   /** Containers and host commands are disabled by default. */
   hostAccess?: HostAccess | undefined;
   /** No LLM is used by default. */
@@ -142,6 +145,7 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     store: withLockRetries(store, (error, attempt) => telemetry && recordStoreFailure(telemetry, error, attempt)),
     objects,
     uploads,
+    parser: dependencies.parser ?? inlineParser,
     reportFiles,
     reportReader: reportFiles,
     alerts: queue,

@@ -20,6 +20,7 @@ import { keys } from '../../core/store/keys.ts';
 import { loadItem } from '../../core/store/read.ts';
 import { schemas } from '../../core/store/schemas.ts';
 import { createSettingsReader } from '../../core/store/settings.ts';
+import { openParser } from '../parser/open.ts';
 import { defaultTenant, ownerUserId } from './bootstrap.ts';
 import { createIdGenerator } from './id-generator.ts';
 import { createJobQueues } from './job-queues.ts';
@@ -79,6 +80,7 @@ export async function withOfflineKnowledge<T>(
       reranker,
       ids: createIdGenerator(),
       settings: createSettingsReader(store, readDefaultConfig(defaults, defaults).config),
+      parser: own(openParser()),
       uploads: createFileUploadStore(data),
       knowledge: own(createSqliteKnowledgeIndex(locate(layout.knowledge))),
       knowledgeJobs: jobs.ports.knowledgeJobs,

@@ -3,6 +3,7 @@ import { createAesEncryptor } from '../../adapters/crypto/aes-encryptor.ts';
 import { openDemoCluster } from '../../adapters/demo/index.ts';
 import { openDataDirectory } from '../../adapters/filesystem/data-directory.ts';
 import { assertConfigDirectory, readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
+import { assertRoomForKnowledge } from '../../adapters/filesystem/disk-check.ts';
 import { getDataLayout } from '../../adapters/filesystem/layout.ts';
 import { createFileSecrets } from '../../adapters/filesystem/secrets.ts';
 import { createFileUploadStore } from '../../adapters/filesystem/upload-store.ts';
@@ -31,6 +32,7 @@ import { keys } from '../../core/store/keys.ts';
 import { loadItem } from '../../core/store/read.ts';
 import { schemas } from '../../core/store/schemas.ts';
 import { loadStoredSetting } from '../../core/store/settings.ts';
+import { openParser } from '../parser/open.ts';
 import type { Log } from '../telemetry/logger.ts';
 import { type AwsOptions, createLocalAws } from './aws.ts';
 import {
@@ -53,6 +55,7 @@ import { parseMetricsToken } from './http/metrics.ts';
 import { parsePublicUrl } from './http/origin.ts';
 import { startHttpServer } from './http/server.ts';
 import { createSearchModels, type SearchModelOptions } from './knowledge.ts';
+import { limitKnowledgeWrites } from './knowledge-writes.ts';
 import { createLocalLlm } from './llm.ts';
 import { findPackageRoot } from './package-root.ts';
 import type { HostAccess } from './probes/ports.ts';
@@ -184,20 +187,24 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     const disk = startDiskMonitor(directory.path, options, () => scheduler?.wake());
     cleanups.push(disk.stop);
     const sockets = createSocketRegistry({ clock });
+    const parser = openParser();
+    cleanups.push(parser.close);
     const burst = createBurstDetector(() => performance.now());
     const { ports, worker, slackSockets } = composeServer({
       scheduleFlush: setImmediate,
       isBurstActive: burst.isActive,
       tenant: defaultTenant,
       database,
-      uploads: createFileUploadStore(directory.path),
+      parser,
+      ...limitKnowledgeWrites({ uploads: createFileUploadStore(directory.path), knowledge }, () =>
+        assertRoomForKnowledge(directory.path),
+      ),
       clock,
       clusters: withRedactionKey(clusters, secrets),
       connectedClusters,
       aws,
       hostAccess: options.hostAccess,
       llm,
-      knowledge,
       embedder: searchModels.embedder,
       reranker: searchModels.reranker,
       encryptor: createAesEncryptor(directory.encryptionKey),

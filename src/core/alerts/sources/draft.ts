@@ -1,5 +1,6 @@
 import { utf8ToBytes } from '@noble/hashes/utils.js';
 import type { Alert, AlertSource, ParsedDelivery } from '../../../contracts/alerts/alert.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import { normalizeLine, normalizeText } from '../../../contracts/common/text.ts';
 import { deriveDeliveryId, deriveIdFromLabels } from '../fingerprint.ts';
@@ -71,6 +72,12 @@ export function buildDelivery(
   events: readonly SourceEvent[],
   deliveryId: string,
 ): ParsedDelivery {
+  if (events.length > alertLimits.alerts)
+    throw new MendgateError(
+      'TooLarge',
+      `the body contains more than ${alertLimits.alerts} alerts`,
+      'Send fewer alerts per request (Alertmanager: max_alerts).',
+    );
   const alerts: Alert[] = [];
   const ignored: ParsedDelivery['ignored'] = [];
   for (const [index, event] of events.entries()) {

@@ -1,6 +1,6 @@
 import editDistance from 'damerau-levenshtein';
 import { Severity } from '../../../contracts/alerts/alert.ts';
-import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { WorkflowSettings } from '../../../contracts/config/settings.ts';
 import { ServiceFix } from '../../../contracts/probes/report.ts';
 import { Origin, Risk } from '../../../contracts/remediation/plan.ts';
@@ -9,6 +9,7 @@ import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { actions } from '../../actions/registry.ts';
 import { repeatChange } from '../../actions/workloads/repeat-change.ts';
 import { probeCauses } from '../../causes/services/causes.ts';
+import { createPatternBudget } from '../../common/patterns.ts';
 import { listKnownCauses } from '../../planning/cause-catalog.ts';
 import { compileCondition, conditionVariables } from '../../policy/conditions.ts';
 import type { Store } from '../../ports.ts';
@@ -41,18 +42,21 @@ export function findUnknownValue(field: string, value: string): string | undefin
   return `${field} is never "${shown}" (the closest is "${closest?.known}")`;
 }
 
-function* checkCondition(source: string): Generator<string | undefined> {
+function* checkCondition(source: string, countPatterns: (patterns: string[]) => void): Generator<string | undefined> {
   try {
-    for (const { field, value } of compileCondition(source).comparisons) yield findUnknownValue(field, value);
+    const { comparisons, patterns } = compileCondition(source);
+    countPatterns(patterns);
+    for (const { field, value } of comparisons) yield findUnknownValue(field, value);
   } catch (error) {
-    yield toMendgateError(error).message;
+    yield (error as Error).message;
   }
 }
 
 function* findProblems(policy: Policy): Generator<string> {
+  const countPatterns = createPatternBudget();
   for (const list of ['conditions', 'freezes', 'limits'] as const)
     for (const [index, { when = 'true' }] of (policy[list] ?? []).entries())
-      for (const problem of checkCondition(when)) if (problem) yield `${list}.${index}.when: ${problem}`;
+      for (const problem of checkCondition(when, countPatterns)) if (problem) yield `${list}.${index}.when: ${problem}`;
   for (const [index, action] of (policy.irreversible_actions ?? []).entries()) {
     const problem = action !== 'runbook.*' && findUnknownValue('plan.action', action);
     if (problem) yield `irreversible_actions.${index}: ${problem}`;

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { UserRule } from '../../../contracts/diagnosis/user-rules.ts';
-import { CostMeter, compileMeteredCondition, compilePattern } from '../../common/cel.ts';
+import { CostMeter, compileMeteredCondition } from '../../common/cel.ts';
+import { compilePattern } from '../../common/patterns.ts';
 
 /** Tests evidence against one rule. A method throws once the rule has used up its budget. */
 export interface Matcher {
@@ -23,14 +24,17 @@ const maxLiterals = 8;
 /**
  * Compiles a rule. All work is charged to `meter`.
  *
+ * @param countPatterns - Called with patterns before they are compiled.
  * @throws Error if its pattern or condition is invalid or too large.
  */
-export function compileRule(rule: UserRule, meter: CostMeter): Matcher {
+export function compileRule(rule: UserRule, meter: CostMeter, countPatterns?: (patterns: string[]) => void): Matcher {
   const source = rule.log ?? rule.event;
+  if (source !== undefined) countPatterns?.([source]);
   const regex = source === undefined ? undefined : compileBoundedPattern(source);
   const literals = listRequiredLiterals(regex?.re2().prefilter);
   const hasLiteral = (text: string) => literals.some((literal) => text.includes(literal));
   const condition = rule.condition === undefined ? undefined : compileMeteredCondition(rule.condition, ['object']);
+  countPatterns?.(condition?.patterns ?? []);
   for (const pattern of condition?.patterns ?? []) compileBoundedPattern(pattern);
   return {
     findLastLine(text) {

@@ -2,6 +2,7 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { RuleSettings } from '../../../contracts/diagnosis/user-rules.ts';
 import type { CostMeter } from '../../common/cel.ts';
 import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
+import { createPatternBudget } from '../../common/patterns.ts';
 import { compileRule, createBudget, type Matcher } from './matcher.ts';
 
 type Rule = RuleSettings['rules'][number];
@@ -13,8 +14,9 @@ type Rule = RuleSettings['rules'][number];
  */
 export function assertValidRules({ rules }: RuleSettings): void {
   const nextMeter = createBudget();
+  const countPatterns = createPatternBudget();
   const problems = rules.flatMap((rule) => {
-    const problem = findProblem(rule, nextMeter());
+    const problem = findProblem(rule, nextMeter(), countPatterns);
     return problem === undefined ? [] : [`rule ${rule.id}: ${problem}`];
   });
   if (problems.length > 0)
@@ -25,10 +27,10 @@ export function assertValidRules({ rules }: RuleSettings): void {
     );
 }
 
-function findProblem(rule: Rule, meter: CostMeter): string | undefined {
+function findProblem(rule: Rule, meter: CostMeter, countPatterns: (patterns: string[]) => void): string | undefined {
   let location: string = (['log', 'event'] as const).find((field) => rule[field] !== undefined) ?? 'condition';
   try {
-    const matcher = compileRule(rule, meter);
+    const matcher = compileRule(rule, meter, countPatterns);
     for (const field of ['examples', 'counterexamples'] as const)
       for (const [index, example] of rule[field].entries()) {
         location = `${field}.${index}`;

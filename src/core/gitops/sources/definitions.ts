@@ -1,8 +1,8 @@
-import { RE2JS } from 're2js';
 import * as z from 'zod';
 import type { Json } from '../../../contracts/common/json.ts';
 import type { FieldPath, SourceEdit } from '../../../contracts/gitops/source.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { compilePattern } from '../../common/patterns.ts';
 import { readField } from '../../planning/source-changes.ts';
 import { type Checkout, cannotEdit, resolvePath } from './checkout.ts';
 import { parseYaml } from './yaml.ts';
@@ -189,7 +189,7 @@ function isTarget({ target, content }: TargetedLayer, { kind, names, namespace, 
   const selector = target ?? (object && { ...object.metadata, kind: object.kind });
   if (selector === undefined) return false;
   const matches = (pattern: string | undefined, values: unknown[]) =>
-    !pattern || values.some((value) => RE2JS.matches(pattern, String(value ?? 'default')));
+    !pattern || values.some((value) => compilePattern(pattern).matches(String(value ?? 'default')));
   const namespaces = [namespace, readField(manifest.content, ['metadata', 'namespace'])];
   return matches(selector.kind, [kind]) && matches(selector.name, names) && matches(selector.namespace, namespaces);
 }

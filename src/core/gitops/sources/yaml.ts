@@ -5,7 +5,6 @@ import {
   isNode,
   isPair,
   isScalar,
-  parseAllDocuments,
   type Scalar,
   stringify,
   type YAMLMap,
@@ -14,6 +13,7 @@ import {
 import type { Json } from '../../../contracts/common/json.ts';
 import type { FieldPath } from '../../../contracts/gitops/source.ts';
 import { isJsonEqual } from '../../common/json.ts';
+import { parseYamlDocuments } from '../../common/parse-yaml.ts';
 import { findElement, formatFieldPath, readField, withField } from '../../planning/source-changes.ts';
 import { cannotEdit } from './checkout.ts';
 
@@ -27,8 +27,10 @@ export const printYaml = (value: unknown): string => stringify(value, printOptio
 
 /** Parses every document of a file. Errors do not quote the content, which may be secret. */
 export function parseYaml(text: string, name: string): Json[] {
+  const { documents } = parseYamlDocuments(text, { merge: true });
+  if (documents[0]?.errors[0]?.code === 'RESOURCE_EXHAUSTION') throw cannotEdit(`${name} is too large or too complex`);
   try {
-    return parseAllDocuments(text, { merge: true, logLevel: 'error' }).map((document) => {
+    return documents.map((document) => {
       if (document.errors.length > 0) throw document.errors[0];
       return JSON.parse(JSON.stringify(document.toJS()));
     });
@@ -47,7 +49,7 @@ export function setYamlValue(text: string, document: number, path: FieldPath, va
   const current = expected[document];
   if (readField(current, ['sops']) !== undefined) throw cannotEdit('the source is encrypted with SOPS');
   expected[document] = withField(current, path, value) ?? null;
-  const root = parseAllDocuments(text)[document]?.contents;
+  const root = parseYamlDocuments(text).documents[document]?.contents;
   const edited = isCollection(root)
     ? editCollection(text, root, current, path, value)
     : `${text.replace(/[^\n]$/, '$&\n')}${printYaml(expected[document])}`;

@@ -70,13 +70,19 @@ async function* readEntry(entry: FileEntry, expansion: Expansion): Bytes {
   yield* limitExpansion(readable, expansion, () => entry.compressedSize);
 }
 
+/** zip.js needs `slice` to copy, which that of a Buffer does not. */
+function joinPieces(pieces: Uint8Array[]): Uint8Array {
+  const { buffer, byteOffset, length } = Buffer.concat(pieces);
+  return new Uint8Array(buffer, byteOffset, length);
+}
+
 /**
  * Lists the files of a zip archive by name, without hidden files. Nothing is written to disk.
  *
  * @throws If the archive is corrupt, too large or an office document.
  */
 export async function listZipEntries(bytes: Bytes, expansion: Expansion): Promise<ArchiveEntry[]> {
-  const content = new Uint8Array(Buffer.concat(await readAll(bytes, maxZipSize)));
+  const content = joinPieces(await readAll(bytes, maxZipSize));
   const reader = new ZipReader(new Uint8ArrayReader(content), { useWebWorkers: false, filenameValidation: 'tolerant' });
   const entries: ArchiveEntry[] = [];
   for await (const entry of reader.getEntriesGenerator()) {

@@ -1,8 +1,8 @@
 import { Parser } from 'htmlparser2';
 import { getDefaults, Lexer } from 'marked';
-import { parse as parseYaml } from 'yaml';
 import * as z from 'zod';
 import { DocumentType } from '../../../contracts/knowledge/document.ts';
+import { parseYamlDocument } from '../../common/parse-yaml.ts';
 import { getFileName, invalidFile, type ParsedDocument, type Section } from './document.ts';
 
 const typePatterns: readonly [DocumentType, RegExp][] = [
@@ -53,13 +53,10 @@ const FrontMatter = z.record(z.string(), Scalar.catch(''));
 
 function splitFrontMatter(text: string): { fields: Record<string, string>; body: string } {
   const [block = '', yaml = ''] = /^--- *\n([\s\S]{0,16384}?)\n--- *(?:\n|$)/.exec(text) ?? [];
-  try {
-    const fields = FrontMatter.parse(parseYaml(yaml, { schema: 'failsafe', logLevel: 'error' }));
-    return { fields, body: text.slice(block.length) };
-  } catch {
-    // The dashes may be horizontal rules, so keep the block as text.
-    return { fields: {}, body: text };
-  }
+  const { document } = parseYamlDocument(yaml, { schema: 'failsafe' });
+  const fields = document.errors.length === 0 ? FrontMatter.safeParse(document.toJS()).data : undefined;
+  // The dashes may be horizontal rules, so keep an invalid block as text.
+  return fields === undefined ? { fields: {}, body: text } : { fields, body: text.slice(block.length) };
 }
 
 /** Splits Markdown at its headings. Front matter sets the title, type and source; other fields become metadata. */

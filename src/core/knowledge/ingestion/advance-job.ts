@@ -1,6 +1,6 @@
 import { errorCodes, toMendgateError } from '../../../contracts/common/errors.ts';
 import { isJobFinished, type KnowledgeJobRecord } from '../../../contracts/knowledge/ingestion.ts';
-import type { Ports, UploadStore } from '../../ports.ts';
+import type { Ports } from '../../ports.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';
 import { type Stored, schemas, updateItem } from '../../store/schemas.ts';
@@ -8,11 +8,12 @@ import { requestEmbedding } from './embedding.ts';
 import { indexBatch } from './indexing.ts';
 import { enqueueJob, getFileStatus, getPartKey, pruneJobs, recordFileError } from './jobs.ts';
 import { parseNextFiles } from './parsing.ts';
+import { releaseUploadQuota } from './quota.ts';
 import { getBatchKey, readBatch, stageChanges } from './staging.ts';
 
 type IngestionPorts = Pick<
   Ports,
-  'clock' | 'store' | 'settings' | 'uploads' | 'knowledgeJobs' | 'knowledge' | 'embedder'
+  'clock' | 'store' | 'settings' | 'uploads' | 'knowledgeJobs' | 'knowledge' | 'embedder' | 'parser'
 >;
 type Job = KnowledgeJobRecord;
 
@@ -30,7 +31,7 @@ const partsPerSlice = 25;
 export async function advanceJob(ports: IngestionPorts, tenant: string, id: string): Promise<void> {
   const stored = await loadItem(ports.store, schemas.knowledgeJob, keys.knowledgeJob(tenant, id));
   if (stored === undefined) return;
-  if (isJobFinished(stored.value)) return removeParts(ports.uploads, stored.value);
+  if (isJobFinished(stored.value)) return removeParts(ports, stored.value);
   // Counting the attempt first also counts those that end in a crash or a timeout.
   const { status, attempts } = stored.value;
   const started = await saveJob(ports, stored, {
@@ -78,7 +79,7 @@ async function runSlice(ports: IngestionPorts, { error, ...job }: Job): Promise<
   }
   if (isExhausted) return finishJob(ports, job, reason);
   // Each slice deletes the input of the one before it, whose result is now stored.
-  await (done === 0 ? removeParts(ports.uploads, job) : ports.uploads.remove(getBatchKey(job, done - 1)));
+  await (done === 0 ? removeParts(ports, job) : ports.uploads.remove(getBatchKey(job, done - 1)));
   if (done === total) return finishJob(ports, job);
   await indexBatch(ports, job, await readBatch(ports.uploads, job, done));
   return { ...job, progress: { done: done + 1, total } };
@@ -103,10 +104,12 @@ async function finishJob(ports: IngestionPorts, job: Job, error?: string): Promi
   const files = job.files.map((file) => ({ ...file, status: getFileStatus(file, error !== undefined) }));
   if (error === undefined) return { ...job, status: 'completed', files };
   // The remaining batches are redacted, so they can be left to expire.
-  await removeParts(ports.uploads, job);
+  await removeParts(ports, job);
   return { ...job, status: 'failed', error, files };
 }
 
-async function removeParts(uploads: UploadStore, { tenant, inputs }: Job): Promise<void> {
-  for (const part of inputs.flatMap((input) => input.parts)) await uploads.remove(getPartKey(tenant, part));
+async function removeParts({ uploads, store }: IngestionPorts, { tenant, inputs }: Job): Promise<void> {
+  const parts = inputs.flatMap((input) => input.parts);
+  for (const part of parts) await uploads.remove(getPartKey(tenant, part));
+  await releaseUploadQuota(store, tenant, parts);
 }

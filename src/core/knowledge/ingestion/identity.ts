@@ -1,11 +1,15 @@
 import { createHash } from 'node:crypto';
-import type { DocumentChunk } from '../../../contracts/knowledge/ingestion.ts';
+import type { DocumentChunk, UploadedFile } from '../../../contracts/knowledge/ingestion.ts';
 
 /** An ID is a hash of the file's path followed by a hash of the document's, so a file's documents share a prefix. */
 const prefixLength = 12;
 
 // The native hash is several times faster than the one in `hashJson`, and all ingested text passes through here.
 const hash = (...values: unknown[]): string => createHash('sha256').update(JSON.stringify(values)).digest('hex');
+
+/** Two projects can each have a file with the same path. */
+export const getFileKey = ({ project, path }: UploadedFile): string =>
+  project === undefined ? path : `${project}\0${path}`;
 
 /** Returns the ID prefix of a file's documents. */
 export const getFilePrefix = (filePath: string): string => hash(filePath).slice(0, prefixLength);

@@ -1,7 +1,6 @@
 import type { Server } from 'node:http';
 import { type HttpBindings, serve as listen } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
-import getRawBody from 'raw-body';
 import type { SocketRegistry } from '../../../adapters/websocket/connections.ts';
 import { type Route, routes } from '../../../contracts/api/routes/registry.ts';
 import { toUnmatchedError } from '../../../contracts/api/routes/unmatched.ts';
@@ -12,6 +11,7 @@ import { routeGroups } from '../../../core/routes/registry.ts';
 import { tagError, toLogContext } from '../../telemetry/logger.ts';
 import { recordRequest, startTimer } from '../../telemetry/telemetry.ts';
 import { type AuthMiddleware, createAuthMiddleware } from './authentication.ts';
+import { createBodyBudget, type RequestBody } from './bodies.ts';
 import { handleClientError } from './client-errors.ts';
 import { loadConsoleFiles } from './console-files.ts';
 import {
@@ -69,10 +69,14 @@ export async function startHttpServer(
     return response;
   };
   const authenticate = createAuthMiddleware(ports);
+  const openBody = createBodyBudget();
   for (const route of routes) {
     const handle = findHandler(route);
     app.on(route.method, route.path, (context) =>
-      serve(context, route, () => handleRequest(ports, authenticate, route, handle, context, onError)),
+      serve(context, route, () => {
+        const body = openBody(context.env.incoming, route);
+        return handleRequest(ports, authenticate, body, route, handle, context, onError).finally(body.release);
+      }),
     );
   }
   const files = loadConsoleFiles();
@@ -124,6 +128,7 @@ export async function startHttpServer(
 async function handleRequest(
   ports: Ports,
   authenticate: AuthMiddleware,
+  body: RequestBody,
   route: Route,
   handle: ReturnType<typeof findHandler>,
   context: Context<AppEnv>,
@@ -138,14 +143,16 @@ async function handleRequest(
       query: context.req.query(),
       headers,
       body: new Uint8Array(),
+      reserveMemory: body.reserve,
     };
-    try {
-      request.body = await readBody(context, route);
-    } catch (error) {
-      if (route.auth !== 'webhook' || toMendgateError(error).code !== 'TooLarge') throw error;
-      request.tooLarge = toMendgateError(error);
-    }
-    return toResponse(await authenticate(route, request, () => handle(ports, request)));
+    const answer = await authenticate(route, request, async () => {
+      // The kill switch has its own share, so that nothing else that the tenant sends can displace it.
+      const tenant = request.user?.tenant;
+      if (route.auth === 'webhook') request.readBody = body.read;
+      else request.body = await body.read(tenant && route.group === 'kill-switch' ? `${tenant}/kill-switch` : tenant);
+      return handle(ports, request);
+    });
+    return toResponse(answer);
   } catch (error) {
     const failure = toMendgateError(error);
     const response = toErrorResponse(failure);
@@ -155,28 +162,6 @@ async function handleRequest(
       onError(`${route.method} ${route.path}`, tagError(error, { ...toLogContext(context.req.param()), request }));
     }
     return response;
-  }
-}
-
-/**
- * Reads the request body from the Node stream. Hono's `bodyLimit` would not limit the body of a GET request.
- *
- * @throws MendgateError `TooLarge` if it exceeds `maxSize` bytes, or `InvalidInput` if the client disconnects first.
- */
-async function readBody(context: Context<AppEnv>, { maxBodyBytes: maxSize, tooLargeHint }: Route): Promise<Uint8Array> {
-  try {
-    return await getRawBody(context.env.incoming, {
-      limit: maxSize,
-      length: context.req.header('content-length') ?? null,
-    });
-  } catch (error) {
-    if ((error as { type?: string }).type === 'entity.too.large')
-      throw new MendgateError(
-        'TooLarge',
-        `the body is larger than ${maxSize} bytes`,
-        tooLargeHint ?? 'Nothing was stored. Send a smaller request.',
-      );
-    throw new MendgateError('InvalidInput', 'the request body is incomplete', 'Send the request again.');
   }
 }
 

@@ -1,0 +1,145 @@
+import { readFileSync } from 'node:fs';
+import { request as httpRequest } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import {
+  createWorstCases,
+  createWorstFiles,
+  getCasePath,
+  routesWithBody,
+  type WorstCase,
+  worstWebhooks,
+} from '../test/worst-case/inputs.ts';
+import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
+import { pollUntil, withTempDir } from './support/process.ts';
+import { type BenchServer, startServer } from './support/server.ts';
+
+/**
+ * Loaded into the server. It prints how long its thread was busy between two timer callbacks. CPU time excludes the
+ * time that other processes had the core.
+ */
+const stallMonitor = `
+const read = () => { const { user, system } = process.threadCpuUsage(); return (user + system) / 1000; };
+let last;
+setInterval(() => { const now = read(); if (now - last > 50) console.error('stall', now - last); last = now; }, 10).unref();`;
+
+/** Sends worst-case input to every route of the built server. Targets: no stall over a second, and 1 GB of memory. */
+export async function benchmarkWorstCase(): Promise<Measurement[]> {
+  const load = await sampleSystemLoad();
+  const samples = await withTempDir(async (folder) => {
+    const nodeArgs = ['--import', `data:text/javascript,${encodeURIComponent(stallMonitor)}`];
+    const server = await startServer(join(folder, 'data'), { nodeArgs });
+    try {
+      return await measure(server);
+    } finally {
+      await server.child.stop();
+    }
+  });
+  const summarize = (id: 'stall' | 'memory', description: string, unit: 'ms' | 'MB') => {
+    const worst = samples.toSorted((a, b) => b[id] - a[id]).slice(0, 3);
+    return createMeasurement({
+      id: `worst-case-${id}`,
+      description,
+      unit,
+      values: [worst[0]?.[id] ?? 0],
+      target: { max: 1000 },
+      load,
+      notes: [`${samples.length} inputs`, ...worst.map((sample) => `${sample[id].toFixed(0)} ${unit}: ${sample.name}`)],
+    });
+  };
+  return [
+    summarize('stall', 'longest stall of the event loop under worst-case input', 'ms'),
+    summarize('memory', 'peak RSS of the server and its parser processes', 'MB'),
+  ];
+}
+
+async function measure(server: BenchServer) {
+  const samples: { name: string; stall: number; memory: number }[] = [];
+  const ownerToken = readFileSync(join(server.data, 'owner.token'), 'utf8').trim();
+  const secrets = new Map<string | undefined, string>();
+  const send = async (method: string, path: string, { body, headers, params }: Omit<WorstCase, 'name'>) => {
+    const token = secrets.get(params?.webhook) ?? ownerToken;
+    const version =
+      path.includes('/settings/') && method === 'PUT' ? await server.get<{ version: number }>(path) : undefined;
+    const all = {
+      authorization: `Bearer ${token}`,
+      'content-type': 'application/json',
+      'if-match': `"${version?.version}"`,
+      ...headers,
+    };
+    return sendRequest(server.address + path, method, all, body);
+  };
+  let offset = server.child.output().stderr.length;
+  let memory = 0;
+  const timer = setInterval(() => {
+    memory = Math.max(memory, readTreeMegabytes(server.child.pid));
+  }, 25);
+  const record = async (name: string, run: () => Promise<unknown>) => {
+    memory = 0;
+    await run();
+    await fetch(`${server.address}/healthz`);
+    const { stderr } = server.child.output();
+    const stalls = [...stderr.slice(offset).matchAll(/^stall (\S+)/gm)].map(([, ms]) => Number(ms));
+    offset = stderr.length;
+    samples.push({ name, stall: Math.max(0, ...stalls), memory });
+  };
+  try {
+    for (const webhook of worstWebhooks)
+      secrets.set(
+        webhook.id,
+        JSON.parse(await send('POST', '/api/v1/webhooks', { body: JSON.stringify(webhook) })).secret,
+      );
+    // Files are parsed in the background while the requests below are sent.
+    const files = [];
+    for (const [path, body] of Object.entries(createWorstFiles()))
+      files.push({ path, parts: [JSON.parse(await send('POST', '/api/v1/knowledge/uploads', { body })).id] });
+    const job = JSON.parse(await send('POST', '/api/v1/knowledge/jobs', { body: JSON.stringify({ files }) }));
+    for (const route of routesWithBody)
+      for (const input of createWorstCases(route))
+        await record(`${route.id}: ${input.name}`, () => send(route.method, getCasePath(route, input), input));
+    const almostAll = Buffer.alloc(10 * 1024 * 1024 - 1, 'a');
+    for (const params of [undefined, { webhook: 'worst-alertmanager' }])
+      await record(`100 large requests at once, ${params ? 'with' : 'without'} credentials`, () =>
+        Promise.all(
+          Array.from({ length: 100 }, () =>
+            send('POST', '/webhooks/alertmanager/worst-alertmanager', { body: almostAll, ...(params && { params }) }),
+          ),
+        ),
+      );
+    await record('the remaining background work', () =>
+      pollUntil(
+        'the files',
+        async () =>
+          (await server.get<{ status: string }>(`/api/v1/knowledge/jobs/${job.id}`)).status === 'completed' ||
+          undefined,
+        { timeoutMs: 300_000, intervalMs: 500 },
+      ),
+    );
+    const { items } = await server.get<{ items: { id: string }[] }>('/api/v1/dead-letters?limit=200');
+    for (const { id } of items) await record('get-dead-letter', () => server.get(`/api/v1/dead-letters/${id}`));
+    return samples;
+  } finally {
+    clearInterval(timer);
+  }
+}
+
+/** Returns the response body, or nothing if the server closed the connection before it had read the request. */
+function sendRequest(url: string, method: string, headers: Record<string, string>, body: string | Uint8Array) {
+  return new Promise<string>((resolve) => {
+    httpRequest(url, { method, headers, agent: false }, (response) => resolve(text(response).catch(() => '')))
+      .on('error', () => resolve(''))
+      .end(body);
+  });
+}
+
+/** Returns the resident memory of a process and its children. Requires Linux. */
+function readTreeMegabytes(pid: number): number {
+  try {
+    const kilobytes = Number(/^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
+    return children.reduce((sum, child) => sum + readTreeMegabytes(Number(child)), (kilobytes * 1024) / 1e6);
+  } catch {
+    // The process has ended.
+    return 0;
+  }
+}

@@ -1,0 +1,6 @@
+import type { Parser } from '../../../core/ports.ts';
+import { openParser } from '../../parser/open.ts';
+import { memoizePort } from './factory.ts';
+
+/** Parses in a child process, so that input over the limits gets an error instead of ending the invocation. */
+export const parser = memoizePort((): Parser => openParser());

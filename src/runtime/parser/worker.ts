@@ -1,0 +1,6 @@
+// The entry point of a parser process.
+import { serveParserTasks } from '../../adapters/parser/serve.ts';
+import { deliveryTasks } from '../../core/alerts/delivery-tasks.ts';
+import { readDocumentsTask } from '../../core/knowledge/ingestion/read-documents.ts';
+
+await serveParserTasks([...Object.values(deliveryTasks), readDocumentsTask]);
