@@ -3,8 +3,11 @@ import Box from '@cloudscape-design/components/box';
 import ColumnLayout from '@cloudscape-design/components/column-layout';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
+import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
+import { formatVerdict } from '../../src/contracts/config/guard.ts';
 import type { Finding } from '../../src/contracts/diagnosis/diagnosis.ts';
+import { listCheckedCommands } from '../../src/contracts/diagnosis/diagnosis.ts';
 import type { CitedText, LlmTriage, ReasoningNote } from '../../src/contracts/llm/reasoning.ts';
 import { useSiteConfig } from '../app/session.ts';
 import { EvidenceLines } from '../components/evidence-lines.tsx';
@@ -90,13 +93,16 @@ export const ManualSteps = ({ finding: { cause, resolution } }: { finding: Findi
           Mendgate has not verified these steps and does not run them. Text in logs or documents can mislead a model, so
           check each command before you use it.
         </Alert>
-        <Box>
-          The model estimates {resolution.risk} risk and {formatDuration(resolution.estimatedMinutes * 60)}.
-        </Box>
+        <Box>The model estimates {formatDuration(resolution.estimatedMinutes * 60)}.</Box>
         <StepList title="Steps" steps={resolution.steps} />
-        {resolution.commands.length > 0 && (
-          <TextBlock text={resolution.commands.join('\n')} label="Unverified commands" />
-        )}
+        {listCheckedCommands(resolution).map((checked) => (
+          <div key={checked.command}>
+            <StatusIndicator type={checked.verdict === 'allow' ? 'info' : 'warning'}>
+              Suggested command ({formatVerdict(checked)}). {checked.reason}
+            </StatusIndicator>
+            <TextBlock text={checked.command} label="Suggested command" />
+          </div>
+        ))}
         <StepList title="Rollback" steps={resolution.rollbackSteps} />
       </SpaceBetween>
     </Section>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Mask } from '../../src/adapters/connectors/mask.ts';
 import { createExternalSecrets } from '../../src/adapters/credentials/external-secrets.ts';
+import { CredentialMask } from '../../src/contracts/common/credential-mask.ts';
 import { aborted, connectTo, rejected, serve } from '../connectors/helpers.ts';
 
 const secret = { type: 'token', token: 'plum/orchard' } as const;
@@ -89,7 +89,7 @@ test('stops an endless response, and reports a lost one as unknown without retry
 });
 
 test('masks a secret wherever a stream splits it', () => {
-  const mask = new Mask();
+  const mask = new CredentialMask();
   mask.add('abcab');
   const text = 'ab abcab abcabcab ab';
   for (let cut = 0; cut <= text.length; cut++) {

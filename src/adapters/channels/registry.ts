@@ -1,6 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { ChannelCredential, type ChannelType } from '../../contracts/channels/channel.ts';
 import type { SlackApp } from '../../contracts/channels/slack.ts';
+import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Channels, ConnectionLookup } from '../../core/ports.ts';
@@ -15,9 +16,9 @@ const drivers: { [T in ChannelType]: () => Promise<Driver<T>> } = {
 };
 
 function describeError(error: unknown, token: string | undefined): string {
-  if (error instanceof MendgateError) return `${error.message}. ${error.hint}`;
-  const text = error instanceof Error ? error.message : String(error);
-  return normalizeLine(token ? text.replaceAll(token, 'secret:redacted') : text, 400);
+  const mask = new CredentialMask(token);
+  if (error instanceof MendgateError) return mask.text(`${error.message}. ${error.hint}`);
+  return normalizeLine(mask.text(error instanceof Error ? error.message : String(error)), 400);
 }
 
 /** Creates the `Channels` port. Credentials are read for each request, so a rotation applies at once. */

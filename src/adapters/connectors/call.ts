@@ -1,7 +1,7 @@
+import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import type { Secret } from '../../contracts/connectors/credential.ts';
 import type { ConnectorOptions } from '../../contracts/connectors/request.ts';
 import type { Resolver } from '../shared/outbound.ts';
-import { Mask } from './mask.ts';
 
 /** A request was stopped because it exceeded its time or output limit. */
 export class LimitError extends Error {}
@@ -13,7 +13,7 @@ const maxWaitSeconds = 95;
 export class Call {
   readonly options: ConnectorOptions;
   readonly resolve: Resolver;
-  readonly mask = new Mask();
+  readonly mask = new CredentialMask();
   /** Rejects when the call is stopped. */
   readonly stopped: Promise<never>;
   secret: Secret | undefined;

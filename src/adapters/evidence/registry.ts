@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import type { Cluster, SignalSource } from '../../core/ports.ts';
 import { cloudwatch } from './cloudwatch/source.ts';
 import { prometheus } from './prometheus/source.ts';
@@ -38,16 +39,42 @@ export function attachEvidence<C extends EvidenceConfig>(
 ): Cluster {
   if (configs.length === 0) return cluster;
   const sources = configs.map((config): SignalSource & { type: string } => {
+    const mask = new CredentialMask();
     let opened: SignalSource | undefined;
     return {
       type: config.type,
       async read(signal, query) {
-        opened ??= await getEvidenceSource(config).open(config, getContext(config));
-        return opened.read(signal, query);
+        try {
+          opened ??= await getEvidenceSource(config).open(config, rememberCredential(getContext(config), mask));
+          const { onIncomplete } = query;
+          const report = onIncomplete && { onIncomplete: (error: Error) => onIncomplete(maskError(error, mask)) };
+          return mask.json(await opened.read(signal, { ...query, ...report }));
+        } catch (error) {
+          throw maskError(error, mask);
+        }
       },
     };
   });
   return { ...cluster, evidenceSources: sources, signals: mergeSources(sources) };
+}
+
+function rememberCredential({ readCredential, ...context }: SourceContext, mask: CredentialMask): SourceContext {
+  if (readCredential === undefined) return context;
+  return {
+    ...context,
+    async readCredential() {
+      const credential = await readCredential();
+      mask.add(credential);
+      // The password of `user:password`
+      mask.add(credential.slice(credential.indexOf(':') + 1));
+      return credential;
+    },
+  };
+}
+
+function maskError<E>(error: E, mask: CredentialMask): E {
+  if (error instanceof Error && mask.text(error.message) !== error.message) error.message = mask.text(error.message);
+  return error;
 }
 
 /** If one source fails, the read fails: the others' results alone could make a workload look healthy. */

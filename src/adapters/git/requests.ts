@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { type ErrorCode, MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
+import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { sendRequest } from '../shared/outbound.ts';
 
@@ -83,7 +84,7 @@ function classify(status: number | undefined, message: string): [ErrorCode, stri
 /** Creates wrappers that map client errors to `MendgateError`. `find` returns undefined for a 404 response. */
 export function createRequestWrappers(url: string, token: string) {
   const toError = (error: unknown): MendgateError => {
-    const message = (error instanceof Error ? error.message : String(error)).replaceAll(token, '(token)');
+    const message = new CredentialMask(token).text(error instanceof Error ? error.message : String(error));
     // Octokit wraps the errors of `fetchFromHost`.
     const known = [error, (error as Error).cause].find((cause) => cause instanceof MendgateError);
     const status = ErrorStatus.safeParse(error).data?.status;

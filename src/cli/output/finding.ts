@@ -1,6 +1,8 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
+import { formatVerdict } from '../../contracts/config/guard.ts';
 import type { Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
+import { listCheckedCommands } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
@@ -134,15 +136,17 @@ function shortenSource(from: string, object: Target): string {
 
 function formatResolution({ resolution }: Finding, options: FormatOptions): string[] {
   if (resolution === undefined) return [];
-  const { steps, commands, rollbackSteps, estimatedMinutes, risk } = resolution;
-  const heading = `Written by the LLM and not verified (about ${estimatedMinutes} min, ${risk} risk):`;
+  const { steps, rollbackSteps, estimatedMinutes } = resolution;
+  const heading = `Written by the LLM and not verified (about ${estimatedMinutes} min):`;
   return [
     ...formatSection(
       'Manual',
       [heading, ...steps.map((step, index) => `${index + 1}. ${sanitizeLine(step)}`)],
       options,
     ),
-    ...commands.map((command) => ' '.repeat(labelWidth + hangingIndent) + sanitizeLine(command)),
+    ...listCheckedCommands(resolution)
+      .flatMap((checked) => [`# ${formatVerdict(checked)}. ${checked.reason}`, checked.command])
+      .map((line) => ' '.repeat(labelWidth + hangingIndent) + sanitizeLine(line)),
     ...formatSection('Rollback', rollbackSteps.map(sanitizeLine), options),
   ];
 }

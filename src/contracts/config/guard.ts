@@ -74,3 +74,8 @@ export const GuardResult = z.strictObject({
   reason: z.string(),
 });
 export type GuardResult = z.infer<typeof GuardResult>;
+
+const verdictLabels = { allow: 'read-only', review: 'needs review', refuse: 'refused' };
+
+/** Formats a verdict for display next to its command. */
+export const formatVerdict = ({ verdict }: GuardResult): string => `command guard: ${verdictLabels[verdict]}`;

@@ -33,6 +33,8 @@ export const LlmSettings = z.strictObject({
     /** The last third is reserved for the answer. The maximum fits the timeout of the workflow step. */
     timeLimitSeconds: z.int().min(3).max(540),
   }),
+  /** If false, no logs, termination messages or quotes from them are sent to a language or embedding model. */
+  sendLogs: z.boolean().optional(),
   /** How often a model may correct an invalid reply. */
   maxRepairs: z.int().min(0).max(3),
   /** Exponential backoff for rate limits, timeouts, connection errors and 5xx responses. */

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
+import { GuardResult } from '../config/guard.ts';
 import { ActionCall, Origin, Risk, Target } from '../remediation/plan.ts';
 import { ValueSource } from '../remediation/value-source.ts';
 import { EvidenceLine } from './evidence.ts';
@@ -34,12 +35,19 @@ export const Resolution = z.strictObject({
   steps: z.array(resolutionLine).min(1).max(20),
   estimatedMinutes: z.int().min(1).max(1440),
   commands: z.array(resolutionLine).max(10),
+  /** The command guard's verdict on each command. A command without one must not be shown. */
+  verdicts: z.array(GuardResult).max(10).optional(),
   rollbackSteps: z.array(resolutionLine).max(10),
-  risk: Risk,
+  /** The model's own estimate. Logs can mislead a model, so new findings omit it. */
+  risk: Risk.optional(),
   /** Always true on a finding, whatever the model replied. */
   requiresApproval: z.boolean(),
 });
 export type Resolution = z.infer<typeof Resolution>;
+
+/** Lists the commands that passed the command guard, with its verdicts. */
+export const listCheckedCommands = ({ commands, verdicts = [] }: Resolution): (GuardResult & { command: string })[] =>
+  verdicts.flatMap((result, index) => (commands[index] === undefined ? [] : { ...result, command: commands[index] }));
 
 /** Evidence about a pod also names that pod, the container if there is one, and the time of collection. */
 const FindingEvidence = EvidenceLine.extend({

@@ -79,7 +79,10 @@ export const AgentReply = z.strictObject({
 });
 
 /** The reply to the `planning` prompt, which ends an investigation. */
-export const AgentAnswer = z.strictObject({ reason, findings: z.array(ProposedFinding).max(3) });
+export const AgentAnswer = z.strictObject({
+  reason,
+  findings: z.array(ProposedFinding.extend({ resolution: Resolution.omit({ verdicts: true }).required() })).max(3),
+});
 export type AgentAnswer = z.infer<typeof AgentAnswer>;
 
 /** The reply to the `digest` prompt: a summary of a long log or list of metrics, and its important lines. */

@@ -3,6 +3,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import { compileMapping } from '../access/auth/webhooks.ts';
+import { maskText } from '../common/masking.ts';
 import { parseUntrustedJson } from '../common/parse-json.ts';
 import { isVariable, redactJson, redactText } from '../common/redaction.ts';
 import { deriveDeliveryId } from './fingerprint.ts';
@@ -27,7 +28,9 @@ export function redactAlert(alert: Alert): Alert {
   if (alert.alarm) redacted.alarm = redactJson(alert.alarm);
   for (const field of ['title', 'description', 'link'] as const) {
     const text = alert[field];
-    if (text !== undefined) redacted[field] = truncateText(redactText(text), alertLimits[field]);
+    // A description often quotes a log.
+    const redact = field === 'description' ? maskText : redactText;
+    if (text !== undefined) redacted[field] = truncateText(redact(text), alertLimits[field]);
   }
   return redacted;
 }

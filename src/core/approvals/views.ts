@@ -2,7 +2,7 @@ import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { ApprovalSummary } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { type ApprovalRequest, ApprovalStatus, type Proposal } from '../../contracts/remediation/remediation.ts';
-import { redactStep } from '../common/redaction.ts';
+import { redactStep } from '../common/masking.ts';
 import { formatApprovalName } from './requests.ts';
 
 /** Requests with these statuses do not count toward `all_approved` or `any_rejected`. */

@@ -4,7 +4,8 @@ import { type ChildMapper, mapChildren, omitField } from '../../contracts/common
 import { sanitizeText } from '../../contracts/common/text.ts';
 import { redactionSecretName } from '../../contracts/deployment/clusters.ts';
 import type { Clusters, EvidenceRedactor, Secrets } from '../ports.ts';
-import { createRedactor } from './redaction.ts';
+import { createMasker } from './masking.ts';
+import type { Replacer } from './redaction.ts';
 
 /** Copies of the object and binary data, which diagnosis does not use. */
 const omittedFields = new Set(['kubectl.kubernetes.io/last-applied-configuration', 'binaryData']);
@@ -18,19 +19,14 @@ const isDistinctive = (secret: string): boolean =>
   /^\S{8,200}$/.test(secret) && !/^[A-Z]?[a-z]{1,14}$|^[\d.:]+$|secret:/.test(secret);
 
 /**
- * Creates the redactor for one collection or snapshot. Equal secrets get equal pseudonyms, so that diagnosis can tell
- * whether a value changed.
+ * Creates a replacer that gives equal secrets equal pseudonyms, so that a reader can tell whether a value changed.
  *
  * @param key - Makes pseudonyms an HMAC, comparable across collections. Without it, secrets are numbered in order of
  * appearance. In neither case can a reader confirm a guessed value.
  */
-export function createEvidenceRedactor(key?: string): EvidenceRedactor {
+export function createPseudonymizer(key?: string): Replacer {
   const pseudonyms = new Map<string, string>();
-  const known = new Set<string>();
-  const names = new Set<string>();
-  let knownPattern: RegExp | undefined;
-
-  function pseudonymize(secret: string): string {
+  return (secret) => {
     const id =
       pseudonyms.get(secret) ??
       (key === undefined
@@ -38,9 +34,18 @@ export function createEvidenceRedactor(key?: string): EvidenceRedactor {
         : createHmac('sha256', key).update(secret).digest('hex').slice(0, 8));
     pseudonyms.set(secret, id);
     return `secret:${id}`;
-  }
-  const texts = createRedactor(pseudonymize);
-  const objects = createRedactor((secret) => {
+  };
+}
+
+/** Creates the redactor for one collection or snapshot. See {@link createPseudonymizer} for `key`. */
+export function createEvidenceRedactor(key?: string): EvidenceRedactor {
+  const known = new Set<string>();
+  const names = new Set<string>();
+  let knownPattern: RegExp | undefined;
+
+  const pseudonymize = createPseudonymizer(key);
+  const texts = createMasker(pseudonymize);
+  const objects = createMasker((secret) => {
     if (known.size < maxKnownSecrets && !known.has(secret.trim()) && isDistinctive(secret.trim())) {
       known.add(secret.trim());
       knownPattern = undefined;
@@ -66,7 +71,11 @@ export function createEvidenceRedactor(key?: string): EvidenceRedactor {
         .join('|'),
       'g',
     );
-    return value.replace(knownPattern, (secret) => (names.has(secret) ? secret : pseudonymize(secret)));
+    return value.replace(knownPattern, (secret, index: number) => {
+      // The names of pods start with the name of their workload.
+      const startsName = /^[a-z\d-]+-[a-z\d]$/.test(value.slice(index, index + secret.length + 2));
+      return names.has(secret) || startsName ? secret : pseudonymize(secret);
+    });
   }
   const visitFreeText: ChildMapper = (value, field) =>
     freeTextFields.has(field) ? replaceKnown(value) : mapChildren(value, visitFreeText);

@@ -1,6 +1,6 @@
 // The entry points of redaction. The rules are in ./secrets.
-import { type Json, mapChildren, type PatchOp } from '../../contracts/common/json.ts';
-import type { PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
+import { mapChildren } from '../../contracts/common/json.ts';
+import { replaceSpans } from '../../contracts/common/spans.ts';
 import { findSecrets } from './secrets/find-secrets.ts';
 import {
   classifyName,
@@ -15,7 +15,7 @@ import {
 export type Replacer = (secret: string) => string;
 
 /** The default placeholder reveals nothing. Evidence uses pseudonyms instead; see `createEvidenceRedactor`. */
-const hide: Replacer = () => 'secret:redacted';
+export const hide: Replacer = () => 'secret:redacted';
 const isPlaceholder = (text: string): boolean => /^(?:secret:(?:[\da-f]{8}|redacted)|<secret-\d+>)$/.test(text);
 /** Words, object names, numbers and timestamps. They are most of a cluster's strings, so they are not scanned. */
 const harmlessText = /^(?:[\w./]{0,11}|[\d:.TZ-]{1,40}|(?!xox|sk-|glpat)[a-z\d]{0,15}(?:[./-][a-z\d]{0,15}){0,20})$/;
@@ -26,13 +26,9 @@ function replaceInText(original: string, replace: Replacer, isConfiguration = fa
   let text = original;
   // A replacement can change how the surrounding quotes are read, so repeat until nothing is found.
   for (let pass = 0; pass < maxPasses; pass++) {
-    let [redacted, offset] = ['', 0];
-    for (const [start, end] of findSecrets(text, isConfiguration)) {
-      redacted += text.slice(offset, start) + replace(text.slice(start, end));
-      offset = end;
-    }
-    if (offset === 0) break;
-    text = redacted + text.slice(offset);
+    const spans = findSecrets(text, isConfiguration);
+    if (spans.length === 0) break;
+    text = replaceSpans(text, spans, replace);
   }
   return text;
 }
@@ -40,8 +36,6 @@ function replaceInText(original: string, replace: Replacer, isConfiguration = fa
 /** The forms in which secrets are redacted. Each function is idempotent. */
 export interface Redactor {
   text(text: string): string;
-  /** Redacts the value of an environment variable or ConfigMap entry. */
-  variable(name: string, value: string): string;
   /** Redacts a JSON value that is stored under `key`. Unchanged parts keep their identity. */
   json(value: unknown, key: string): unknown;
 }
@@ -53,7 +47,7 @@ const maxCachedTexts = 20_000;
 const innerSpace = '\ue001';
 
 /** Replicas share most of their strings, so each string is scanned only once. */
-function memoize(scan: (text: string) => string): (text: string) => string {
+export function memoize(scan: (text: string) => string): (text: string) => string {
   const cache = new Map<string, string>();
   return (input) => {
     const cached = cache.get(input);
@@ -140,24 +134,49 @@ export function createRedactor(replace: Replacer): Redactor {
       name === 'data' || name === 'stringData' ? mapChildren(child, entry) : json(child, name),
     );
   }
-  return { text, variable, json };
+  return { text, json };
 }
 
-const isStrings = (value: unknown): value is string[] =>
+/** Whether a value is a list of strings, such as a command line. */
+export const isStrings = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((item) => typeof item === 'string');
 
 /** Replaces recognizable credentials in text with `secret:redacted`. Existing placeholders are kept. */
 export const redactText = (text: string): string => replaceInText(text, hide);
 
-/** Redacts a variable's value based on its name and content. */
-export const redactVariable = (name: string, value: string): string => createRedactor(hide).variable(name, value);
-
 /** Redacts every string in a JSON value, using field names, name/value pairs and command lines as context. */
 export const redactJson = <T>(value: T): T => createRedactor(hide).json(value, '') as T;
 
+/** A secret in a manifest, or an expression in a runbook, with the authentication scheme in front of it. */
+const reference = /(?:\b(?:basic|bearer|token) )?\$\{(?:secret:\w+|\{[^{}]{0,1000}\})\}/gi;
+
+const hideReferences = (value: unknown): unknown =>
+  typeof value === 'string' ? value.replace(reference, hide) : mapChildren(value, hideReferences);
+
+/** Returns the path of the first credential that a definition contains instead of a reference. Viewers can read it. */
+export function findLiteralCredential(definition: unknown): (string | number)[] | undefined {
+  const literals = hideReferences(definition);
+  return findReplacement(literals, createRedactor(markLiteral).json(literals, ''));
+}
+
+/** A value with a reference in it, such as `${secret:USER}:${secret:PASSWORD}`, is not a literal. */
+const markLiteral: Replacer = (secret) => (secret.includes(hide('')) ? secret : hide(secret));
+
+function findReplacement(original: unknown, redacted: unknown): (string | number)[] | undefined {
+  if (original === redacted) return undefined;
+  if (typeof original !== 'object' || original === null) return [];
+  for (const [key, child] of Object.entries(original)) {
+    const path = findReplacement(child, (redacted as Record<string, unknown>)[key]);
+    if (path) return [Array.isArray(original) ? Number(key) : key, ...path];
+  }
+  return undefined;
+}
+
 /** Whether a JSON value contains a placeholder. An image such as `vault-secret:3fa91c07` is not one. */
 export const hasPlaceholder = (value: unknown): boolean =>
-  /(?<![\w-])secret:(?:[\da-f]{8}|redacted)(?![A-Za-z\d])|<secret-\d+>/.test(JSON.stringify(value));
+  /(?:(?<![\w-])|(?<=\\[nrt]|[\s"]-p))secret:(?:[\da-f]{8}|redacted)(?![A-Za-z\d])|<secret-\d+>/.test(
+    JSON.stringify(value),
+  );
 
 /** Whether a value is a name/value pair, such as an environment variable or a probe header. */
 export const isVariable = (value: unknown): value is { name: string; value: string } =>
@@ -165,45 +184,3 @@ export const isVariable = (value: unknown): value is { name: string; value: stri
   value !== null &&
   typeof (value as { value?: unknown }).value === 'string' &&
   typeof (value as { name?: unknown }).name === 'string';
-
-/** Matches the path of an environment variable's value. Its name is not available, so the value is always hidden. */
-const envValuePath = /\/env\/\d+\/value$/;
-
-/** Returns a redacted copy of a step for display. Execution and the plan hash use the original. */
-export function redactStep(step: PlanStep): PlanStep {
-  if (step.type === 'kubernetes.patch') return redactPatchStep(step);
-  if (step.type !== 'git.change') return redactJson(step);
-  // `equivalent` shows the values.
-  const omitValues = (changes: typeof step.changes) => changes.map(({ path }) => ({ path }));
-  const { pullRequest } = step;
-  return {
-    ...step,
-    equivalent: redactPatchStep(step.equivalent),
-    changes: omitValues(step.changes),
-    ...(pullRequest && {
-      pullRequest: { ...pullRequest, edit: { ...pullRequest.edit, changes: omitValues(pullRequest.edit.changes) } },
-    }),
-  };
-}
-
-function redactPatchStep(step: PatchStep): PatchStep {
-  return {
-    ...step,
-    changes: step.changes.map(({ path, before, after }) => ({
-      path,
-      ...(before !== undefined && { before: redactField(path, before) }),
-      ...(after !== undefined && { after: redactField(path, after) }),
-    })),
-    patch: step.patch.map(redactPatchOp),
-    inverse: step.inverse.map(redactPatchOp),
-  };
-}
-
-const redactPatchOp = (op: PatchOp): PatchOp => ('value' in op ? { ...op, value: redactField(op.path, op.value) } : op);
-
-/** Uses the last key of the path as context, such as the name of a ConfigMap entry. */
-function redactField(path: string, value: Json): Json {
-  if (typeof value === 'string' && envValuePath.test(path)) return hide(value);
-  const key = path.slice(path.lastIndexOf('/') + 1);
-  return Object.values(redactJson({ [key]: value }))[0] ?? null;
-}

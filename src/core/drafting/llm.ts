@@ -1,8 +1,10 @@
 import * as z from 'zod';
+import { formatVerdict } from '../../contracts/config/guard.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Chunk } from '../../contracts/knowledge/document.ts';
 import { getHeading } from '../../contracts/knowledge/text.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
+import { loadModelGuard, refusedCommand } from '../llm/commands.ts';
 import { type Instruction, isProhibition, phases } from './instructions.ts';
 import { getTerms, measureAgreement } from './similarity.ts';
 import type { Problem } from './topics.ts';
@@ -67,9 +69,15 @@ export async function requestInstructions(
   const ask = () => callLlm(ports, { tenant, incident, task: 'drafting', input: { problem, sources }, schema });
   const first = await ask();
   if (!first.ok) return { failure: first.failure.message };
-  const instructions = first.value.instructions.flatMap(({ source, phase, text, command }) => {
+  const guard = await loadModelGuard(ports.settings, tenant);
+  const instructions = first.value.instructions.flatMap(({ source, phase, text, command }): Instruction[] => {
     const chunk = passages.get(source);
-    return chunk ? { phase, text, chunk, ...(command && { command }) } : [];
+    if (chunk === undefined) return [];
+    if (command === '') return [{ phase, text, chunk }];
+    const result = guard({ command });
+    if (result.verdict === 'refuse') return [{ phase, text: `${text} ${refusedCommand}`, chunk }];
+    // The other commands become steps, which get a checkpoint from their verdict. A rollback may stay prose.
+    return [{ phase, text: phase === 'rollback' ? `${text} [${formatVerdict(result)}]` : text, chunk, command }];
   });
   const second = instructions.length > 0 ? await ask() : undefined;
   const summarize = (draft: z.infer<typeof schema>) =>

@@ -1,7 +1,7 @@
 import type { IncidentDetails, RemediationView } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import { redactStep } from '../common/redaction.ts';
+import { redactStep } from '../common/masking.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';

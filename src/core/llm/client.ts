@@ -8,8 +8,10 @@ import {
   type LlmTask,
   notConfigured,
 } from '../../contracts/llm/call.ts';
+import type { CommandGuard } from '../command-guard/guard.ts';
 import { redactJson, redactText } from '../common/redaction.ts';
 import type { Completion, FailedCompletion, Ports } from '../ports.ts';
+import { loadModelGuard } from './commands.ts';
 import { addCharges, assumedPrice, describeMissingPrice, findPrice, noCharge, priceTokens } from './cost.ts';
 import { saveCall, saveHealth } from './ledger.ts';
 import { parseReply, type ReplyFormat, renderSystemPrompt, toJsonSchema } from './structured-output.ts';
@@ -45,6 +47,7 @@ interface CallContext<T> {
   strongModel: string;
   /** Set for a hosted model without a price, so that the dollar budgets still limit it. */
   fallbackPrice: typeof assumedPrice | undefined;
+  guard: CommandGuard;
   system: string;
   schema: Record<string, unknown>;
   deadline: Instant;
@@ -118,7 +121,8 @@ async function loadContext<T>(ports: LlmPorts, request: LlmRequest<T>): Promise<
   const deadline = request.deadline !== undefined && request.deadline < taskDeadline ? request.deadline : taskDeadline;
   const fallbackPrice = isSelfHosted || findPrice(settings.prices, model) ? undefined : assumedPrice;
   const strongModel = models.strong;
-  return { ok: true, value: { request, settings, model, strongModel, fallbackPrice, system, schema, deadline } };
+  const guard = await loadModelGuard(ports.settings, tenant);
+  return { ok: true, value: { request, settings, model, strongModel, fallbackPrice, guard, system, schema, deadline } };
 }
 
 /** Reserves the worst-case charge, sends the request, and replaces the reservation with the reported usage. */
@@ -185,7 +189,7 @@ async function makeCall<T>(
     retry: settings.retry,
     beforeRetry,
   });
-  const outcome = toOutcome(completion, request);
+  const outcome = toOutcome(completion, context);
   const usage = getKnownUsage(completion);
   const earlierAttempts = addCharges(pending, worstCase, -1);
   const call: LlmCall = {
@@ -211,9 +215,9 @@ function getKnownUsage(completion: Completion | FailedCompletion): Completion['u
   return completion.mayBeBilled ? undefined : noCharge;
 }
 
-function toOutcome<T>(completion: Completion | FailedCompletion, request: LlmRequest<T>): Outcome<T> {
+function toOutcome<T>(completion: Completion | FailedCompletion, { request, guard }: CallContext<T>): Outcome<T> {
   if (!completion.ok) return fail(completion.failure.reason, completion.failure.message, completion.failure.hint);
-  const reply = parseReply(completion, request);
+  const reply = parseReply(completion, request, guard);
   if (reply.ok) return reply;
   const hint = completion.truncated
     ? `Raise tasks.${request.task}.maxTokens in the llm setting.`

@@ -5,6 +5,8 @@ import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
 import { redactJson, redactText } from '../common/redaction.ts';
+import { mayQuoteLogs } from '../knowledge/log-documents.ts';
+import { omitLogEvidence, omitLogQuotes } from './without-logs.ts';
 
 /** Limits each kind of record, so that a prompt does not grow with the incident. */
 const maxRecords = 5;
@@ -27,38 +29,48 @@ export function buildSourceIdsSchema(sources: readonly EvidenceLine[]) {
  * keep their labels.
  *
  * @param findings - The findings that are relevant to the alert.
+ * @param sendLogs - The value of the setting `llm.sendLogs`.
  */
 export function listSources(
   details: IncidentDetails,
   findings: readonly Finding[],
   citations: readonly Citation[],
+  sendLogs: boolean,
 ): EvidenceLine[] {
-  const { title, cluster, namespace, workload, openedAt, status, reason, diagnosis } = details.incident;
+  const { title, cluster, namespace, workload, openedAt, status, reason } = details.incident;
+  const diagnosis =
+    details.incident.diagnosis && (sendLogs ? details.incident.diagnosis : omitLogQuotes(details.incident.diagnosis));
+  // The reason for a status or a plan can quote a log.
+  const quote = (text: string) => (sendLogs ? text : 'details withheld');
   const location = [cluster, namespace, workload].filter(Boolean).join('/');
   const records: Source[] = [
-    { from: 'incident', message: `${title} in ${location}, opened ${openedAt}, now ${status}: ${reason}` },
+    { from: 'incident', message: `${title} in ${location}, opened ${openedAt}, now ${status}: ${quote(reason)}` },
     ...details.alerts.slice(0, maxRecords).map(({ alert, resolvedAt }) => ({
       from: `alert ${alert.title} (${resolvedAt === undefined ? 'firing' : 'resolved'})`,
       message: `${alert.description ?? ''}\n${JSON.stringify(redactJson(alert.labels))}`.trim(),
     })),
-    ...findings.slice(0, maxRecords).flatMap(({ origin, object, cause, evidence }) => [
-      {
-        from: `${origin === 'llm' ? 'LLM' : 'rule-based'} finding on ${object.kind}/${object.name}`,
-        message: cause.title,
-      },
-      ...evidence.slice(0, maxEvidenceLines),
-    ]),
+    ...(sendLogs ? findings : findings.map(omitLogEvidence))
+      .slice(0, maxRecords)
+      .flatMap(({ origin, object, cause, evidence }) => [
+        {
+          from: `${origin === 'llm' ? 'LLM' : 'rule-based'} finding on ${object.kind}/${object.name}`,
+          message: cause.title,
+        },
+        ...evidence.slice(0, maxEvidenceLines),
+      ]),
     ...(diagnosis?.evidenceGaps ?? [])
       .slice(0, maxRecords)
       .flatMap((gap) => [
         { from: `evidence gap: ${gap.source}`, message: gap.reason },
         ...(gap.observations ?? []).slice(0, maxEvidenceLines),
       ]),
-    ...describeRemediations(details),
+    ...describeRemediations(details, quote),
   ];
   return [
     ...records.map((record, index) => ({ ...record, id: `S${index + 1}` })),
-    ...citations.map(({ id, document, text }) => ({ id, from: `${document.type}: ${document.title}`, message: text })),
+    ...citations
+      .filter((citation) => sendLogs || !mayQuoteLogs(citation))
+      .map(({ id, document, text }) => ({ id, from: `${document.type}: ${document.title}`, message: text })),
   ].map(({ id, from, message }) => ({
     id,
     from: redactText(from),
@@ -66,11 +78,14 @@ export function listSources(
   }));
 }
 
-function describeRemediations({ remediations, proposals, decisions, reasoning }: IncidentDetails): Source[] {
+function describeRemediations(
+  { remediations, proposals, decisions, reasoning }: IncidentDetails,
+  quote: (text: string) => string,
+): Source[] {
   const plans = remediations.map(({ proposal, outcome, reason }) => {
     const plan = proposals.find(({ id }) => id === proposal)?.plan;
-    const description = plan && `${plan.title} (${plan.action.risk} risk). Basis: ${plan.basis}`;
-    return { from: 'plan', message: `${description ?? 'None'}\nOutcome: ${outcome} (${reason})` };
+    const description = plan && `${plan.title} (${plan.action.risk} risk). Basis: ${quote(plan.basis)}`;
+    return { from: 'plan', message: `${description ?? 'None'}\nOutcome: ${outcome} (${quote(reason)})` };
   });
   const reviews = decisions.map(({ verdict, at, reason = '' }) => ({
     from: 'decision',

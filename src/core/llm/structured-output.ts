@@ -1,9 +1,11 @@
 import Mustache from 'mustache';
 import * as z from 'zod';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import type { CommandGuard } from '../command-guard/guard.ts';
 import { parseUntrustedJson } from '../common/parse-json.ts';
 import { redactJson } from '../common/redaction.ts';
 import type { Completion } from '../ports.ts';
+import { checkReply } from './commands.ts';
 
 /** What a valid reply looks like. */
 export interface ReplyFormat<T> {
@@ -47,10 +49,11 @@ export function renderSystemPrompt(template: string, variables: object, schema: 
   ].join('\n\n');
 }
 
-/** Parses, redacts and validates a reply. It is accepted or rejected as a whole. */
+/** Parses and redacts a reply, checks the commands in its prose, and validates it. It is accepted or rejected as a whole. */
 export function parseReply<T>(
   { text, truncated }: Completion,
   { schema, check }: ReplyFormat<T>,
+  guard: CommandGuard,
 ): { ok: true; value: T } | { ok: false; problem: string } {
   if (truncated) return { ok: false, problem: 'it was cut off at the token limit and must be shorter' };
   let json: unknown;
@@ -59,7 +62,7 @@ export function parseReply<T>(
   } catch {
     return { ok: false, problem: 'it is not a single JSON object' };
   }
-  const parsed = schema.safeParse(redactJson(json));
+  const parsed = schema.safeParse(checkReply(redactJson(json), guard));
   if (!parsed.success) return { ok: false, problem: formatIssues(parsed.error) };
   const problem = check?.(parsed.data);
   return problem === undefined ? { ok: true, value: parsed.data } : { ok: false, problem };

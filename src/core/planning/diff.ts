@@ -1,10 +1,13 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import { stringify } from 'yaml';
+import { mapChildren } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
+import { createPseudonymizer } from '../common/evidence-redactor.ts';
 import { parsePointer } from '../common/json.ts';
-import { isVariable, redactText, redactVariable } from '../common/redaction.ts';
+import { createMasker } from '../common/masking.ts';
+import { hasPlaceholder, isVariable } from '../common/redaction.ts';
 import { formatObjectRef } from '../model/finding.ts';
 
 /**
@@ -17,18 +20,20 @@ export function renderDiff(write: Write): string {
     const paths = write.changes.map((change) => parsePointer(change.path) ?? []);
     return renderFields(object, pickPaths(object, paths), pickPaths(applyChanges(object, write.changes), paths));
   }
-  if (write.verb === 'create') return renderFields(object, undefined, structuredClone(object));
+  if (write.verb === 'create') return renderFields(object, undefined, object);
   const removed = (write.verb === 'evict' && write.pods) || [object];
   return renderFields(object, removed.map(formatObjectRef), undefined);
 }
 
 function renderFields(object: KubeObject, oldFields: unknown, newFields: unknown): string {
-  const previousSecrets = new Map<string, unknown>();
-  maskSecrets(oldFields, previousSecrets, 'before');
-  maskSecrets(newFields, previousSecrets, 'after');
+  const masker = createMasker(createPseudonymizer());
+  const previous = new Map<string, string>();
+  const [before, after] = [oldFields, newFields].map((fields) =>
+    toYaml(hideVariables(masker.json(fields, ''), previous)),
+  );
   const name = formatObjectRef(object);
   // The excerpts are small, so show all context. This makes clear which container a line belongs to.
-  return createTwoFilesPatch(name, name, toYaml(oldFields), toYaml(newFields), 'current', 'planned', {
+  return createTwoFilesPatch(name, name, before ?? '', after ?? '', 'current', 'planned', {
     context: 200,
     headerOptions: FILE_HEADERS_ONLY,
   });
@@ -39,7 +44,7 @@ const toYaml = (value: unknown): string =>
 
 /** Reduces a value to the given paths. List elements keep their `name` for identification. */
 function pickPaths(value: unknown, paths: readonly (readonly string[])[]): unknown {
-  if (paths.some((path) => path.length === 0)) return structuredClone(value);
+  if (paths.some((path) => path.length === 0)) return value;
   if (typeof value !== 'object' || value === null) return undefined;
   const heads = [...new Set(paths.map((path) => path[0] ?? ''))];
   const getSubpaths = (head: string) => paths.filter((path) => path[0] === head).map((path) => path.slice(1));
@@ -62,18 +67,14 @@ function pickPaths(value: unknown, paths: readonly (readonly string[])[]): unkno
 const hasName = (value: unknown): value is { name: string } =>
   typeof value === 'object' && value !== null && 'name' in value && typeof value.name === 'string';
 
-function maskSecrets(value: unknown, previousSecrets: Map<string, unknown>, side: 'before' | 'after', path = ''): void {
-  if (typeof value !== 'object' || value === null) return;
-  const fields = value as Record<string, unknown>;
-  for (const [key, inner] of Object.entries(fields)) {
-    if (typeof inner === 'string') {
-      if (key !== 'value' || !isVariable(value)) fields[key] = redactText(inner);
-    } else
-      maskSecrets(inner, previousSecrets, side, `${path}/${Array.isArray(value) && hasName(inner) ? inner.name : key}`);
-  }
-  if (!isVariable(value) || redactVariable(value.name, value.value) === value.value) return;
-  const key = `${path}/${value.name}`;
-  const isUnchanged = side === 'before' || !previousSecrets.has(key) || previousSecrets.get(key) === value.value;
-  if (side === 'before') previousSecrets.set(key, value.value);
-  value.value = isUnchanged ? '(hidden)' : '(hidden, changed)';
+/** Hides the variables that have a masked part, and marks those that differ from the value recorded in `previous`. */
+function hideVariables(value: unknown, previous: Map<string, string>, path = ''): unknown {
+  if (!isVariable(value))
+    return mapChildren(value, (child, key) =>
+      hideVariables(child, previous, `${path}/${key === '' && hasName(child) ? child.name : key}`),
+    );
+  if (!hasPlaceholder(value.value)) return value;
+  const isChanged = (previous.get(path) ?? value.value) !== value.value;
+  previous.set(path, value.value);
+  return { ...value, value: isChanged ? '(hidden, changed)' : '(hidden)' };
 }

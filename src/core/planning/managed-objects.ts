@@ -6,7 +6,7 @@ import type { GitStep, PlanStep } from '../../contracts/remediation/step.ts';
 import type { Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
 import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
-import { redactJson } from '../common/redaction.ts';
+import { maskJson } from '../common/masking.ts';
 import { describeValueChanges } from './helm-conventions.ts';
 import { buildMergePatch, diffSource } from './source-changes.ts';
 
@@ -75,5 +75,5 @@ function describeManagedChange({ object, manager, changes }: ManagedChange): str
 
 function renderPatch({ object, changes }: ManagedChange): string {
   const patch = buildMergePatch({ ...object, name: object.metadata.name }, changes);
-  return stringify(redactJson(patch), { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false });
+  return stringify(maskJson(patch), { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false });
 }

@@ -8,12 +8,14 @@ import {
   type ProbeToolCall,
   ScreenshotText,
 } from '../../contracts/probes/agent.ts';
-import type { Issue, ServiceFix, ServiceResult } from '../../contracts/probes/report.ts';
+import type { Issue, ProbeResult, ServiceFix, ServiceResult } from '../../contracts/probes/report.ts';
+import { maySendLogs } from '../knowledge/log-documents.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
 import { addObservation, addStep, gatherEvidence, type Transcript, toolTimeShare } from '../llm/investigation/loop.ts';
 import { joinLastLines, joinLines, maxObservationLength } from '../llm/investigation/render.ts';
 import type { ToolResult } from '../llm/investigation/tools.ts';
 import { checkCitations, maxLlmConfidence, sanitizeReply } from '../llm/investigation/validate.ts';
+import { logsWithheld } from '../llm/without-logs.ts';
 import { selectContainerResult } from './diagnose.ts';
 import { buildFix, type ServiceFixContext } from './fixes.ts';
 import type { ProbeContext, ProbePorts } from './run-probe.ts';
@@ -26,6 +28,8 @@ interface Run extends Transcript, ProbeRequest, ServiceFixContext {
   live: ProbeContext | undefined;
   base: ProbeRun;
   notes: string[];
+  /** The value of the setting `llm.sendLogs`. */
+  sendLogs: boolean;
 }
 
 const maxListedServices = 200;
@@ -48,6 +52,7 @@ export async function enhanceReport(ports: Run['ports'], request: ProbeRequest, 
     guardrails,
     base,
     notes: [],
+    sendLogs: await maySendLogs(ports.settings, request.tenant),
     observations: [],
     history: [],
     steps: [],
@@ -94,7 +99,9 @@ async function investigate(run: Run, issues: readonly Issue[]): Promise<Hypothes
   const { maxSteps, timeLimitSeconds } = (await ports.settings.read(tenant, 'llm')).value.agent;
   const startedAt = ports.clock.now();
   for (const { service, evidence, logExcerpt } of issues) {
-    const lines = [...evidence.map(({ from, message }) => `${from}: ${message}`), ...logExcerpt.slice(-5)];
+    const lines = run.sendLogs
+      ? [...evidence.map(({ from, message }) => `${from}: ${message}`), ...logExcerpt.slice(-5)]
+      : (findResult(run, service)?.probes ?? []).map((probe) => JSON.stringify(omitOutput(probe)));
     addObservation(run, {
       type: 'cluster',
       from: `probes of ${service}`,
@@ -144,15 +151,24 @@ async function investigate(run: Run, issues: readonly Issue[]): Promise<Hypothes
 const findResult = ({ base }: Run, name: string): ServiceResult | undefined =>
   base.report.services.find((result) => result.name === name);
 
+/** Leaves out what a command, a container or its health check printed. */
+function omitOutput({ output: _output, container, message, ...result }: ProbeResult): object {
+  if (result.type === 'command') return result;
+  return container
+    ? { ...result, container: { ...container, health: container.health?.status } }
+    : { ...result, message };
+}
+
 async function runTool(run: Run, call: ProbeToolCall): Promise<ToolResult> {
   if (call.tool === 'containers') return listContainers(run);
   const from = `${call.tool} of ${call.service}`;
   const service = run.manifest.services.find(({ name }) => name === call.service);
   if (service === undefined) return { type: 'notice', from, text: 'The manifest has no such service.' };
+  if (call.tool === 'logs' && !run.sendLogs) return { type: 'notice', from, text: logsWithheld };
   const fresh = call.tool === 'probe' && run.live ? await probeService(run.live, service) : undefined;
   const probes = (fresh ?? findResult(run, service.name))?.probes ?? [];
   const lines = probes.flatMap(({ output = '', dom = '', ...result }) => {
-    if (call.tool === 'probe') return JSON.stringify(result);
+    if (call.tool === 'probe') return JSON.stringify(run.sendLogs ? result : omitOutput(result));
     if (call.tool === 'logs') return output.split('\n');
     return new TextDecoder().decode(run.base.attachments.get(dom)).split(/(?=<\w)/);
   });

@@ -7,8 +7,6 @@ import type { Plan, Risk } from '../../contracts/remediation/plan.ts';
 import type { DockerStep } from '../../contracts/remediation/step.ts';
 import { attributeValues } from '../../contracts/remediation/value-source.ts';
 import type { ContainerDraft } from '../actions/containers.ts';
-import { isJsonEqual } from '../common/json.ts';
-import { redactJson } from '../common/redaction.ts';
 
 /** The `analyzer` of preconditions that come from service probes. */
 export const probeAnalyzerId = 'probes';
@@ -101,11 +99,4 @@ export function listApprovedActions(manifest: ServiceManifest, report: ProbeRepo
       };
     });
   });
-}
-
-/** Whether probes contain a credential instead of a reference. Plans include their probes, and every user can read them. */
-export function hasLiteralCredential(probes: readonly Probe[]): boolean {
-  const hasReference = (value: unknown) => typeof value === 'string' && /\$\{secret:/.test(value);
-  const literals = JSON.parse(JSON.stringify(probes, (_key, value) => (hasReference(value) ? undefined : value)));
-  return !isJsonEqual(redactJson(literals), literals);
 }

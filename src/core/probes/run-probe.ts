@@ -1,3 +1,4 @@
+import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine, sanitizeText, truncateText } from '../../contracts/common/text.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
@@ -6,7 +7,7 @@ import { type ProbeResult, ProbeStatus } from '../../contracts/probes/report.ts'
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
 import { classifyError } from '../causes/services/causes.ts';
 import { loadCommandGuard } from '../command-guard/guard.ts';
-import { redactText } from '../common/redaction.ts';
+import { maskText } from '../common/masking.ts';
 import type { Ports, Prober } from '../ports.ts';
 import {
   type Evaluation,
@@ -37,8 +38,6 @@ export interface ProbeOutcome {
 const secretReference = /\$\{secret:(\w+)\}/g;
 const maxOutputLines = 200;
 const maxLineLength = 1000;
-/** Replacing a shorter value would damage unrelated text. */
-const minSecretLength = 4;
 
 /** Loads libraries ahead of time. Loading blocks the process, which would count against the probes that are running. */
 export async function prepareProbes({ ports, tenant }: ProbeContext, probes: readonly Probe[]): Promise<void> {
@@ -57,7 +56,9 @@ export async function runProbe(context: ProbeContext, probe: Probe): Promise<Pro
     .catch(evaluateError);
   const latencyMs = Math.round(evaluation.page?.latencyMs ?? secondsBetween(startedAt, clock.now()) * 1000);
   const { page, output, container, message, ...rest } = checkLatency(probe, evaluation, latencyMs);
-  const clean = (text: string) => redact(text, secrets);
+  const mask = new CredentialMask(...secrets.values());
+  // A container probe can read the log of the server itself, which prints the owner's link when it starts.
+  const clean = (text: string) => maskText(mask.text(sanitizeText(text)).replace(/(?<=\/sign-in#)\S+/g, 'secret:redacted'));
   const cleanLine = (text: string) => normalizeLine(clean(text), maxLineLength);
   const result: ProbeResult = {
     type: probe.type,
@@ -92,17 +93,6 @@ async function resolveSecrets(prober: Prober, probe: Probe, secrets: Map<string,
     const encode = field === 'url' ? encodeURIComponent : String;
     return value.replace(secretReference, (_match, name: string) => encode(secrets.get(name) ?? ''));
   });
-}
-
-function redact(text: string, secrets: ReadonlyMap<string, string>): string {
-  let result = sanitizeText(text);
-  for (const secret of secrets.values()) {
-    if (secret.length < minSecretLength) continue;
-    for (const form of new Set([secret, encodeURIComponent(secret)]))
-      result = result.replaceAll(form, 'secret:redacted');
-  }
-  // A container probe can read the log of the server itself, which prints the owner's link when it starts.
-  return redactText(result.replace(/(?<=\/sign-in#)\S+/g, 'secret:redacted'));
 }
 
 function keepLastLines(text: string): string {

@@ -9,9 +9,11 @@ import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { getCause } from '../causes/registry.ts';
 import { redactText } from '../common/redaction.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
+import { maySendLogs } from '../knowledge/log-documents.ts';
 import { measureTermOverlap } from '../knowledge/retrieval/relevance.ts';
 import { searchKnowledge } from '../knowledge/retrieval/search.ts';
 import { getDataset } from '../learning/fixes.ts';
+import { omitLogQuotes } from '../llm/without-logs.ts';
 import type { Store } from '../ports.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
@@ -61,7 +63,10 @@ export async function retrieveCitations(
 ): Promise<Omit<Reasoning, 'solutions'>> {
   const { tenant } = incident;
   const causes = listCauses(incident);
-  const query = (selected: Finding['cause'][]) => buildQuery(incident, alerts, selected);
+  const { diagnosis } = incident;
+  const withholdsLogs = diagnosis !== undefined && !(await maySendLogs(ports.settings, tenant));
+  const subject = withholdsLogs ? { ...incident, diagnosis: omitLogQuotes(diagnosis) } : incident;
+  const query = (selected: Finding['cause'][]) => buildQuery(subject, alerts, selected);
   const excludeDemo = getDataset(incident) === 'live';
   const search = (request: SearchRequest) => searchKnowledge(ports, tenant, { ...request, excludeDemo });
   const [triage, similar, ...planning] = await Promise.all([

@@ -5,9 +5,10 @@ import { Service } from '../../contracts/probes/manifest.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import { containerActions } from '../actions/containers.ts';
 import { isJsonEqual } from '../common/json.ts';
+import { findLiteralCredential } from '../common/redaction.ts';
 import type { BuiltPlans } from '../planning/select-plan.ts';
 import type { Ports } from '../ports.ts';
-import { buildContainerPlan, buildProbePrecondition, type FixRequest, hasLiteralCredential } from '../probes/plan.ts';
+import { buildContainerPlan, buildProbePrecondition, type FixRequest } from '../probes/plan.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
 import { draftRunbookProposal } from './runbook-proposal.ts';
 
@@ -21,7 +22,7 @@ export type FixDraftOptions = FixRequest & ProposalOptions;
 /** Drafts the proposal for a fix from the current state. It is refused if that state no longer leads to the same fix. */
 export async function draftFixProposal(ports: FixPorts, options: FixDraftOptions): Promise<DraftResult> {
   const { fix } = options;
-  if (hasLiteralCredential(options.probes))
+  if (findLiteralCredential(options.probes))
     return {
       refused: `a probe of ${fix.service} contains a credential, which a plan must not store: move it to an environment variable`,
     };

@@ -10,6 +10,7 @@ import {
 } from '../../contracts/runbooks/definition.ts';
 import type { CommandGuard } from '../command-guard/guard.ts';
 import { parseYamlDocument } from '../common/parse-yaml.ts';
+import { findLiteralCredential } from '../common/redaction.ts';
 import { type Issue, validateDefinition } from './validate.ts';
 
 /** `definition` is set if the source matches the schema, even if there are other errors. */
@@ -50,7 +51,17 @@ export function parseRunbook(source: string, guard?: CommandGuard): ParsedRunboo
     error: ({ input }) => (input === undefined ? 'this field is required' : undefined),
   });
   if (definition === undefined) return { problems: locate(error.issues.flatMap(toIssues)) };
-  return { definition, problems: locate(guard === undefined ? [] : validateDefinition(definition, guard)) };
+  const issues = guard === undefined ? [] : validateDefinition(definition, guard);
+  return { definition, problems: locate([...findCredentialErrors(definition, document), ...issues]) };
+}
+
+/** Viewers can read the source of every version, including its comments. */
+function findCredentialErrors(definition: RunbookDefinition, document: Document): Issue[] {
+  const comments: unknown[] = [document.commentBefore, document.comment];
+  visit(document, { Node: (_, { commentBefore, comment }) => void comments.push(commentBefore, comment) });
+  const path = findLiteralCredential(definition) ?? (findLiteralCredential(comments) && []);
+  const message = 'contains a credential, which every viewer could read: store it as the credential of a connection';
+  return path === undefined ? [] : [{ severity: 'error', path, message }];
 }
 
 /**

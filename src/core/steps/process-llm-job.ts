@@ -9,6 +9,7 @@ import { suggestRunbook } from '../drafting/suggest.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { requireIncident } from '../incidents/transitions.ts';
+import { maySendLogs } from '../knowledge/log-documents.ts';
 import { searchKnowledge } from '../knowledge/retrieval/search.ts';
 import { getDataset } from '../learning/fixes.ts';
 import { requestCitedText } from '../llm/cited-text.ts';
@@ -51,7 +52,8 @@ async function loadDetails({ store }: JobPorts, { tenant, incident }: LlmJob): P
 async function summarize(ports: JobPorts, details: IncidentDetails): Promise<void> {
   if (details.summary !== undefined) return;
   const { incident } = details;
-  const sources = listSources(details, selectRelevantFindings(incident), []);
+  const sendLogs = await maySendLogs(ports.settings, incident.tenant);
+  const sources = listSources(details, selectRelevantFindings(incident), [], sendLogs);
   const result = await requestCitedText(ports, incident, 'summary', { sources });
   if ('answer' in result)
     await ports.store.write([
@@ -87,8 +89,9 @@ async function answerQuestion(ports: JobPorts, details: IncidentDetails, questio
   const known = reasoning === undefined ? [] : listCitations(reasoning).slice(0, maxPassages);
   const found = await findPassages(ports, incident, question);
   const added = (found ?? []).filter(({ chunk }) => !known.some((citation) => citation.chunk === chunk));
+  const sendLogs = await maySendLogs(ports.settings, incident.tenant);
   const result = await requestCitedText(ports, incident, 'question', {
-    sources: listSources(details, selectRelevantFindings(incident), [...known, ...added]),
+    sources: listSources(details, selectRelevantFindings(incident), [...known, ...added], sendLogs),
     earlier: history
       .flatMap(({ text, answer }) => (answer ? { question: text, answer: answer.text } : []))
       .slice(-maxEarlierAnswers),

@@ -1,6 +1,8 @@
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { maySendLogs } from '../knowledge/log-documents.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import { reflectWithLlm } from '../learning/reflect.ts';
+import { isFromObject } from '../llm/without-logs.ts';
 import { keys } from '../store/keys.ts';
 import { createItem, schemas } from '../store/schemas.ts';
 import { defineStep } from './step.ts';
@@ -21,10 +23,14 @@ export const reflect = defineStep({
     const episode = attempts.find((attempt) => attempt.id === id);
     const key = keys.llmReflection(tenant, incident, id);
     if (episode?.outcome !== 'failure' || (await store.get(key))) return null;
+    const sendLogs = await maySendLogs(ports.settings, tenant);
     const evidence = [
       `Diagnosis: ${plan.rootCause}`,
-      ...plan.evidence.map(({ message }) => message),
-      ...attempts.map(({ strategy, fix, observation }) => `Tried ${strategy} (${fix.title}): ${observation.message}`),
+      ...plan.evidence.filter((line) => sendLogs || isFromObject(line)).map(({ message }) => message),
+      ...attempts.map(
+        ({ strategy, fix, observation }) =>
+          `Tried ${strategy} (${fix.title}): ${sendLogs ? observation.message : (observation.failureMode ?? 'no failure')}`,
+      ),
       ...alternatives.map(({ action, title }) => `Available: ${action.id} (${title})`),
     ];
     const strategies = [episode.strategy, ...alternatives.map(({ action }) => action.id)];

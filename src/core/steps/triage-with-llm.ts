@@ -1,3 +1,4 @@
+import { maySendLogs } from '../knowledge/log-documents.ts';
 import * as z from 'zod';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
@@ -51,7 +52,7 @@ export async function storeTriage(
   if (stored?.value.clusterState === clusterState) return;
   const { value } = await requireIncident(store, { tenant, incident });
   const details = await loadIncidentDetails(store, value);
-  const sources = listSources(details, selectRelevantFindings(value), details.reasoning?.citations ?? []);
+  const sources = listSources(details, selectRelevantFindings(value), details.reasoning?.citations ?? [], await maySendLogs(ports.settings, tenant));
   const result = await requestTriage(ports, value, sources);
   // Ignore a conflict: a concurrent attempt has stored its result.
   await store.write([upsertItem(schemas.llmTriage, key, stored, { clusterState, ...result })]);

@@ -182,7 +182,7 @@ export const schemas = {
     value.at === undefined ? undefined : { list: indexes.logs(value.tenant), order: `${value.at}#${value.incident}` },
   ),
   llmCall: defineSchema('LLMCALL', LlmCall),
-  llmInvestigation: defineSchema('LLMINVESTIGATION', InvestigationResult),
+  llmInvestigation: defineSchema('LLMINVESTIGATION', InvestigationResult, undefined, 2),
   llmCounter: defineSchema('LLMUSAGE', LlmCounter),
   llmHealth: defineSchema('LLMHEALTH', LlmHealth),
   anchor: defineSchema('ANCHOR', AuditAnchor),

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { redactJson, redactStep, redactText, redactVariable } from '../../../src/core/common/redaction.ts';
+import { redactStep } from '../../../src/core/common/masking.ts';
+import { redactJson, redactText } from '../../../src/core/common/redaction.ts';
 
 const jwt = 'eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxMjM0NTY3ODkwIn0.dozjgNryP4J3jVmNHl0w5N_XgL0n3I9PlFUP0THsR8U';
 const pem = '-----BEGIN RSA PRIVATE KEY-----\nMIIEowIBAAKCAQEA7\nq83v\n-----END RSA PRIVATE KEY-----';
@@ -103,7 +104,9 @@ describe('redactText', () => {
 // Split to avoid triggering secret scanners.
 const stripe = `sk_${'live'}_51habcdefghijklmnop`;
 
-describe('redactVariable', () => {
+describe('variables', () => {
+  const redactVariable = (name: string, value: string) => redactJson({ name, value }).value;
+
   test.each([
     ['DB_PASSWORD', 'hunter2', 'hunter2'],
     ['STRIPE_SK', stripe, stripe],

@@ -5,6 +5,8 @@ import type { AnalysisResult } from '../../../src/contracts/diagnosis/diagnosis.
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import { type ActionCall, Plan } from '../../../src/contracts/remediation/plan.ts';
 import { PatchStep } from '../../../src/contracts/remediation/step.ts';
+import { redactStep } from '../../../src/core/common/masking.ts';
+import { hasPlaceholder } from '../../../src/core/common/redaction.ts';
 import { buildPlan } from '../../../src/core/planning/build-plan.ts';
 import {
   app,
@@ -183,6 +185,23 @@ describe('buildPlan', () => {
     const plan = expectPlan(missingVariable(), { objects: [deployment(), replicaSet(1, podTemplate(app(fields)))] });
     expect(JSON.stringify(plan.steps)).toContain(secret);
     expect(plan.diff).not.toContain(secret);
+  });
+
+  test('rolls back to the real values, and shows none that has no harmless form', () => {
+    const template = (gate: string) =>
+      podTemplate(app({ env: [{ name: 'GATE', value: gate }], args: ['--gate', gate, '--port=80'] }));
+    const plan = expectPlan(missingVariable(), {
+      objects: [deployment(template('Amb3rWave5')), replicaSet(1, template('C0pperKettle'))],
+    });
+    expect(JSON.stringify(plan.steps)).toContain('C0pperKettle');
+    expect(hasPlaceholder(plan.steps)).toBe(false);
+    expect(JSON.stringify({ ...plan, steps: plan.steps.map(redactStep) })).not.toMatch(/Amb3r|C0pper/);
+    expect(plan.diff).toMatch(/-\s+- secret:00000001\n\+\s+- secret:00000002/);
+  });
+
+  test.each(['secret:3fa91c07', 'a=1\nsecret:3fa91c07', '-psecret:3fa91c07'])('does not write %j', (value) => {
+    const action = { id: 'workload.set-env', params: { container: 'app', name: 'GATE', value }, risk: 'low' } as const;
+    expect(tryBuildPlan(missingVariable(), { action })).toMatchObject({ refused: expect.stringContaining('redacted') });
   });
 
   test('shows that a hidden value changes', () => {

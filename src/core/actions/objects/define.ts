@@ -5,6 +5,8 @@ import { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import type { FieldChange } from '../../../contracts/remediation/step.ts';
+import { isJsonEqual } from '../../common/json.ts';
+import { maskJson, setsMaskedValue } from '../../common/masking.ts';
 import { hasPlaceholder, redactJson } from '../../common/redaction.ts';
 import { createListParser } from '../../model/cluster-state/parse.ts';
 import { toTarget } from '../../model/finding.ts';
@@ -133,7 +135,9 @@ function formatWrite(write: Write): string {
     `printf %s ${quote(JSON.stringify(body))} | ${formatKubectl(metadata, 'create', ...args, '-f', '-')}`;
   switch (write.verb) {
     case 'create':
-      return pipe(write.object);
+      return isJsonEqual(maskJson(write.object), write.object)
+        ? pipe(write.object)
+        : formatKubectl(metadata, 'create', '-f', `${name}.yaml`);
     case 'evict':
       return pipe(
         { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } },
@@ -143,6 +147,8 @@ function formatWrite(write: Write): string {
     case 'delete':
       return formatKubectl(metadata, 'delete', kind.toLowerCase(), name);
     case 'patch':
+      // A command with masked values would write them if someone ran it.
+      if (write.changes.some(setsMaskedValue)) return formatKubectl(metadata, 'edit', kind.toLowerCase(), name);
       return formatKubectl(
         metadata,
         'patch',

@@ -1,9 +1,7 @@
 // Finds credentials by the name in front of them: in YAML, JSON, INI, XML, source code, flags, headers and URLs.
+import type { Span } from '../../../contracts/common/spans.ts';
 import { isCommonErrorWord } from '../../../contracts/common/text.ts';
 import { classifyName, isPasswordLike, isPlain, isSecretValue, type NameClass, nameKeywords } from './names.ts';
-
-/** The start and end offsets of a credential in a text. */
-export type Span = readonly [start: number, end: number];
 
 const maxPlainLength = 200;
 const keywordPattern = new RegExp(String.raw`(?:${nameKeywords})[\w.-]*`, 'gi');

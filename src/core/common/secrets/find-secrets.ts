@@ -1,5 +1,6 @@
 import { rules as secretlintRules } from '@secretlint/secretlint-rule-preset-recommend';
-import { findAssignedSecrets, type Span } from './assignments.ts';
+import { mergeSpans, type Span } from '../../../contracts/common/spans.ts';
+import { findAssignedSecrets } from './assignments.ts';
 import { identifierName, isGenerated, isPasswordLike, isPlain, isReference, isSecretVariable } from './names.ts';
 
 /** Precedes a workload or container that is named after a program, as in `kubectl patch sts mongodb -p`. */
@@ -116,11 +117,14 @@ function findVendorTokens(content: string): Span[] {
 /** Placeholders, including those of older snapshots, and public certificates. */
 const ignoredText =
   /secret:(?:[\da-f]{8}|redacted)(?![A-Za-z\d])|<secret-\d+>|(?<=-----BEGIN CERTIFICATE-----)[\w\s+/=]+(?=-----END)/g;
-const mask = '\ue000';
+
+/** Overwrites the text that is never searched with U+E000, keeping all offsets. */
+export const blankIgnoredText = (text: string): string =>
+  text.replace(ignoredText, (match) => '\ue000'.repeat(match.length));
 
 /** Finds the credentials in a text. The spans are sorted, do not overlap, and exclude existing placeholders. */
 export function findSecrets(original: string, isConfiguration = false): Span[] {
-  const text = original.replace(ignoredText, (match) => mask.repeat(match.length));
+  const text = blankIgnoredText(original);
   const spans = [...findAssignedSecrets(text), ...findVendorTokens(text)];
   const collect = (pattern: RegExp, isSecret: (value: string, match: string) => boolean): void => {
     pattern.lastIndex = 0;
@@ -132,13 +136,5 @@ export function findSecrets(original: string, isConfiguration = false): Span[] {
   for (const pattern of patterns) collect(pattern, (value) => !isReference(value));
   for (const [pattern, isSecret] of candidates) collect(pattern, isSecret);
   if (isConfiguration) for (const [pattern, isSecret] of configurationCandidates) collect(pattern, isSecret);
-
-  const merged: [number, number][] = [];
-  for (const [start, end] of spans.sort((a, b) => a[0] - b[0])) {
-    if (/^\ue000*$/.test(text.slice(start, end))) continue;
-    const last = merged.at(-1);
-    if (last && start <= last[1]) last[1] = Math.max(last[1], end);
-    else merged.push([start, end]);
-  }
-  return merged;
+  return mergeSpans(spans.filter((span) => !/^\ue000*$/.test(text.slice(...span))));
 }

@@ -4,13 +4,17 @@ import { LRUCache } from 'lru-cache';
 /** `secret`: the value is a credential. `suspect`: it is one unless it reads like a name or a setting. */
 export type NameClass = 'secret' | 'suspect' | 'other';
 
+/** The word for password in other languages. A password that is a plain word is recognized only by its key. */
+const translations =
+  'kennwort|wachtwoord|l[oö]senord|contrase[nñ]a|senha|salasana|has[lł]o|heslo|parola|mot_?de_?passe';
+
 /** Matches part of every name that is not of the class `other`. */
-export const nameKeywords =
-  'pass|pw|psw|secret|token|key|cred|auth|cookie|salt|pepper|sig|psk|licen[cs]e|sess|seed|hmac|jwt|bearer|mnemonic|community|otp|encrypt|login|app_?id|(?<![a-z])(?:pin|pat|sk|sas|sid|code)(?![a-z])';
+export const nameKeywords = `${translations}|pass|pw|psw|secret|token|key|cred|auth|cookie|salt|pepper|sig|psk|licen[cs]e|sess|seed|hmac|jwt|bearer|mnemonic|community|otp|encrypt|login|app_?id|(?<![a-z])(?:pin|pat|sk|sas|sid|code)(?![a-z])`;
 
 // The patterns below match names in snake case.
 const secretEnding = new RegExp(
   `(?:${[
+    translations,
     'passw(?:or[dt]|d)s?|pass_?(?:phrase|code)|[a-z_]pwd|pswd?|secret|token|credentials?|mnemonic',
     '(?:_|require|db|pg|ssh|store|key|root|admin|user|smtp|bind|auth)(?:pass|pw)',
     '(?:^|_)(?:creds|salt|pepper|psk|pin|authorization|masterauth)|(?:erlang|release|auth|secret)_cookie|setcookie',
@@ -28,12 +32,16 @@ const settingEnding =
 
 const classes = new LRUCache<string, NameClass>({ max: 5000, memoMethod: classify });
 
-function classify(name: string): NameClass {
-  const words = name
+/** Converts a name in any convention to lower-case words joined by underscores. */
+export const toSnakeCase = (name: string): string =>
+  name
     .replace(/([a-z\d])([A-Z])/g, '$1_$2')
     .toLowerCase()
     .replace(/[^a-z\d]+/g, '_')
     .replace(/^_|_$/g, '');
+
+function classify(name: string): NameClass {
+  const words = toSnakeCase(name);
   if (settingEnding.test(words)) return 'other';
   const stem = words.replace(/\d+/g, (digits) => digits.slice(-1)).replace(qualifiers, '');
   if (secretEnding.test(stem) || /^(?:[Pp]wd|pass)$/.test(name)) return 'secret';

@@ -7,7 +7,8 @@ import { normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import { loadBalancerCauses } from '../../causes/aws/load-balancers.ts';
-import { redactJson, redactText } from '../../common/redaction.ts';
+import { maskText } from '../../common/masking.ts';
+import { redactJson } from '../../common/redaction.ts';
 import { listMetricQueries } from '../../model/aws/metrics.ts';
 import { findAwsView, listAlarmResources } from '../../model/aws/view.ts';
 import type { Aws, AwsReader } from '../../ports.ts';
@@ -96,7 +97,7 @@ async function attempt<T>({ gaps }: AwsEvidence, source: string, read: Promise<T
 
 /** More is redacted than kept, because a cut could separate a secret from what identifies it. */
 const sanitize = (text: string): string =>
-  normalizeLine(redactText(text.slice(0, 8 * awsLimits.messageLength)), awsLimits.messageLength);
+  normalizeLine(maskText(text.slice(0, 8 * awsLimits.messageLength)), awsLimits.messageLength);
 
 /** Returns the newest events, redacted and shortened. */
 export const sanitizeEvents = (events: readonly AwsEvent[] = []): AwsEvent[] =>

@@ -1,6 +1,7 @@
 import { createTwoFilesPatch, diffLines, FILE_HEADERS_ONLY } from 'diff';
 import type { SourceEdit } from '../../../contracts/gitops/source.ts';
-import { createRedactor, redactText } from '../../common/redaction.ts';
+import { createMasker } from '../../common/masking.ts';
+import { redactText } from '../../common/redaction.ts';
 import { hashJson } from '../../store/hash.ts';
 import { type Checkout, cannotEdit, type FileEdit } from './checkout.ts';
 import { editValues } from './helm.ts';
@@ -55,14 +56,14 @@ export function renderFileDiff({ path, before, after }: FileEdit): string {
 /** Whole files are redacted, because the name that marks a value as secret may be outside the lines of the diff. */
 function redactFile(text: string): string {
   const secrets = new Set<string>();
-  const collector = createRedactor((secret) => {
+  const collector = createMasker((secret) => {
     for (const line of secret.split('\n')) if (line.trim().length >= minSecretLength) secrets.add(line.trim());
     return placeholder;
   });
   collector.json(parseYaml(text, 'the source'), '');
   // Inline patches are strings, so their variables are not part of the parsed structure.
   for (const [, name = '', value = ''] of text.matchAll(/\bname: *["']?([\w.-]+)["']?\s+value: *(\S.*)/g))
-    collector.variable(name, value);
+    collector.json({ name, value }, '');
   const longestFirst = [...secrets].sort((a, b) => b.length - a.length);
   return redactText(longestFirst.reduce((result, secret) => result.replaceAll(secret, placeholder), text));
 }

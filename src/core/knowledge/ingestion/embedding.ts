@@ -6,8 +6,9 @@ import { keys } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';
 import { schemas, updateItem, upsertItem } from '../../store/schemas.ts';
 import { hasDocuments, loadDocument, toDocumentRef } from '../documents.ts';
+import { mayQuoteLogs, maySendLogs } from '../log-documents.ts';
 
-type EmbeddingPorts = Pick<Ports, 'store' | 'knowledge' | 'embedder' | 'knowledgeJobs'>;
+type EmbeddingPorts = Pick<Ports, 'store' | 'settings' | 'knowledge' | 'embedder' | 'knowledgeJobs'>;
 type EmbedMessage = Extract<KnowledgeMessage, { kind: 'embed' }>;
 
 const batchSize = 50;
@@ -76,8 +77,10 @@ export async function embedNextBatch(ports: EmbeddingPorts, message: EmbedMessag
 }
 
 async function embedChunks(ports: EmbeddingPorts, tenant: string, model: string, items: IndexedChunk[]): Promise<void> {
+  const sendLogs = await maySendLogs(ports.settings, tenant);
   const vectors = await ports.embedder.embed(
-    items.map(({ chunk }) => getPassageText(chunk)),
+    // Every chunk needs a vector, or it would be listed again. Keywords still find its text.
+    items.map(({ chunk }) => (sendLogs || !mayQuoteLogs(chunk) ? getPassageText(chunk) : chunk.document.title)),
     { purpose: 'passage', timeoutSeconds },
   );
   const embedded = items.flatMap(({ chunk }, index) => {

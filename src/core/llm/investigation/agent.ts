@@ -9,7 +9,9 @@ import {
 } from '../../../contracts/llm/investigation.ts';
 import { awsCauses } from '../../causes/aws/registry.ts';
 import { causes } from '../../causes/registry.ts';
+import { maySendLogs } from '../../knowledge/log-documents.ts';
 import { callLlm, type LlmPorts } from '../client.ts';
+import { checkResolution, loadModelGuard } from '../commands.ts';
 import { type Background, collectInitialObservations } from './context.ts';
 import { addObservation, addStep, gatherEvidence, type Transcript, toolTimeShare } from './loop.ts';
 import { runTool, type ToolContext } from './tools.ts';
@@ -38,6 +40,7 @@ export async function investigate(ports: LlmPorts, request: InvestigationRequest
   const deadline = addSeconds(startedAt, Math.floor(timeLimitSeconds * toolTimeShare));
   const tools: ToolContext = {
     ...request,
+    sendLogs: await maySendLogs(ports.settings, tenant),
     settings: (await ports.settings.read(tenant, 'diagnosis')).value,
     async summarize(from, text) {
       const reply = await callLlm(ports, {
@@ -69,7 +72,13 @@ export async function investigate(ports: LlmPorts, request: InvestigationRequest
   if ('failure' in answer) return toFailedResult(run, answer.failure);
   const { findings, reason, problems } = answer;
   addStep(run, { tool: 'answer', reason, input: '', output: problems.join('\n') });
-  return { status: stop.status, steps: run.steps, observations: run.observations, findings };
+  const guard = await loadModelGuard(ports.settings, tenant);
+  return {
+    status: stop.status,
+    steps: run.steps,
+    observations: run.observations,
+    findings: findings.map((finding) => ({ ...finding, resolution: checkResolution(finding.resolution, guard) })),
+  };
 }
 
 /** Asks for findings, and once more if any part is rejected. `problems` are those of the first answer. */

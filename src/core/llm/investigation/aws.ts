@@ -16,11 +16,12 @@ type Result = Omit<Observation, 'id'>;
 const historySamples = 12;
 
 /** Describes the alert's resource and lists the others that the agent may read. */
-export function describeAwsEvidence({ resources }: AwsEvidence): Result[] {
+export function describeAwsEvidence({ resources }: AwsEvidence, sendLogs: boolean): Result[] {
   const available = resources.map(({ ref }) => `${ref.kind} ${ref.name}`);
+  const reads = (['state', 'metrics', 'logs'] as const).filter((read) => sendLogs || read !== 'logs');
   return [
     ...resources.slice(0, 1).flatMap((subject) =>
-      (['state', 'metrics', 'logs'] as const).map(
+      reads.map(
         (read): Result => ({
           type: 'cluster',
           from: `${read} of ${formatAwsRef(subject.ref)}`,

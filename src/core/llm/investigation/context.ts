@@ -1,15 +1,18 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
+import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { Kind } from '../../../contracts/kubernetes/core.ts';
 import type { Reasoning } from '../../../contracts/llm/reasoning.ts';
 import { redactJson } from '../../common/redaction.ts';
 import { findCandidates } from '../../diagnosis/candidates.ts';
+import { mayQuoteLogs } from '../../knowledge/log-documents.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
 import { formatObjectRef } from '../../model/finding.ts';
 import { toObjectKey, toTargetKey } from '../../model/format.ts';
 import { buildLogQueries } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+import { omitLogQuotes, omitTerminationMessages } from '../without-logs.ts';
 import { describeAwsEvidence } from './aws.ts';
 import { joinLines, renderEvents, renderObject, renderPods, renderReplicas, renderRevisions } from './render.ts';
 import { runTool, type ToolContext, type ToolResult } from './tools.ts';
@@ -27,12 +30,13 @@ const passageLength = 1500;
 
 /** Collects what an engineer would look at first, so that the agent spends its steps on testing hypotheses. */
 export async function collectInitialObservations(context: ToolContext, background: Background): Promise<ToolResult[]> {
-  const { subject } = context;
+  const { subject, sendLogs } = context;
+  const { aws } = subject.clusterState;
   return [
     ...describeAlerts(background),
-    ...describeCluster(subject),
-    ...(subject.clusterState.aws ? describeAwsEvidence(subject.clusterState.aws) : await describeMainWorkload(context)),
-    ...describeKnowledge(background),
+    ...describeCluster(sendLogs ? subject : { ...subject, diagnosis: omitLogQuotes(subject.diagnosis) }),
+    ...(aws ? describeAwsEvidence(aws, sendLogs) : await describeMainWorkload(context)),
+    ...describeKnowledge(background, sendLogs),
   ];
 }
 
@@ -114,16 +118,21 @@ async function describeMainWorkload(context: ToolContext): Promise<ToolResult[]>
   const logs = pod === undefined ? [] : [...buildLogQueries(pod), ...buildLogQueries(pod, true)];
   const log = logs.find((query) => cluster.logs(query).is === 'found') ?? logs[0];
   return [
-    { type: 'cluster', from: formatObjectRef(object), text: renderObject(object) },
+    {
+      type: 'cluster',
+      from: formatObjectRef(object),
+      text: renderObject(context.sendLogs ? object : omitTerminationMessages(object)),
+    },
     { type: 'cluster', from: `revisions of ${formatObjectRef(object)}`, text: renderRevisions(view) },
     ...(log === undefined ? [] : [await runTool(context, { ...log, tool: 'logs', filter: null })]),
   ];
 }
 
-function describeKnowledge({ knowledge }: Background): ToolResult[] {
+function describeKnowledge({ knowledge }: Background, sendLogs: boolean): ToolResult[] {
   if (knowledge === undefined) return [];
-  const fixes = knowledge.similarFixes.slice(0, 2);
-  const passages = [...Object.values(knowledge.planCitations).flat(), ...knowledge.citations];
+  const isAllowed = (citation: Citation) => sendLogs || !mayQuoteLogs(citation);
+  const fixes = knowledge.similarFixes.filter(isAllowed).slice(0, 2);
+  const passages = [...Object.values(knowledge.planCitations).flat(), ...knowledge.citations].filter(isAllowed);
   const unique = new Map([...fixes, ...passages].map((citation) => [citation.chunk, citation]));
   return [
     ...[...unique.values()].slice(0, 4).map(

@@ -7,9 +7,11 @@ import { type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ToolCall } from '../../../contracts/llm/investigation.ts';
 import { redactText } from '../../common/redaction.ts';
 import { type QueryContext, runSingleQuery } from '../../diagnosis/collect/run-queries.ts';
+import { mayQuoteLogs } from '../../knowledge/log-documents.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import type { AwsReader } from '../../ports.ts';
+import { logsWithheld, omitTerminationMessages } from '../without-logs.ts';
 import { runAwsTool } from './aws.ts';
 import {
   joinLastLines,
@@ -34,6 +36,8 @@ export interface ToolContext {
   cluster?: QueryContext['cluster'];
   aws?: AwsReader;
   settings: DiagnosisSettings;
+  /** The value of the setting `llm.sendLogs`. */
+  sendLogs: boolean;
   /** Omitted if there is no knowledge base. */
   search?: ((text: string) => Promise<SearchResult>) | undefined;
   /** Summarizes long text with the cheap tier and selects its important lines. Returns undefined on failure. */
@@ -51,6 +55,8 @@ const maxSummaryInputLength = 48_000;
 /** Runs a tool call within the investigation's scope. A refused or failed read is returned as a notice. */
 export async function runTool(context: ToolContext, call: ToolCall): Promise<ToolResult> {
   if (call.tool === 'knowledge') return searchDocuments(context, call.query);
+  const readsLogs = call.tool === 'logs' || (call.tool === 'aws' && call.read === 'logs');
+  if (readsLogs && !context.sendLogs) return { type: 'notice', from: 'logs', text: logsWithheld };
   if (call.tool === 'aws') return runAwsTool(context.aws, context.subject.clusterState, call);
   const allowed = context.subject.scope.namespace;
   const query = toQuery(call, call.namespace ?? allowed);
@@ -65,7 +71,8 @@ export async function runTool(context: ToolContext, call: ToolCall): Promise<Too
   if (allowed !== undefined && query.namespace !== undefined && query.namespace !== allowed)
     return notice(`Refused: this investigation can read only namespace ${allowed}.`);
 
-  const result = await read(context, query);
+  const found = await read(context, query);
+  const result = context.sendLogs ? found : omitTerminationMessages(found);
   switch (result.is) {
     case 'unknown':
       return notice(`Could not be read: ${result.reason}`);
@@ -148,12 +155,12 @@ async function condense(context: ToolContext, from: string, lines: string[]): Pr
   return { type: 'cluster', from, text: parts.join('\n'), summary: digest.summary };
 }
 
-async function searchDocuments({ search }: ToolContext, query: string): Promise<ToolResult> {
+async function searchDocuments({ search, sendLogs }: ToolContext, query: string): Promise<ToolResult> {
   const notice = (text: string): ToolResult => ({ type: 'notice', from: 'knowledge base', text });
   try {
     const result = await search?.(query);
     if (result === undefined || result.status === 'empty') return notice('The knowledge base is empty.');
-    const hits = result.items.slice(0, maxPassages);
+    const hits = result.items.filter((hit) => sendLogs || !mayQuoteLogs(hit)).slice(0, maxPassages);
     if (hits.length === 0) return notice('No relevant document was found.');
     return {
       type: 'context',

@@ -3,6 +3,7 @@ import { normalizeLine } from '../../../contracts/common/text.ts';
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, Diagnosis, Resolution, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
+import { listCheckedCommands } from '../../../contracts/diagnosis/diagnosis.ts';
 import { formatObjectRef, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
@@ -195,12 +196,12 @@ function findActionTarget(
   return { view: result.view, failure: verdict.analysis };
 }
 
-function sanitizeResolution(resolution: Resolution): Resolution {
+function sanitizeResolution({ risk: _estimate, ...resolution }: Resolution): Resolution {
   const sanitize = (lines: string[]) => lines.map((line) => normalizeLine(redactText(line), 400));
   return {
     ...resolution,
     steps: sanitize(resolution.steps),
-    commands: sanitize(resolution.commands),
+    commands: sanitize(listCheckedCommands(resolution).map(({ command }) => command)),
     rollbackSteps: sanitize(resolution.rollbackSteps),
     requiresApproval: true,
   };

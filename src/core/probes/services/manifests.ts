@@ -4,6 +4,7 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import { listProbes, type ServiceManifest } from '../../../contracts/probes/manifest.ts';
 import type { StoredManifest } from '../../../contracts/probes/schedule.ts';
+import { findLiteralCredential } from '../../common/redaction.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { hashJson } from '../../store/hash.ts';
@@ -11,7 +12,6 @@ import { keys, prefixes } from '../../store/keys.ts';
 import { listItems, loadItem, requireItem } from '../../store/read.ts';
 import { deleteItem, type Stored, schemas, upsertItem } from '../../store/schemas.ts';
 import { parseManifest } from '../manifest.ts';
-import { hasLiteralCredential } from '../plan.ts';
 import { listIncidents } from './alerts.ts';
 import { loadRun, loadState, type ManifestRef } from './reports.ts';
 
@@ -89,7 +89,7 @@ function assertStorable(manifest: ServiceManifest): void {
     throw reject(`more than ${limits.browserProbes} browser probes`);
   if ([manifest, ...probes].some(({ timeoutSeconds = 0 }) => timeoutSeconds > limits.timeoutSeconds))
     throw reject(`a timeout above ${limits.timeoutSeconds} seconds`, 'Lower timeoutSeconds.');
-  const exposed = manifest.services.find((service) => hasLiteralCredential(listProbes(service)));
+  const exposed = manifest.services.find((service) => findLiteralCredential(listProbes(service)));
   if (exposed)
     throw reject(
       `a credential, and ${exposed.name} has one`,

@@ -1,0 +1,88 @@
+// A user may copy any command that a model writes, so each one passes the command guard before it is stored.
+
+import { type ChildMapper, mapChildren } from '../../contracts/common/json.ts';
+import { normalizeLine } from '../../contracts/common/text.ts';
+import { formatVerdict, type GuardResult } from '../../contracts/config/guard.ts';
+import type { Resolution } from '../../contracts/diagnosis/diagnosis.ts';
+import { type CommandGuard, loadCommandGuard } from '../command-guard/guard.ts';
+import { pickStrictest } from '../command-guard/verdict.ts';
+import type { Ports } from '../ports.ts';
+
+/** Replaces a command that the guard refuses. */
+export const refusedCommand = '(command removed: the command guard refuses it)';
+
+/** Returns the guard for commands that a model wrote. They may contain placeholders such as `<pod>`. */
+export async function loadModelGuard(settings: Ports['settings'], tenant: string): Promise<CommandGuard> {
+  const guard = await loadCommandGuard((await settings.read(tenant, 'guard')).value);
+  return ({ command }) => guard({ command: command.replace(/^\$ /, '').replace(/<[\w-]{1,40}>/g, 'value') });
+}
+
+/** A command that cannot be parsed is not checked, and a shell would still run the part before the error. */
+const isRefused = ({ verdict, rule }: GuardResult): boolean => verdict === 'refuse' || rule === 'syntax';
+
+/** Drops the refused commands of a resolution, and adds the verdicts on the others. */
+export function checkResolution(resolution: Resolution, guard: CommandGuard): Resolution {
+  const checked = resolution.commands
+    .map((command) => normalizeLine(command, 400))
+    .map((command) => ({ command, result: guard({ command }) }))
+    .filter(({ result }) => !isRefused(result));
+  return {
+    ...resolution,
+    commands: checked.map(({ command }) => command),
+    verdicts: checked.map(({ result }) => result),
+  };
+}
+
+/** Fields of a reply that must equal their source, that are checked where they are used, or that are not prose. */
+const verbatimFields = new Set(['quote', 'lines', 'command', 'commands', 'next', 'actions']);
+
+/** Programs whose names are not English words. Any other word starts a command only if an option or path follows. */
+const programs =
+  'kubectl|oc|helm|aws|gcloud|az|eksctl|terraform|docker|crictl|etcdctl|systemctl|sudo|curl|wget|ssh|bash|sh|eval|rm|dd|mkfs\\S{0,8}|chmod|chown|iptables|psql|mysql|mongosh|redis-cli|rabbitmqctl';
+const commandStart = String.raw`(?<![\w/.'-])(?:(?:${programs}) |[a-z][\w.-]{1,30} (?=-{1,2}[A-Za-z\d])|(?:DROP|TRUNCATE|DELETE FROM|ALTER|GRANT) |UPDATE \S{1,80} SET )`;
+/** Outside of quotes, a command ends with its sentence or at a word that continues the sentence. */
+const commandRest = String.raw`(?:"[^"\n]{0,400}"|(?<=[ =])'[^'\n]{0,400}'|(?![.,:!?](?: |$)| \(| (?:to|and|or|then|so|if|as|because|which|before|after|until|is|was|shows?) )[^\n\x60]){1,400}`;
+const commandPattern = new RegExp(
+  String.raw`\x60{3}(?:[a-z]{0,12}\n)?(?<block>[^]*?)(?:\x60{3}|(?![^]))|\x60(?<span>[^\x60\n]+)\x60|${commandStart}${commandRest}`,
+  'gm',
+);
+const verdictLabel = / ?\[command guard:[^\]\n]{0,80}\]/gi;
+/** Inline code is also used for names and values. A command has a program and arguments. */
+const hasCommandForm = /^(?:\$ )?(?:\w+=\S* )*[\w./-]+ +[^\s=]|^(?:reboot|shutdown|halt|poweroff)$|[|;&]|\$\(/;
+
+/** Whether text starts with the name of a program. The guard allows `--help` for the programs that it knows. */
+function startsWithProgram(text: string, guard: CommandGuard): boolean {
+  const [word = ''] = text.replace(/^\$ /, '').split(/\s/, 1);
+  return (
+    /^(?:SELECT|INSERT|UPDATE|DELETE|DROP|TRUNCATE|ALTER|GRANT)$|[/=]|(?:ctl|cli|\.sh)$/.test(word) ||
+    guard({ command: `${word} --help` }).verdict === 'allow'
+  );
+}
+
+/** Removes the refused commands from prose, and writes the guard's verdict after the others. */
+function checkProse(text: string, guard: CommandGuard): string {
+  // A model could write a verdict itself.
+  return text.replace(verdictLabel, '').replace(commandPattern, (match, block?: string, span?: string) => {
+    const command = (block ?? span ?? match).trim();
+    if (span !== undefined && !hasCommandForm.test(command)) return match;
+    const isCommand =
+      block !== undefined ||
+      startsWithProgram(command, guard) ||
+      (span !== undefined && / -{1,2}\w|\||&&|\$\(/.test(span));
+    // Other text, such as an error message, may still have a command further on.
+    if (!isCommand) return match.replace(/(?<= ).+?(?=`?$)/, (rest) => checkProse(rest, guard));
+    let result = guard({ command });
+    // An apostrophe or bracket of the sentence may have been taken for part of the command.
+    if (result.rule === 'syntax') result = pickStrictest([result, guard({ command: command.replace(/['"()]/g, ' ') })]);
+    return result.verdict === 'refuse' ? refusedCommand : `${match} [${formatVerdict(result)}]`;
+  });
+}
+
+/** Applies {@link checkProse} to the prose in a model's reply. */
+export function checkReply(reply: unknown, guard: CommandGuard): unknown {
+  const visit: ChildMapper = (value, field) => {
+    if (verbatimFields.has(field)) return value;
+    return typeof value === 'string' ? checkProse(value, guard) : mapChildren(value, visit);
+  };
+  return visit(reply, '');
+}

@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import type { Cluster } from '../../src/core/ports.ts';
+import { hideCause } from '../llm/agent-script.ts';
+import { addDocument, ask, startServerWithLlm } from './support/reasoning.ts';
+import { findEndedIncident, findPendingApproval } from './support/test-server.ts';
+
+const [log, termination, uploaded] = ['FATAL error: quokka ledger is torn', 'wombat exited', 'numbat cart restarted'];
+
+function addOutput(cluster: Cluster): Cluster {
+  const failing = hideCause(cluster, log);
+  const addMessage = (json: string) => json.replaceAll('"exitCode":3', `"exitCode":3,"message":"${termination}"`);
+  return { ...failing, list: async (...args) => JSON.parse(addMessage(JSON.stringify(await failing.list(...args)))) };
+}
+
+/** Runs an incident with an agent that looks for logs, and returns everything that the models were sent. */
+async function recordModelInput(sendLogs: boolean): Promise<string> {
+  const embedded: string[] = [];
+  const calls = [
+    { tool: 'logs', namespace: null, pod: 'cart-1', container: 'app', previous: true, filter: null },
+    { tool: 'objects', kind: 'Pod', namespace: null, name: null, filter: null },
+    { tool: 'knowledge', query: 'cart restarted' },
+  ];
+  const { server, requests } = await startServerWithLlm(
+    {
+      next({ messages }) {
+        const text = messages[0]?.text ?? '';
+        const name = /pod\/shop\/(cart-[\w-]+)/.exec(text)?.[1];
+        const readPod = { tool: 'objects', kind: 'Pod', namespace: null, name, filter: 'exitCode' };
+        const next = [...calls, readPod][JSON.parse(text).history.length] ?? { tool: 'answer' };
+        return { json: { reason: 'Checking.', next } };
+      },
+    },
+    {
+      config: (defaults) => ({ ...defaults, llm: { ...defaults.llm, sendLogs } }),
+      wrapPorts: (ports) => ({
+        ...ports,
+        clusters: { open: async (...args) => addOutput(await ports.clusters.open(...args)) },
+        embedder: {
+          model: 'remote',
+          async embed(texts) {
+            embedded.push(...texts);
+            return texts.map(() => Float32Array.of(1, 0));
+          },
+        },
+      }),
+    },
+  );
+  await addDocument(server, { path: 'cart.log', title: 'Cart', type: 'log', text: uploaded });
+  await server.deliver(server.alertPayload());
+  await server.until('the investigation', async () => (await findPendingApproval(server)) ?? findEndedIncident(server));
+  expect(await ask(server, 'Why was cart restarted?')).toMatchObject({ status: 'answered' });
+  return JSON.stringify([requests, embedded]);
+}
+
+test.each([true, false])('with sendLogs %s, the models get logs only if it is true', async (sendLogs) => {
+  const input = await recordModelInput(sendLogs);
+  const words = ['quokka', 'wombat', 'numbat'];
+  expect(words.filter((word) => input.includes(word))).toEqual(sendLogs ? words : []);
+  expect(input).toContain('Back-off restarting');
+});
