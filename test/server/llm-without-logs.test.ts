@@ -6,10 +6,16 @@ import { findEndedIncident, findPendingApproval } from './support/test-server.ts
 
 const [log, termination, uploaded] = ['FATAL error: quokka ledger is torn', 'wombat exited', 'numbat cart restarted'];
 
+const addTerminationMessage = <T>(value: T): T =>
+  value && JSON.parse(JSON.stringify(value).replace(/"exitCode":\d+/g, `$&,"message":"${termination}"`));
+
 function addOutput(cluster: Cluster): Cluster {
   const failing = hideCause(cluster, log);
-  const addMessage = (json: string) => json.replaceAll('"exitCode":3', `"exitCode":3,"message":"${termination}"`);
-  return { ...failing, list: async (...args) => JSON.parse(addMessage(JSON.stringify(await failing.list(...args)))) };
+  return {
+    ...failing,
+    list: async (...args) => addTerminationMessage(await failing.list(...args)),
+    get: async (...args) => addTerminationMessage(await failing.get(...args)),
+  };
 }
 
 /** Runs an incident with an agent that looks for logs, and returns everything that the models were sent. */
@@ -24,7 +30,7 @@ async function recordModelInput(sendLogs: boolean): Promise<string> {
     {
       next({ messages }) {
         const text = messages[0]?.text ?? '';
-        const name = /pod\/shop\/(cart-[\w-]+)/.exec(text)?.[1];
+        const name = /pod\/shop\/(cart-[\w-]+) \w+, not ready/.exec(text)?.[1];
         const readPod = { tool: 'objects', kind: 'Pod', namespace: null, name, filter: 'exitCode' };
         const next = [...calls, readPod][JSON.parse(text).history.length] ?? { tool: 'answer' };
         return { json: { reason: 'Checking.', next } };
@@ -52,7 +58,7 @@ async function recordModelInput(sendLogs: boolean): Promise<string> {
   return JSON.stringify([requests, embedded]);
 }
 
-test.each([true, false])('with sendLogs %s, the models get logs only if it is true', async (sendLogs) => {
+test.each([true, false])('sends logs and termination messages to models if sendLogs is true: %s', async (sendLogs) => {
   const input = await recordModelInput(sendLogs);
   const words = ['quokka', 'wombat', 'numbat'];
   expect(words.filter((word) => input.includes(word))).toEqual(sendLogs ? words : []);

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { type ErrorCode, MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { CredentialMask } from '../../contracts/common/credential-mask.ts';
+import { type ErrorCode, MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { sendRequest } from '../shared/outbound.ts';
 

@@ -58,7 +58,8 @@ export async function runProbe(context: ProbeContext, probe: Probe): Promise<Pro
   const { page, output, container, message, ...rest } = checkLatency(probe, evaluation, latencyMs);
   const mask = new CredentialMask(...secrets.values());
   // A container probe can read the log of the server itself, which prints the owner's link when it starts.
-  const clean = (text: string) => maskText(mask.text(sanitizeText(text)).replace(/(?<=\/sign-in#)\S+/g, 'secret:redacted'));
+  const clean = (text: string) =>
+    maskText(mask.text(sanitizeText(text)).replace(/(?<=\/sign-in#)\S+/g, 'secret:redacted'));
   const cleanLine = (text: string) => normalizeLine(clean(text), maxLineLength);
   const result: ProbeResult = {
     type: probe.type,

@@ -1,9 +1,9 @@
-import { maySendLogs } from '../knowledge/log-documents.ts';
 import * as z from 'zod';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
+import { maySendLogs } from '../knowledge/log-documents.ts';
 import { needsInvestigation } from '../llm/investigation/findings.ts';
 import { listSources } from '../llm/sources.ts';
 import { requestTriage } from '../llm/triage.ts';
@@ -52,7 +52,12 @@ export async function storeTriage(
   if (stored?.value.clusterState === clusterState) return;
   const { value } = await requireIncident(store, { tenant, incident });
   const details = await loadIncidentDetails(store, value);
-  const sources = listSources(details, selectRelevantFindings(value), details.reasoning?.citations ?? [], await maySendLogs(ports.settings, tenant));
+  const sources = listSources(
+    details,
+    selectRelevantFindings(value),
+    details.reasoning?.citations ?? [],
+    await maySendLogs(ports.settings, tenant),
+  );
   const result = await requestTriage(ports, value, sources);
   // Ignore a conflict: a concurrent attempt has stored its result.
   await store.write([upsertItem(schemas.llmTriage, key, stored, { clusterState, ...result })]);

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { parseRunbook } from '../../../src/core/runbooks/parse.ts';
 
 const findProblems = (step: string) =>
-  parseRunbook(`name: pause\ntitle: Pause\nrisk: medium\nsteps:\n  - name: Pause\n    connection: prod\n    ${step}\n`).problems;
+  parseRunbook(`name: pause\ntitle: Pause\nrisk: medium\nsteps:\n  - name: Pause\n    connection: prod\n    ${step}\n`)
+    .problems;
 
 test.each([
   'http: { method: POST, url: /pause, headers: { authorization: Bearer plum7tree4ever } }',

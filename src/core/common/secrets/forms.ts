@@ -82,7 +82,8 @@ const afterKey = /["']?(?::(?:\s|["'[{])| ?= ?[^\s=,;"']| ?= ?["'][^\s,;}\]])/y;
 function isHostOrTag(token: string, start: number, segment: string): boolean {
   const [before, after] = [token.slice(Math.max(0, start - 7), start), token.slice(start + segment.length).slice(0, 7)];
   if (before === 'sha256:') return true;
-  if (before.endsWith(':') && /^(?:$|@sha256)/.test(after) && /^[\da-f]{7,40}$/.test(segment)) return location.test(token);
+  if (before.endsWith(':') && /^(?:$|@sha256)/.test(after) && /^[\da-f]{7,40}$/.test(segment))
+    return location.test(token);
   return lowerCaseName.test(segment) && (/(?:\/\/|@)$/.test(before) || /^:\d{2,5}(?!\w)/.test(after));
 }
 
