@@ -1,7 +1,7 @@
 import type { Database } from '../../src/adapters/sqlite/database.ts';
 import { openSteadyClock } from '../../src/adapters/sqlite/steady-clock.ts';
 import { revokeCredentials, type User } from '../../src/contracts/auth/user.ts';
-import { MendgateError } from '../../src/contracts/common/errors.ts';
+import { NoResponseError } from '../../src/contracts/common/errors.ts';
 import { addSeconds, secondsBetween, toMillis } from '../../src/contracts/common/time.ts';
 import type { ApprovalRequest } from '../../src/contracts/remediation/remediation.ts';
 import type { Cluster, Store } from '../../src/core/ports.ts';
@@ -77,7 +77,7 @@ export function createDisturbances(options: DisturbanceOptions) {
     if (time.now() >= hangsUntil) return call();
     if (random.chance(0.5)) await call();
     time.pass(callTimeoutSeconds);
-    throw new MendgateError('Unavailable', 'no response from the cluster', 'Injected by the simulation.');
+    throw new NoResponseError('no response from the cluster', 'Injected by the simulation.');
   }
   const write = <T>(call: () => Promise<T>) =>
     send(() => {

@@ -17,6 +17,7 @@ const pendingRecords: { [Name in keyof typeof schemas]?: string } = {
   scheduleState: 'true',
   suppressedAlert: 'true',
   recentExecutions: 'true',
+  circuit: 'true',
   sharedRead: 'true',
   correlationKey: 'true',
   fingerprint: 'true',

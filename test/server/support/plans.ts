@@ -14,6 +14,8 @@ export function withSteps(ports: Ports, edit: StepEditor): Ports {
   const rewrite = async (write: Write): Promise<Write> => {
     if (!('put' in write) || write.put.type !== schemas.proposal.type || write.when !== 'absent') return write;
     const { key, value } = parseItem(schemas.proposal, write.put);
+    // A plan that is proposed again already has its steps.
+    if (value.previousLapse !== undefined) return write;
     const plan = { ...value.plan, steps: await edit(value.plan.steps, await ports.clusters.open('demo', 'reader')) };
     return createItem(schemas.proposal, key, { ...value, plan, planHash: computePlanHash(plan) });
   };
