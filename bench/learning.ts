@@ -71,7 +71,13 @@ const buildPlan = ({ cause, resource }: Problem, id: string): Plan => ({
 
 async function select(store: Store, problem: Problem, now: string): Promise<Plan[]> {
   const candidates = actions.map((action) => ({ plan: buildPlan(problem, action) }));
-  return rankPlans(candidates, { strategies: await loadStrategies(store, problem), attempts: [], settings, now });
+  return rankPlans(candidates, {
+    strategies: await loadStrategies(store, problem),
+    attempts: [],
+    earlier: [],
+    settings,
+    now,
+  }).plans;
 }
 
 function buildEpisode(problem: Problem, plan: Plan, worked: boolean, at: string): Episode {

@@ -1,10 +1,13 @@
 import Button from '@cloudscape-design/components/button';
+import FormField from '@cloudscape-design/components/form-field';
+import Select from '@cloudscape-design/components/select';
 import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import type { RequestBody } from '../../src/contracts/api/client.ts';
 import type { RunbookDefinition } from '../../src/contracts/runbooks/definition.ts';
 import { api } from '../api/client.ts';
+import { useRunbooks } from '../api/runbooks.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { ErrorAlert } from '../components/section.tsx';
 
@@ -26,6 +29,33 @@ export function RunRunbookButton({ name }: { name: string }): ReactNode {
         />
       )}
     </>
+  );
+}
+
+/** Asks which active runbook to run for an incident, and for its parameters. */
+export function RunForIncidentDialog({ incident, onClose }: { incident: string; onClose(): void }): ReactNode {
+  const runbooks = useRunbooks(false);
+  const active = useMutation({ mutationFn: fetchActiveDefinition });
+  const options = (runbooks.data ?? []).flatMap(({ name, active }) => (active ? [{ value: name, label: name }] : []));
+  const error = runbooks.error ?? active.error;
+  return (
+    <FormDialog
+      title="Run runbook"
+      disabled={active.data === undefined}
+      fields={active.data ? listFields(active.data).filter(({ name }) => name !== '_incident') : []}
+      submit={(values) => start(String(active.variables), { ...values, _incident: incident })}
+      onClose={onClose}
+    >
+      <FormField label="Runbook" description="Pending plans of this incident are withdrawn.">
+        <Select
+          options={options}
+          empty="No runbook is active"
+          selectedOption={options.find(({ value }) => value === active.variables) ?? null}
+          onChange={({ detail }) => active.mutate(String(detail.selectedOption.value))}
+        />
+      </FormField>
+      {error && <ErrorAlert header="Could not load the runbooks" error={error} />}
+    </FormDialog>
   );
 }
 

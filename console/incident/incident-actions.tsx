@@ -15,6 +15,7 @@ import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { RunForIncidentDialog } from '../executions/run-button.tsx';
 import { TriageForm } from '../review/forms.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { MergeDialog } from './merge-dialog.tsx';
@@ -42,7 +43,7 @@ const forms = {
   },
   reopen: { title: 'Reopen', hint: 'The incident is escalated for manual work.', fields: [] },
 } satisfies Record<string, { title: string; hint: string; fields: Field[] }>;
-type Action = keyof typeof forms | 'merge' | 'split' | 'triage';
+type Action = keyof typeof forms | 'merge' | 'split' | 'triage' | 'runbook';
 
 /** Returns a function that changes an incident and then shows the incident in the response. */
 function useIncidentRequest(id: string) {
@@ -72,6 +73,7 @@ export function IncidentActions({ details }: { details: IncidentDetails }): Reac
     toItem('comment'),
     { id: 'triage', text: 'Review triage', disabled: isRunning || incident.triage === undefined },
     toItem('investigate', isRunning || details.alerts.length === 0),
+    { id: 'runbook', text: 'Run runbook', disabled: isRunning },
     { id: 'merge', text: 'Merge', disabled: isRunning || isEnded },
     { id: 'split', text: 'Split', disabled: isRunning || isEnded || details.alerts.length < 2 },
     toItem(isEnded ? 'reopen' : 'close', isRunning),
@@ -103,6 +105,7 @@ function ActionDialog({ action, ...props }: DialogProps & { action: Action }): R
   const send = useIncidentRequest(id);
   if (action === 'triage') return triage && <TriageDialog triage={triage} {...props} />;
   if (action === 'merge') return <MergeDialog incident={props.details.incident} send={send} onClose={props.onClose} />;
+  if (action === 'runbook') return <RunForIncidentDialog incident={id} onClose={props.onClose} />;
   if (action === 'split') return <SplitDialog {...props} />;
   const { title, hint, fields } = forms[action];
   const submit = (values: FormValues) =>

@@ -24,7 +24,8 @@ const verdictLabels: Readonly<Record<Exclude<Verdict, 'kept'>, VerdictLabels>> =
   rejected: {
     title: 'Reject this plan?',
     button: 'Reject',
-    description: 'The plan will not run. The incident continues without it.',
+    description:
+      'The plan will not run. Mendgate offers its next fix, if it has one. While alerts fire, the incident stays active.',
     success: 'Rejected',
     needsReason: false,
   },

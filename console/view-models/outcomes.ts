@@ -5,6 +5,7 @@ export const outcomeLabels = {
   pending: ['in-progress', 'in progress'],
   recovered: ['success', 'recovered'],
   unverified: ['warning', 'applied, not verified'],
+  recurred: ['warning', 'did not last: the problem returned'],
   rolled_back: ['warning', 'rolled back: did not recover'],
   rejected: ['stopped', 'rejected'],
   expired: ['stopped', 'expired: no decision in time'],

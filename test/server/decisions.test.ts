@@ -229,7 +229,7 @@ describe('concurrent decisions', () => {
     const incident = await server.until('the incident to end', () => findEndedIncident(server));
     const approved = accepted?.status === 'approved';
     expect({ status: incident.status, applied: server.appliedCount() }).toEqual(
-      approved ? { status: 'recovered', applied: 1 } : { status: 'closed', applied: 0 },
+      approved ? { status: 'recovered', applied: 1 } : { status: 'escalated', applied: 0 },
     );
   });
 

@@ -106,7 +106,9 @@ export const incidentsCommand = defineCommand({
       },
       print(summary) {
         printLine(`Incident        ${summary.id} (${summary.status})`);
-        printLine(`Unhealthy pods  ${summary.pods.join(', ') || 'none found'}`);
+        printLine(`Findings        ${summary.findings.join('; ') || 'none'}`);
+        if (summary.pods.length > 0) printLine(`Unready pods    ${summary.pods.join(', ')}`);
+        if (summary.relatedIncidents.length > 0) printLine(`Already open    ${summary.relatedIncidents.join(', ')}`);
         printLine(`Plans           ${summary.plans.map(({ title }) => title).join('; ') || 'none'}`);
         printLine(`Approval        ${summary.approvalStatus ?? 'not requested'}`);
       },

@@ -60,6 +60,9 @@ export const InvestigationSummary = z.strictObject({
   status: IncidentStatus,
   /** The pods in the incident's namespace that were neither ready nor completed when evidence was first collected. */
   pods: z.array(z.string()),
+  findings: z.array(z.string()),
+  /** The other active incidents that are about one of these findings. */
+  relatedIncidents: z.array(z.string()),
   plans: z.array(z.strictObject({ id: z.string(), title: z.string(), status: Proposal.shape.status })),
   /** `pending` while any request is, then that of the latest request. Null if none was opened. */
   approvalStatus: ApprovalStatus.nullable(),

@@ -133,7 +133,7 @@ export const stepWiring = {
   reflect: ['clock', 'store', 'settings', 'llm'],
   learn: ['store', 'settings'],
   'record-manual-fix': ['store', 'objects', 'clusters', 'aws', 'settings'],
-  'close-remediation': ['store'],
+  'close-remediation': ['store', 'settings'],
   'run-self-test': ['store', 'encryptor'],
   'deliver-outbox': outboxPorts,
   'publish-event': ['clock', 'store', 'websockets', 'audit', 'channelJobs'],

@@ -98,6 +98,8 @@ export const Incident = z.strictObject({
   review: z.strictObject({ expiresAt: Instant.optional() }).optional(),
   /** The current investigation, from the second one on. The first execution is named after the incident. */
   investigation: z.strictObject({ number: z.int(), execution: z.string(), startedAt: Instant }).optional(),
+  /** When a user last restarted the investigation. Fixes that were rejected or failed before may be offered again. */
+  restartedAt: Instant.optional(),
   /** Set if the incident was closed without a fix. A re-fired alert can then reopen it. */
   closedAs: z.enum(['resolved', 'false_positive', 'manual']).optional(),
   /** When re-fired alerts recently caused an investigation. */

@@ -19,8 +19,18 @@ export const Problem = z.strictObject({
 });
 export type Problem = z.infer<typeof Problem>;
 
+/** The value to which a fix raised or lowered a field, such as a memory limit. */
+export const Amount = z.strictObject({ path: z.string(), value: z.string(), isRaised: z.boolean() });
+export type Amount = z.infer<typeof Amount>;
+
 /** A concrete use of a strategy. `hash` identifies the change that it makes, including the values that it replaces. */
-export const AppliedFix = z.strictObject({ title: z.string(), hash: z.string(), call: ActionCall });
+export const AppliedFix = z.strictObject({
+  title: z.string(),
+  hash: z.string(),
+  call: ActionCall,
+  /** Set if the fix changes nothing else. */
+  amounts: z.array(Amount).optional(),
+});
 export type AppliedFix = z.infer<typeof AppliedFix>;
 
 /** How an attempt failed. */

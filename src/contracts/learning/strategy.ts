@@ -39,6 +39,8 @@ export const FixRecord = AppliedFix.extend({
   last: z
     .strictObject({
       worked: z.boolean(),
+      /** Set if the change took effect, and the same failure stayed or returned. */
+      wasInsufficient: z.boolean().optional(),
       at: Instant,
       incident: z.string(),
       episode: z.string(),

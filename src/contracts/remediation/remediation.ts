@@ -18,6 +18,8 @@ export const RemediationOutcome = z.enum([
   'recovered',
   // Executed and left in place, without evidence of either recovery or failure.
   'unverified',
+  // Verified as recovered, but the problem returned with the fix in place.
+  'recurred',
   'rolled_back',
   'rejected',
   'expired',

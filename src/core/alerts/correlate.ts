@@ -1,5 +1,5 @@
 import { type Alert, isMoreSevere } from '../../contracts/alerts/alert.ts';
-import { addSeconds, secondsBetween } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
 import type { CorrelationKey, Fingerprint } from '../../contracts/store/items.ts';
 import type { Store, Write } from '../ports.ts';
@@ -13,6 +13,8 @@ import { deriveIncidentId, type IncomingAlert, type IngestContext, type IngestRe
 interface AlertState extends IncomingAlert {
   fingerprint: Stored<Fingerprint> | undefined;
   record: Stored<AlertRecord> | undefined;
+  /** When its incident recovered, if it did. */
+  recoveredAt?: Instant | undefined;
 }
 
 /** The decision for one alert. `id` is the ID of its record. */
@@ -82,11 +84,13 @@ function acceptsNewAlerts(context: IngestContext, incident: Incident, until: str
 
 /**
  * Whether an alert still belongs to an incident. After the incident has ended, it does if it was already queued, or if
- * the incident was closed without a fix within the correlation window.
+ * the incident recovered or was closed without a fix within the correlation window. A user's report is always new.
  */
-function acceptsAlerts({ closedAt, closedAs, mergedInto }: Incident, { delivery, workflow }: IngestContext): boolean {
+function acceptsAlerts(incident: Incident, { delivery, workflow, user }: IngestContext): boolean {
+  const { status, closedAt, closedAs, mergedInto } = incident;
   if (closedAt === undefined) return true;
-  const windowSeconds = closedAs === undefined ? 0 : workflow.correlationWindowSeconds;
+  const canReopen = status === 'recovered' ? user === undefined : closedAs !== undefined;
+  const windowSeconds = canReopen ? workflow.correlationWindowSeconds : 0;
   return mergedInto === undefined && secondsBetween(closedAt, delivery.receivedAt) < windowSeconds;
 }
 
@@ -117,7 +121,12 @@ async function loadAlertState(
   // A merge may have moved the alert between these reads.
   if (record === undefined && (await store.get(key))?.rev !== fingerprint.rev)
     return loadAlertState(store, context, alert, loadIncident);
-  return { ...alert, fingerprint, record };
+  return {
+    ...alert,
+    fingerprint,
+    record,
+    recoveredAt: incident?.status === 'recovered' ? incident.closedAt : undefined,
+  };
 }
 
 function classifyAlert({ delivery, now }: IngestContext, state: AlertState): IngestResult {
@@ -133,6 +142,8 @@ function classifyAlert({ delivery, now }: IngestContext, state: AlertState): Ing
   }
   if (known === undefined || record === undefined) return 'joined';
   if (hasWorsened(state.alert, record.alert)) return 'refired';
+  // Some senders never resolve an alert, so their recurrence looks like a duplicate.
+  if (state.recoveredAt !== undefined && delivery.receivedAt >= state.recoveredAt) return 'refired';
   return record.resolvedAt !== undefined || known.until <= now ? 'refired' : 'counted';
 }
 

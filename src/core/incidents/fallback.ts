@@ -9,7 +9,7 @@ import { hasExecutableFix } from './relevant-findings.ts';
 import { buildNextInvestigation, combine, fromStep, type Transition } from './transitions.ts';
 
 /**
- * After the last matching runbook has failed, investigates again to reach the fix that it took precedence over.
+ * After the last matching runbook has failed or was rejected, investigates again to reach the fix that it took precedence over.
  *
  * @returns Undefined if there is no such fix, or if a user requested the runbook.
  */
@@ -20,20 +20,22 @@ export async function buildRunbookFallback(
   now: string,
 ): Promise<Transition | undefined> {
   const { tenant, incident, runbook, source, outcome } = ended;
-  if (source.type !== 'runbook' || runbook === undefined || outcome !== 'rolled_back') return undefined;
+  if (source.type !== 'runbook' || runbook === undefined) return undefined;
+  if (outcome !== 'rolled_back' && outcome !== 'rejected') return undefined;
   const proposal = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, ended.proposal));
   const episode = await loadItem(store, schemas.episode, keys.episode(tenant, incident, ended.proposal));
   if (!proposal?.value.plan.strategy || !episode?.value.learned || !hasExecutableFix(stored.value)) return undefined;
-  const writes = [
-    queueAnnouncement(stored.value, ended.id, {
-      at: now,
-      event: 'rolled_back',
-      message: ended.reason,
-      audience: 'approvers',
-    }),
-    await queueReconciliation(store, { tenant, incident, now }),
-  ];
-  const reason = `runbook ${runbook.name} did not help`;
+  const writes = [await queueReconciliation(store, { tenant, incident, now })];
+  if (outcome === 'rolled_back')
+    writes.push(
+      queueAnnouncement(stored.value, ended.id, {
+        at: now,
+        event: outcome,
+        message: ended.reason,
+        audience: 'approvers',
+      }),
+    );
+  const reason = `runbook ${runbook.name} ${outcome === 'rejected' ? 'was rejected' : 'did not help'}`;
   return combine(
     { writes },
     await buildNextInvestigation(store, stored, { reason }, fromStep('close-remediation', now)),

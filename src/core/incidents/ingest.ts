@@ -111,7 +111,7 @@ const count = (changes: readonly AlertChange[], wanted: IngestResult): number =>
 /** Applies new, refired and resolved alerts to an existing incident. Duplicates do not change it. */
 async function buildIncidentUpdate(
   store: Store,
-  { now, user }: IngestContext,
+  { now, user, delivery }: IngestContext,
   stored: Stored<Incident>,
   changes: readonly AlertChange[],
 ): Promise<IncidentChange> {
@@ -131,7 +131,9 @@ async function buildIncidentUpdate(
     updatedAt: now,
   };
   const writes = [updateItem(schemas.incident, stored, next)];
-  const isIdle = next.status === 'escalated' || next.status === 'closed';
+  // An alert that was still in the queue when the incident recovered is not a recurrence.
+  const isRecurrence = next.status === 'recovered' && delivery.receivedAt >= (next.closedAt ?? now);
+  const isIdle = next.status === 'escalated' || next.status === 'closed' || isRecurrence;
   if (!hasFiringAlerts(next) || (hasNewAlerts && isIdle))
     writes.push(await queueReconciliation(store, { tenant: next.tenant, incident: next.id, now }));
   return { writes, log: [] };

@@ -1,6 +1,7 @@
 import type { InvestigateNamespaceRequest, InvestigationSummary } from '../../contracts/api/tenancy.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { formatResource } from '../../contracts/common/resource.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { Pod } from '../../contracts/kubernetes/core.ts';
@@ -15,6 +16,7 @@ import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { loadIncidentDetails } from './details.ts';
+import { listRelatedIncidents } from './root-cause.ts';
 import { requireIncident } from './transitions.ts';
 
 type SummaryPorts = Pick<Ports, 'store' | 'objects'>;
@@ -52,6 +54,10 @@ export async function summarizeInvestigation(
     project: incident.project,
     status: incident.status,
     pods: await listUnhealthyPods(ports, incident),
+    findings: (incident.diagnosis?.findings ?? []).map(
+      ({ cause, object }) => `${cause.title} (${formatResource(object)})`,
+    ),
+    relatedIncidents: await listRelatedIncidents(ports.store, incident),
     plans: details.proposals.map((proposal) => ({
       id: proposal.id,
       title: proposal.plan.title,

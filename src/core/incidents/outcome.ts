@@ -1,5 +1,6 @@
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { hasFiringAlerts } from '../alerts/incoming.ts';
 import type { Store } from '../ports.ts';
 import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
 import { type Stored, schemas, updateItem } from '../store/schemas.ts';
@@ -22,7 +23,7 @@ export async function buildOutcome(
       ({ id, outcome, openedAt }) =>
         id === ended.id || incident.remediations.includes(id) || (outcome === 'refused' && openedAt === ended.openedAt),
     );
-  const end: Ending | undefined = deriveFinalStatus(remediations);
+  const end: Ending | undefined = deriveFinalStatus(remediations, hasFiringAlerts(incident));
   const isRollback = ended.outcome === 'rolled_back';
   const reconciliation = await queueReconciliation(store, { tenant: incident.tenant, incident: incident.id, now });
   if (end === undefined) {

@@ -86,7 +86,7 @@ async function loadState(
 
 async function hasUnfinishedFix(store: Store, remediations: readonly Remediation[]): Promise<boolean> {
   for (const { tenant, incident, proposal, outcome } of remediations) {
-    if (outcome === 'pending' || outcome === 'recovered' || outcome === 'unverified') continue;
+    if (['pending', 'recovered', 'recurred', 'unverified'].includes(outcome)) continue;
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
     if (stored && (await listRemainingChanges(store, stored.value)).length > 0) return true;
   }
@@ -101,7 +101,7 @@ function decide(state: State): NextStep {
   if (incident.status === 'waiting' && incident.review?.expiresAt !== undefined)
     return incident.review.expiresAt > now ? 'later' : 'expire_review';
   // A running investigation picks up new alerts itself, and a pending plan is revalidated before it runs.
-  const isIdle = incident.status === 'escalated' || incident.closedAs !== undefined;
+  const isIdle = incident.status === 'escalated' || incident.status === 'recovered' || incident.closedAs !== undefined;
   if (!incident.dirty || !isIdle) return 'none';
   const isDamped =
     incident.flapping && !hasNewAlerts(incident) && getInvestigationAge(state) < state.flapping.quietSeconds;

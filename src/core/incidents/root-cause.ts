@@ -19,6 +19,25 @@ export type RootCauseOwner = { incident: string; cause: string };
 
 const toCauseKey = ({ object, cause }: Finding): string => `${cause.id}/${toTargetKey(object)}`;
 
+const hashCause = ({ cluster = '', resource, project = '' }: Incident, finding: Finding): string =>
+  hashJson([cluster, resource?.account ?? '', resource?.region ?? '', project, toCauseKey(finding)]);
+
+/** Lists the IDs of the other active incidents whose root cause is a finding of this one. */
+export async function listRelatedIncidents(store: Store, incident: Incident): Promise<string[]> {
+  const { id, tenant, diagnosis } = incident;
+  const related = new Set<string>();
+  for (const finding of diagnosis?.findings ?? []) {
+    const key = await loadItem(
+      store,
+      schemas.correlationKey,
+      keys.correlationKey(tenant, hashCause(incident, finding)),
+    );
+    const other = key && (await loadItem(store, schemas.incident, keys.incident(tenant, key.value.incident)))?.value;
+    if (other && other.id !== id && isUnresolved(other) && hasFinding(other, finding)) related.add(other.id);
+  }
+  return [...related];
+}
+
 /**
  * Looks for an incident with the same root cause. If there is none, returns the write that makes this incident the
  * owner. Commit it with the diagnosis, so that only one of several concurrent investigations continues.
@@ -30,12 +49,11 @@ export async function findRootCauseOwner(
   now: Instant,
   windowSeconds: number,
 ): Promise<{ owner?: RootCauseOwner; writes: Write[] }> {
-  const { id, tenant, cluster, resource, diagnosis } = incident;
+  const { id, tenant, diagnosis } = incident;
   const root = diagnosis?.findings[0];
   if (root === undefined || !isMergeable(incident) || alerts.every(isLocatedByGuess)) return { writes: [] };
-  const location = [cluster ?? '', resource?.account ?? '', resource?.region ?? '', incident.project ?? ''];
   const key = toCauseKey(root);
-  const hash = hashJson([...location, key]);
+  const hash = hashCause(incident, root);
   const stored = await loadItem(store, schemas.correlationKey, keys.correlationKey(tenant, hash));
   if (stored !== undefined && stored.value.incident !== id) {
     const other = (await loadItem(store, schemas.incident, keys.incident(tenant, stored.value.incident)))?.value;

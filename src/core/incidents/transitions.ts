@@ -247,6 +247,7 @@ export async function buildNextInvestigation(
     reason: `being investigated again: ${reason}`,
     investigation: { number, execution, startedAt: addSeconds(at, waitSeconds) },
     remediations: [],
+    ...(origin.actor.kind === 'user' && { restartedAt: at }),
     // Rules out a shared cluster read from before this moment.
     lastAlertAt: at,
     updatedAt: at,

@@ -45,6 +45,15 @@ export function estimateSuccess(prior: number, levels: readonly Weights[], now: 
   return mean;
 }
 
+/**
+ * Refines an estimate with the results of the same change on the same resource. Everything else counts as one outcome
+ * against them, so a fix that has only worked here is above 50%, and one that has only failed here is below.
+ */
+export function refineEstimate(estimate: number, weights: Weights, now: Instant, settings: Decay): number {
+  const { good, bad } = decay(weights, now, settings);
+  return (estimate + good) / (1 + good + bad);
+}
+
 /** Returns a strategy's success rate in its own scope, starting from a uniform prior. */
 export const getConfidence = ({ weights }: Strategy, now: Instant, settings: Decay): number =>
   estimateSuccess(0.5, [weights], now, settings);

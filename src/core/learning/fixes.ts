@@ -89,9 +89,9 @@ export function hashFix(plan: Plan): string {
 const maxParamsLength = 8000;
 
 /** Redacts a fix for storage. Oversized parameters are dropped, so that fix is counted but not offered again. */
-export function toStoredFix({ title, hash, call }: AppliedFix): AppliedFix {
+export function toStoredFix({ title, call, ...fix }: AppliedFix): AppliedFix {
   const params = JSON.stringify(call.params).length > maxParamsLength ? {} : redactJson(call.params);
-  return { title: redactText(title), hash, call: { ...call, params } };
+  return { ...fix, title: redactText(title), call: { ...call, params } };
 }
 
 /** Whether someone has overwritten or deleted what a fix wrote. A manual fix has no plan. */

@@ -13,6 +13,7 @@ import type {
 } from '../../contracts/remediation/remediation.ts';
 import { redactText } from '../common/redaction.ts';
 import { formatBytes, formatMillicores } from '../model/format.ts';
+import { listAmounts } from './amounts.ts';
 import { canEarnAutonomy, getProblem, getStrategyName, hashFix, listConnections, toStoredFix } from './fixes.ts';
 import { getDuration } from './strategies.ts';
 
@@ -52,7 +53,12 @@ export function observeAttempt(attempt: Attempt): Episode | undefined {
     openedAt: incident.openedAt,
     at: now,
     strategy: getStrategyName(plan),
-    fix: toStoredFix({ title: plan.title, hash: hashFix(plan), call: { ...plan.action, target: plan.target } }),
+    fix: toStoredFix({
+      title: plan.title,
+      hash: hashFix(plan),
+      call: { ...plan.action, target: plan.target },
+      amounts: listAmounts(plan),
+    }),
     connections: listConnections(plan),
     confidence: plan.confidence,
     canEarnAutonomy: canEarnAutonomy(proposal),

@@ -1,21 +1,12 @@
-import type { Instant } from '../../contracts/common/time.ts';
-import { type Episode, hasFailed } from '../../contracts/learning/episode.ts';
+import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy, StrategyCounts, Weights } from '../../contracts/learning/strategy.ts';
 import type { Plan, StrategyChoice } from '../../contracts/remediation/plan.ts';
-import { addWeights, estimateSuccess, negate } from './estimate.ts';
+import type { BuiltPlans } from '../planning/select-plan.ts';
+import { addWeights, estimateSuccess, negate, refineEstimate } from './estimate.ts';
+import { findExclusion } from './exclusions.ts';
 import { getStrategyName, hashFix } from './fixes.ts';
-
-/** What is known about a problem when a plan is selected. */
-export interface History {
-  /** The strategies in the problem's scopes. */
-  strategies: readonly Strategy[];
-  /** The earlier attempts of this remediation, oldest first. */
-  attempts: readonly Episode[];
-  thread?: string | undefined;
-  settings: LearningSettings;
-  now: Instant;
-}
+import type { History } from './history.ts';
 
 /** A plan to choose from. A remembered one comes from an earlier incident instead of the current evidence. */
 export interface UnrankedPlan {
@@ -27,30 +18,28 @@ export interface UnrankedPlan {
 const alternativeDiscount = 0.8;
 
 /**
- * Orders plans by the last reflection's advice, then by their estimated probability of success, and states the basis of
- * each. Fixes that have failed in this remediation or thread are left out. Without a history, the order is unchanged.
+ * Orders plans by the last reflection's advice, then by their last result on the resource, then by their estimated
+ * probability of success, and states the basis of each. Without a history, the order is unchanged.
+ *
+ * @returns The plans, and why the others are left out.
  */
-export function rankPlans(candidates: readonly UnrankedPlan[], history: History): Plan[] {
-  const failed = listFailedFixes(history);
-  return candidates
-    .map((candidate) => ({ ...candidate, hash: hashFix(candidate.plan) }))
-    .filter(({ hash }) => !failed.includes(hash))
+export function rankPlans(candidates: readonly UnrankedPlan[], history: History): BuiltPlans {
+  const checked = candidates.map((candidate) => ({ ...candidate, exclusion: findExclusion(candidate.plan, history) }));
+  const plans = checked
+    .filter(({ exclusion }) => exclusion === undefined)
     .map((candidate, index) => assess(candidate, index === 0, history))
     .sort(
       (a, b) =>
-        Number(needsInputs(a.plan)) - Number(needsInputs(b.plan)) || b.advice - a.advice || b.estimate - a.estimate,
+        Number(needsInputs(a.plan)) - Number(needsInputs(b.plan)) ||
+        b.advice - a.advice ||
+        b.lastResult - a.lastResult ||
+        b.estimate - a.estimate,
     )
     .map(({ plan }) => plan);
+  return { plans, refusals: checked.flatMap(({ exclusion }) => exclusion ?? []) };
 }
 
 const needsInputs = ({ inputs }: Plan): boolean => inputs !== undefined;
-
-function listFailedFixes({ attempts, strategies, thread }: History): string[] {
-  const inThread = strategies
-    .flatMap(({ fixes }) => fixes)
-    .filter(({ last }) => thread !== undefined && last?.thread === thread && !last.worked);
-  return [...attempts.filter(hasFailed).map(({ fix }) => fix), ...inThread].map(({ hash }) => hash);
-}
 
 /** The records of one plan, from the widest to the narrowest. */
 interface Records {
@@ -71,22 +60,23 @@ const hasHistory = (record: { counts: StrategyCounts } | undefined): boolean =>
   record !== undefined &&
   record.counts.successes + record.counts.failures + record.counts.rejections + record.counts.edits > 0;
 
-/** Splits nested records so that no outcome counts twice. A fix's own record replaces that of other values. */
+/** Splits the nested records of a strategy so that no outcome counts twice, and leaves out the fix's own. */
 function listEvidence({ cause, namespace, resource, fix }: Records, settings: LearningSettings): Weights[] {
-  const subtract = (outer: Strategy | undefined, inner: Strategy | undefined) =>
+  const subtract = (outer: { weights: Weights } | undefined, inner: typeof outer) =>
     outer && inner ? addWeights(outer.weights, negate(inner.weights), settings) : outer?.weights;
-  return [subtract(cause, namespace), subtract(namespace, resource), (fix ?? resource)?.weights].filter(
+  return [subtract(cause, namespace), subtract(namespace, resource), subtract(resource, fix)].filter(
     (item) => item !== undefined,
   );
 }
 
-function assess({ plan, hash, isRemembered }: UnrankedPlan & { hash: string }, isFirst: boolean, history: History) {
+function assess({ plan, isRemembered }: UnrankedPlan, isFirst: boolean, history: History) {
   const { strategies, attempts, settings, now } = history;
   const name = getStrategyName(plan);
-  const records = findRecords(strategies, name, hash);
+  const records = findRecords(strategies, name, hashFix(plan));
   const hasWorkedHere = (records.fix?.weights.good ?? 0) > 0.01;
   const prior = plan.confidence * (isFirst || hasWorkedHere ? 1 : alternativeDiscount);
-  const estimate = estimateSuccess(prior, listEvidence(records, settings), now, settings);
+  const inherited = estimateSuccess(prior, listEvidence(records, settings), now, settings);
+  const estimate = records.fix ? refineEstimate(inherited, records.fix.weights, now, settings) : inherited;
   const lastFailure = attempts.findLast(hasFailed);
   const suggestion = lastFailure?.reflection?.suggestions.find(({ strategy }) => strategy === name);
   const record = describeRecord(records);
@@ -101,10 +91,17 @@ function assess({ plan, hash, isRemembered }: UnrankedPlan & { hash: string }, i
   // Rounding down keeps an estimate from reaching a threshold that it is below.
   const confidence = strategies.some(hasHistory) ? Math.floor(estimate * 100 + 1e-6) / 100 : plan.confidence;
   const advice = suggestion === undefined ? 0 : { prefer: 1, avoid: -1 }[suggestion.kind];
-  return { plan: { ...plan, strategy, basis, confidence }, estimate, advice };
+  return { plan: { ...plan, strategy, basis, confidence }, estimate, advice, lastResult: getLastResult(records.fix) };
 }
 
-/** Describes the narrowest record that has any evidence. */
+/** 1 if the fix worked when it last ran on the resource, -1 if it failed, and otherwise 0. */
+function getLastResult(fix: FixRecord | undefined): number {
+  if (fix?.last === undefined) return 0;
+  // A user can take back a lesson, which removes its weight.
+  return fix.last.worked ? Number(fix.weights.good > 0.01) : -Number(fix.weights.bad > 0.01);
+}
+
+/** Describes the narrowest record that has any evidence. Failures of other values on the resource are never left out. */
 function describeRecord({ cause, namespace, resource, fix }: Records): string | undefined {
   const places = [
     { record: fix, place: 'here' },
@@ -119,7 +116,8 @@ function describeRecord({ cause, namespace, resource, fix }: Records): string | 
     ...(successes + failures > 0 ? [`worked ${successes} of ${formatTimes(successes + failures)}`] : []),
     ...(rejections + edits > 0 ? [`declined ${formatTimes(rejections + edits)}`] : []),
   ];
-  return `${parts.join(' and ')} ${place}`;
+  const others = record === fix ? (resource?.counts.failures ?? 0) - failures : 0;
+  return `${parts.join(' and ')} ${place}${others > 0 ? `, where other values failed ${formatTimes(others)}` : ''}`;
 }
 
 const formatTimes = (count: number): string => (count === 1 ? '1 time' : `${count} times`);

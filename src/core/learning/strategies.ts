@@ -163,11 +163,12 @@ function updateFixes(fixes: readonly FixRecord[], { episode, counts }: Contribut
   const { id, fix, at, incident, thread, outcome } = episode;
   const known = fixes.find(({ hash }) => hash === fix.hash);
   const worked = outcome === 'success';
+  const wasInsufficient = outcome === 'recurred' || episode.observation.failureMode === 'cause_persisted';
   const updated: FixRecord = {
     ...fix,
     counts: addCounts(known?.counts ?? noCounts, counts),
     weights: known?.weights ?? { good: 0, bad: 0, at },
-    last: worked || hasFailed(episode) ? { worked, at, incident, episode: id, thread } : known?.last,
+    last: worked || hasFailed(episode) ? { worked, wasInsufficient, at, incident, episode: id, thread } : known?.last,
   };
   return [...fixes.filter((item) => item !== known), updated].slice(-maxFixes);
 }

@@ -33,8 +33,8 @@ export interface SelectOptions {
   guardrails: Guardrails;
   /** Used instead of building plans from `cluster`. */
   built?: BuiltPlans | undefined;
-  /** Reorders the viable plans. It can add plans, and leave out those that have failed. */
-  rank?: (plans: Plan[]) => Plan[];
+  /** Reorders the viable plans. It can add plans, and says why it leaves any out. */
+  rank?: (plans: Plan[]) => BuiltPlans;
   demo: boolean;
 }
 
@@ -83,11 +83,10 @@ function buildPlans({ finding, chosen, cluster, guardrails, demo }: SelectOption
 
 /** Alternatives are selected by action, so each action keeps one plan. */
 function orderPlans({ plans, refusals }: BuiltPlans, { rank, chosen }: SelectOptions): BuiltPlans {
-  const ranked = rank?.(plans) ?? plans;
-  if (ranked.length < plans.length) refusals.unshift('every available fix has already failed');
+  const { plans: ranked, refusals: exclusions } = rank?.(plans) ?? { plans, refusals: [] };
   const isChosen = ({ action }: Plan) => Number(action.id === chosen?.action);
   const best = ranked.filter((plan) => plan === ranked.find(({ action }) => action.id === plan.action.id));
-  return { plans: best.sort((a, b) => isChosen(b) - isChosen(a)), refusals };
+  return { plans: best.sort((a, b) => isChosen(b) - isChosen(a)), refusals: [...exclusions, ...refusals] };
 }
 
 /** Fills in the values that the chosen call asked for. Its other parameters cannot be overridden. */

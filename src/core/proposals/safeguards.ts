@@ -72,8 +72,11 @@ async function findDoubt(
 }
 
 async function hasFailedFix(store: Store, incident: Incident): Promise<boolean> {
+  const episodes = await loadEpisodes(store, incident.tenant, incident.id);
+  // Whoever rejected a plan expects to decide on the next one too.
+  if (episodes.some(({ decision }) => decision === 'rejected')) return true;
   if (incident.investigation === undefined) return false;
   const harmless = ['pending', 'recovered', 'withdrawn', 'refused', 'expired'];
   const endedWell = (await loadRemediations(store, incident)).every(({ value }) => harmless.includes(value.outcome));
-  return !endedWell || (await loadEpisodes(store, incident.tenant, incident.id)).some(hasFailed);
+  return !endedWell || episodes.some(hasFailed);
 }

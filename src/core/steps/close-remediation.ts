@@ -7,15 +7,16 @@ import { listRemainingChanges } from '../execution/run-steps.ts';
 import { buildRunbookFallback } from '../incidents/fallback.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
 import { RemediationInput } from '../incidents/remediation.ts';
-import { combine } from '../incidents/transitions.ts';
+import { combine, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
 import { loadEpisodes } from '../learning/memory.ts';
+import { reviseDiagnosis } from '../learning/revise-diagnosis.ts';
 import type { Store } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem, requireItem } from '../store/read.ts';
 import { schemas, updateItem } from '../store/schemas.ts';
-import { defineStep, getStepIdempotencyKey } from './step.ts';
+import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** The workflow's state if the last attempt allowed another. */
 const RetryState = z.object({ learning: z.object({ result: z.object({ verdict: z.literal('retry') }) }) });
@@ -25,7 +26,8 @@ export const closeRemediation = defineStep({
   id: 'close-remediation',
   name: 'Close remediation',
   input: z.strictObject({ ...RemediationInput.shape, state: z.unknown() }),
-  async run({ store }, { state, ...input }) {
+  async run(ports, { state, ...input }) {
+    const { store } = ports;
     const { tenant, incident, now } = input;
     return commit<{ outcome: Remediation['outcome'] }>(
       store,
@@ -37,12 +39,7 @@ export const closeRemediation = defineStep({
           keys.remediation(tenant, incident, input.remediation),
           `remediation ${input.remediation}`,
         );
-        const storedIncident = await requireItem(
-          store,
-          schemas.incident,
-          keys.incident(tenant, incident),
-          `incident ${incident}`,
-        );
+        const storedIncident = await loadRevisedIncident(ports, input, before.value);
         // An outcome that is still pending means that an earlier step failed permanently.
         const failed = before.value.outcome === 'pending';
         const ended: Remediation = {
@@ -73,6 +70,18 @@ export const closeRemediation = defineStep({
     );
   },
 });
+
+/** Whoever takes over after several failed fixes should see what those have shown. */
+async function loadRevisedIncident(
+  ports: StepPorts<'close-remediation'>,
+  input: RemediationInput,
+  { outcome }: Remediation,
+) {
+  const stored = await requireIncident(ports.store, input);
+  const { diagnosis } = stored.value;
+  if (diagnosis === undefined || outcome !== 'rolled_back') return stored;
+  return withChanges(stored, { diagnosis: await reviseDiagnosis(ports, stored.value, diagnosis, input.now) });
+}
 
 /** Lists everything that was tried, if there was more than one attempt. */
 async function describeEnding(store: Store, ended: Remediation): Promise<string> {

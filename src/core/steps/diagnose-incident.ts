@@ -8,6 +8,7 @@ import { findRootCauseOwner, mergeIntoOwner, type RootCauseOwner } from '../inci
 import { hasStaleEvidence } from '../incidents/status.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
+import { reviseDiagnosis } from '../learning/revise-diagnosis.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { suggestRemediations, toPlanningFields } from '../planning/suggestions.ts';
 import type { Write } from '../ports.ts';
@@ -57,9 +58,11 @@ async function prepareDiagnosis(
   const records = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
   const alerts = records.map(({ value }) => value.alert);
   const resources = alerts.flatMap((alert) => getAlertResource(alert) ?? []);
-  const selected = selectFindings(state, resources, (analysis) =>
-    suggestRemediations(analysis, guardrails, state.record),
-  );
+  const found = selectFindings(state, resources, (analysis) => suggestRemediations(analysis, guardrails, state.record));
+  const selected = {
+    ...found,
+    diagnosis: await reviseDiagnosis({ store, settings }, stored.value, found.diagnosis, now),
+  };
   const next = applyDiagnosis({ ...stored.value, notExamined: state.record.notExamined }, selected, now);
   const { correlationWindowSeconds } = (await settings.read(tenant, 'workflow')).value;
   const { owner = null, writes } = await findRootCauseOwner(store, next, alerts, now, correlationWindowSeconds);
@@ -108,13 +111,13 @@ function buildFindingWrites(
   const cluster = createClusterState(record);
   return selected.analyses.map((analysis, index) => {
     const id = deriveId(incident, execution, now, 'finding', index);
-    const fields = toPlanningFields(selected.diagnosis.findings[index]);
+    const finding = selected.diagnosis.findings[index];
     return createItem(schemas.finding, keys.finding(tenant, incident, id), {
       id,
       rank: index + 1,
-      analysis,
-      ...fields,
-      ...describeImpact(cluster, analysis, selected.diagnosis.findings[index]?.affected ?? []),
+      analysis: { ...analysis, cause: finding?.cause ?? analysis.cause },
+      ...toPlanningFields(finding),
+      ...describeImpact(cluster, analysis, finding?.affected ?? []),
     });
   });
 }

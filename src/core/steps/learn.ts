@@ -9,7 +9,7 @@ import { loadItem, requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
-/** Adds the reflection to the episode and counts it. Another attempt follows only a failure that was rolled back. */
+/** Adds the reflection to the episode and counts it. Another attempt follows a rejection, or a failure that was rolled back. */
 export const learn = defineStep({
   id: 'learn',
   name: 'Learn',
@@ -28,8 +28,8 @@ export const learn = defineStep({
         .value;
       // A plan that stopped halfway and left something behind needs a human.
       const isPartial = hasRemainingChanges && episode.observation.failureMode === 'step_failed';
-      const canRetry =
-        !isPartial && episode.outcome === 'failure' && outcome === 'rolled_back' && attempt < maxAttempts;
+      const wasRolledBack = !isPartial && episode.outcome === 'failure' && outcome === 'rolled_back';
+      const canRetry = (wasRolledBack || outcome === 'rejected') && attempt < maxAttempts;
       const output = { verdict: canRetry ? 'retry' : 'done' } as const;
       if (episode.learned) return { output };
       const fromRules = reflectByRules(episode, await loadStrategies(store, episode), settings.reflection);

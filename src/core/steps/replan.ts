@@ -23,8 +23,8 @@ import { createItem, schemas, updateItem } from '../store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /**
- * Creates a new plan from the current state after a fix failed, the preconditions changed or a user edited the
- * plan or selected an alternative. A user's change does not count toward the attempt limit.
+ * Creates a new plan from the current state after a fix failed or was rejected, the preconditions changed or a user
+ * edited the plan or selected an alternative. A user's change does not count toward the attempt limit.
  */
 export const replan = defineStep({
   id: 'replan',
@@ -66,10 +66,7 @@ export const replan = defineStep({
       async () => {
         const context = await loadRemediationContext(store, input);
         if ('refused' in result) {
-          const next = {
-            outcome: result.isResolved ? ('withdrawn' as const) : ('failed' as const),
-            reason: result.refused,
-          };
+          const next = describeRefusal(context.remediation.value, result);
           return {
             output: { verdict: 'none' },
             writes: isRetry ? [] : await buildRemediationUpdate(store, context, now, next),
@@ -112,6 +109,16 @@ export const replan = defineStep({
     );
   },
 });
+
+/** The outcome of a remediation that gets no further plan. */
+function describeRefusal(
+  { outcome }: Remediation,
+  { refused, isResolved }: Extract<RebuildResult, { refused: string }>,
+): Pick<Remediation, 'outcome' | 'reason'> {
+  if (isResolved) return { outcome: 'withdrawn', reason: refused };
+  if (outcome === 'rejected') return { outcome, reason: 'the plan was rejected, and there is no other fix to offer' };
+  return { outcome: 'failed', reason: refused };
+}
 
 async function rebuild(
   ports: StepPorts<'replan'>,

@@ -141,15 +141,25 @@ export const schemas = {
         : undefined,
     3,
   ),
-  episode: defineSchema('EPISODE', Episode, ({ tenant, dataset, at, id }) => ({
-    list: indexes.episodes(tenant, dataset),
-    order: `${at}#${id}`,
-  })),
+  episode: defineSchema(
+    'EPISODE',
+    Episode,
+    ({ tenant, dataset, at, id }) => ({
+      list: indexes.episodes(tenant, dataset),
+      order: `${at}#${id}`,
+    }),
+    2,
+  ),
   // Strategies with an autonomy status come first, so that they can be listed without reading the rest.
-  strategy: defineSchema('STRATEGY', Strategy, ({ tenant, dataset, scope, autonomy, cause, id }) => ({
-    list: indexes.strategies(tenant, dataset, scope.level),
-    order: `${autonomy ? 0 : 1}#${cause}#${id}`,
-  })),
+  strategy: defineSchema(
+    'STRATEGY',
+    Strategy,
+    ({ tenant, dataset, scope, autonomy, cause, id }) => ({
+      list: indexes.strategies(tenant, dataset, scope.level),
+      order: `${autonomy ? 0 : 1}#${cause}#${id}`,
+    }),
+    2,
+  ),
   strategyVersion: defineSchema('STRATEGYVERSION', StrategyVersion),
   dailyTotals: defineSchema('DAILYTOTALS', DailyTotals),
   llmReflection: defineSchema('LLMREFLECTION', Reflection),

@@ -5,9 +5,9 @@ import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { getIncidentScope, isInScope } from '../../../contracts/tenancy/project.ts';
 import { loadRemediations } from '../../incidents/transitions.ts';
 import { getProblem } from '../../learning/fixes.ts';
+import { loadHistory } from '../../learning/history.ts';
 import { loadEpisodes } from '../../learning/memory.ts';
 import { rankPlans } from '../../learning/rank.ts';
-import { loadHistory } from '../../learning/select.ts';
 import type { Store } from '../../ports.ts';
 import { getIncidentVariables, matchRuleRunbooks, matchRunbooks } from '../../runbooks/match.ts';
 import { listRunbooks } from '../../runbooks/store.ts';
@@ -40,7 +40,15 @@ export async function selectRunbook(
 ): Promise<{ proposal: Proposal | undefined; refusals: string[] }> {
   const refusals: string[] = [];
   const viable = [];
-  for (const { conditions = 0, ...runbook } of await listCandidates(ports.store, options.incident, request)) {
+  const tried = request ? [] : await listTriedRunbooks(ports.store, options.incident);
+  const candidates = await listCandidates(ports.store, options.incident, request);
+  const untried = candidates.filter(({ name, activeVersion }) => {
+    const isTried = tried.includes(toStrategy(name, activeVersion));
+    if (isTried)
+      refusals.push(`version ${activeVersion} of runbook ${name} was skipped, because it was already proposed`);
+    return !isTried;
+  });
+  for (const { conditions = 0, activeVersion: _, ...runbook } of untried.slice(0, maxCandidates)) {
     const draft = await draftRunbookProposal(ports, { ...options, runbook });
     if ('refused' in draft) {
       refusals.push(draft.refused);
@@ -48,7 +56,7 @@ export async function selectRunbook(
     }
     const { proposal } = draft;
     if (request !== undefined) return { proposal, refusals };
-    const [plan] = rankPlans([{ plan: proposal.plan }], await loadHistory(ports, getProblem(proposal), options));
+    const [plan] = rankPlans([{ plan: proposal.plan }], await loadHistory(ports, getProblem(proposal), options)).plans;
     if (plan)
       viable.push({ proposal: { ...proposal, plan }, conditions, gain: plan.confidence - proposal.plan.confidence });
   }
@@ -57,23 +65,45 @@ export async function selectRunbook(
 }
 
 /** Whether an active runbook matches the incident and has not been tried. It may still be unable to run. */
-export const hasMatchingRunbook = async (store: Store, incident: Incident): Promise<boolean> =>
-  (await listCandidates(store, incident, undefined)).length > 0;
+export async function hasMatchingRunbook(store: Store, incident: Incident): Promise<boolean> {
+  const tried = await listTriedRunbooks(store, incident);
+  return (await listCandidates(store, incident, undefined)).some((candidate) => !tried.includes(toStrategy(candidate.name, candidate.activeVersion)));
+}
 
-/** Builds the same runbook again. If it failed, the next one that matches follows, unless a user requested it. */
+const toStrategy = (name: string, version: number | undefined): string => `runbook:${name}@${version}`;
+
+/** Builds the same runbook again. If it failed or was rejected, the next match follows, unless a user requested it. */
 export async function rebuildFromRunbook(ports: RunbookPorts, options: RebuildOptions): Promise<RebuildResult> {
   const { previous, failure } = options;
   const { runbook, strategy } = previous.plan;
-  if (runbook && failure?.id !== previous.id) return draftRunbookProposal(ports, { ...options, runbook });
+  const isOver = failure?.id === previous.id || previous.status === 'rejected';
+  if (runbook && !isOver) return draftRunbookProposal(ports, { ...options, runbook });
   const proposal = strategy && (await selectRunbook(ports, options)).proposal;
   return proposal ? { proposal } : { refused: 'there is no other runbook to try' };
+}
+
+/**
+ * Lists the strategies that were proposed for an incident without success. Investigating again must be able to reach
+ * another runbook or version, or the plan that the rules would make.
+ */
+async function listTriedRunbooks(store: Store, incident: Incident): Promise<string[]> {
+  const remediations = (await loadRemediations(store, incident))
+    .map(({ value }) => value)
+    .filter(({ outcome }) => ['rejected', 'refused', 'failed', 'rolled_back', 'unverified'].includes(outcome));
+  const episodes = (await loadEpisodes(store, incident.tenant, incident.id)).filter(
+    (episode) => hasFailed(episode) || episode.decision === 'rejected',
+  );
+  return [
+    ...remediations.flatMap(({ runbook }) => (runbook ? toStrategy(runbook.name, runbook.version) : [])),
+    ...episodes.map(({ strategy }) => strategy),
+  ];
 }
 
 async function listCandidates(
   store: Store,
   incident: Incident,
   request: Request | undefined,
-): Promise<(RunbookDraftOptions['runbook'] & { conditions?: number })[]> {
+): Promise<(RunbookDraftOptions['runbook'] & { conditions?: number; activeVersion?: number | undefined })[]> {
   const runbooks = (await listRunbooks(store, incident.tenant)).filter(
     ({ active, limitedTo }) => active !== undefined && isInScope(getIncidentScope(incident), limitedTo),
   );
@@ -100,11 +130,6 @@ async function listCandidates(
       },
     ];
   }
-  // Investigating again must be able to reach another runbook, or the plan that the rules would make.
-  const tried = (await loadRemediations(store, incident))
-    .filter(({ value }) => ['rejected', 'refused', 'failed', 'rolled_back', 'unverified'].includes(value.outcome))
-    .map(({ value }) => value.runbook?.name);
-  const failed = (await loadEpisodes(store, incident.tenant, incident.id)).filter(hasFailed);
   const named = matchRuleRunbooks(incident, firing[0])
     .filter((match) => runbooks.some(({ name }) => name === match.name))
     // A rule has seen evidence, so it is more specific than any conditions on the alert.
@@ -117,9 +142,9 @@ async function listCandidates(
       reason: `The alert "${alert.title}" matches runbook ${name}`,
       variables: getIncidentVariables(incident, alert),
     }));
-  return [...named, ...matched]
-    .filter(({ name }) => !failed.some(({ strategy }) => strategy.startsWith(`runbook:${name}@`)))
-    .filter(({ name }) => !tried.includes(name))
-    .slice(0, maxCandidates)
-    .map((candidate) => ({ ...candidate, given: {} }));
+  return [...named, ...matched].map((candidate) => ({
+    ...candidate,
+    given: {},
+    activeVersion: runbooks.find(({ name }) => name === candidate.name)?.active?.version,
+  }));
 }

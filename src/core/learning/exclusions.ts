@@ -1,0 +1,30 @@
+import { hasFailed } from '../../contracts/learning/episode.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import { describeExhaustion, findExhaustedField, isNoStronger, listAmounts, listInsufficientFixes } from './amounts.ts';
+import { getStrategyName, hashFix } from './fixes.ts';
+import type { History } from './history.ts';
+
+/** Returns why earlier outcomes and decisions rule a plan out, as a clause, or undefined if they do not. */
+export function findExclusion(plan: Plan, history: History): string | undefined {
+  const { strategies, earlier, thread, settings, now } = history;
+  const hash = hashFix(plan);
+  const amounts = listAmounts(plan) ?? [];
+  const insufficient = listInsufficientFixes(strategies, settings, now);
+  const exhausted = findExhaustedField(insufficient);
+  if (exhausted && amounts.some(({ path }) => path === exhausted.path)) return describeExhaustion(exhausted);
+
+  // An approver who wants other values edits the plan, so a rejection is about the kind of fix.
+  if (earlier.some(({ decision, strategy }) => decision === 'rejected' && strategy === getStrategyName(plan)))
+    return 'every available fix has been rejected or has failed';
+
+  const inThread = strategies
+    .flatMap(({ fixes }) => fixes)
+    .filter(({ last }) => thread !== undefined && last?.thread === thread && !last.worked);
+  if ([...earlier.filter(hasFailed).map(({ fix }) => fix), ...inThread].some((fix) => fix.hash === hash))
+    return 'every available fix has already failed';
+
+  const stronger = amounts.length > 0 && insufficient.findLast((fix) => isNoStronger(amounts, fix.amounts));
+  return stronger
+    ? `"${stronger.title}" was not enough in incident ${stronger.last?.incident}, and no stronger fix is available`
+    : undefined;
+}

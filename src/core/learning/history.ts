@@ -1,0 +1,85 @@
+import { compareByTime, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Episode, Problem } from '../../contracts/learning/episode.ts';
+import type { LearningSettings } from '../../contracts/learning/settings.ts';
+import type { Strategy } from '../../contracts/learning/strategy.ts';
+import { toTargetKey } from '../model/format.ts';
+import type { ClusterState } from '../model/types.ts';
+import type { Ports, Store } from '../ports.ts';
+import { commit } from '../store/commit.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import { wasUndone } from './fixes.ts';
+import { loadEpisodes, loadStrategies } from './memory.ts';
+import { buildRecurrence } from './recurrence.ts';
+
+/** What is known about a problem when a plan is selected. */
+export interface History {
+  /** The strategies in the problem's scopes. */
+  strategies: readonly Strategy[];
+  /** The earlier attempts of this remediation, oldest first. */
+  attempts: readonly Episode[];
+  /** Those, and the incident's other attempts on the same resource since a user last restarted its investigation. */
+  earlier: readonly Episode[];
+  thread?: string | undefined;
+  settings: LearningSettings;
+  now: Instant;
+}
+
+/** The remediation that a plan is selected for. `cluster` shows whether an earlier fix is still in place. */
+export interface Selection {
+  incident: Incident;
+  remediation: string;
+  cluster?: ClusterState;
+  now: string;
+}
+
+/** Loads what is known about a problem. If it was fixed only recently, the recurrence is recorded first. */
+export async function loadHistory(
+  { store, settings: documents }: Pick<Ports, 'store' | 'settings'>,
+  problem: Problem,
+  selection: Selection,
+): Promise<History> {
+  const { incident, remediation, now } = selection;
+  const settings = (await documents.read(problem.tenant, 'learning')).value;
+  const known = await loadStrategies(store, problem);
+  const hasRecurred = await recordRecurrence(store, known, selection, settings);
+  const episodes = await loadEpisodes(store, problem.tenant, incident.id);
+  const isAttempt = (episode: Episode) => episode.remediation === remediation;
+  const isRelevant = ({ resource, recurrence, at }: Episode) =>
+    toTargetKey(resource) === toTargetKey(problem.resource) && (recurrence?.at ?? at) > (incident.restartedAt ?? '');
+  return {
+    strategies: hasRecurred ? await loadStrategies(store, problem) : known,
+    attempts: episodes.filter(isAttempt),
+    earlier: episodes.filter((episode) => isAttempt(episode) || isRelevant(episode)),
+    thread: incident.thread,
+    settings,
+    now,
+  };
+}
+
+async function recordRecurrence(
+  store: Store,
+  strategies: readonly Strategy[],
+  { incident, cluster, now }: Selection,
+  settings: LearningSettings,
+): Promise<boolean> {
+  const { tenant, investigation, openedAt } = incident;
+  const results = strategies.flatMap(({ fixes }) => fixes.flatMap(({ last }) => last ?? []));
+  const latest = results.sort(compareByTime).at(-1);
+  if (!latest?.worked) return false;
+  const age = secondsBetween(latest.at, investigation?.startedAt ?? openedAt);
+  if (age < 0 || age >= settings.recurrenceHours * 3600) return false;
+  return commit<boolean>(store, { tenant, incident: latest.incident }, async () => {
+    const episode = (await loadItem(store, schemas.episode, keys.episode(tenant, latest.incident, latest.episode)))
+      ?.value;
+    if (episode === undefined || episode.recurrence !== undefined) return { output: false };
+    const proposal = await loadItem(store, schemas.proposal, keys.proposal(tenant, episode.incident, episode.id));
+    // Runbook selection reads no cluster, so it cannot tell whether an action's change is still in place.
+    if (cluster === undefined && proposal?.value.plan.runbook === undefined) return { output: false };
+    const wasFixUndone = cluster !== undefined && wasUndone(episode, proposal?.value.plan, cluster);
+    const recurrence = { at: now, incident: incident.id, wasFixUndone };
+    return { output: true, ...(await buildRecurrence(store, episode, recurrence, settings, 'plan-remediation')) };
+  });
+}
