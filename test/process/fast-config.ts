@@ -15,6 +15,7 @@ export function writeFastConfig(overrides: { [document: string]: { [field: strin
       stabilityWindowSeconds: 2,
       // Most tests never resolve their alert.
       alertResolveSeconds: 0,
+      watchSeconds: 0,
       gapFactor: 1,
       checkIntervalSeconds: 1,
       deadlineSeconds: 600,

@@ -128,6 +128,29 @@ describe('a recurrence', () => {
     expect((await server.get('strategies')).items).toMatchObject([{ counts: { successes: 1, recurrences: 1 } }]);
   });
 
+  test.each([
+    ['is found by the watch, and stays open although its alert has resolved', 60, 'escalated', 'recurred'],
+    ['is not looked for after the watch', 1900, 'recovered', 'recovered'],
+  ])('that no alert reports %s', async (_, seconds, status, outcome) => {
+    const server = await start({
+      config: (defaults) => ({ ...defaults, recovery: { ...config(defaults).recovery, watchSeconds: 1800 } }),
+    });
+    await server.breakCart('100Mi');
+    await server.fire(cart);
+    await server.decideAll('approved');
+    await server.resolve(cart);
+    await server.pass(seconds);
+    expect((await server.incident()).status).toBe('recovered');
+
+    await server.breakCart('200Mi', '128Mi');
+    await server.drain();
+    await server.decideAll('rejected');
+    await server.pass(120);
+    const { incident, remediations } = await server.details((await server.incident()).id);
+    expect(incident.status).toBe(status);
+    expect(remediations.map((item) => item.outcome)).toContain(outcome);
+  });
+
   test('after someone undid the fix does not count against it', async () => {
     const server = await start();
     for (const _ of [1, 2]) {

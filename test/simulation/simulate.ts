@@ -92,7 +92,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const alertCount = (JSON.parse(new TextDecoder().decode(alertBody)) as { alerts: object[] }).alerts.length;
   const { config: defaultConfig } = readDefaultConfig(config.defaultConfig, config.defaultConfig);
   // Waiting for the alert to resolve has its own test.
-  defaultConfig.recovery = { ...defaultConfig.recovery, alertResolveSeconds: 0 };
+  defaultConfig.recovery = { ...defaultConfig.recovery, alertResolveSeconds: 0, watchSeconds: 30 };
   defaultConfig.workflow = { ...defaultConfig.workflow, maxAttempts: getMaxAttempts(config) };
   const isTeam = config.decision === 'team';
   if (isTeam) {

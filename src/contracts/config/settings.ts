@@ -66,6 +66,8 @@ export const RecoverySettings = z.strictObject({
   deadlineSeconds: z.number().min(1).max(86400),
   /** How long to wait for the alerts to resolve once the target is stable (default 900). 0 goes by evidence alone. */
   alertResolveSeconds: z.int().min(0).max(86400).optional(),
+  /** How long to watch a Kubernetes object for a recurrence that no alert reports (default 1800). */
+  watchSeconds: z.int().min(0).max(86400).optional(),
 });
 export type RecoverySettings = z.infer<typeof RecoverySettings>;
 nameSchema({ RecoverySettings }, 'Settings for verifying recovery.');

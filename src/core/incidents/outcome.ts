@@ -23,7 +23,10 @@ export async function buildOutcome(
       ({ id, outcome, openedAt }) =>
         id === ended.id || incident.remediations.includes(id) || (outcome === 'refused' && openedAt === ended.openedAt),
     );
-  const end: Ending | undefined = deriveFinalStatus(remediations, hasFiringAlerts(incident));
+  const end: Ending | undefined = deriveFinalStatus(
+    remediations,
+    hasFiringAlerts(incident) || incident.recurredAt !== undefined,
+  );
   const isRollback = ended.outcome === 'rolled_back';
   const reconciliation = await queueReconciliation(store, { tenant: incident.tenant, incident: incident.id, now });
   if (end === undefined) {

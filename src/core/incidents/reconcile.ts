@@ -110,6 +110,7 @@ function decide(state: State): NextStep {
 
 function decideResolved({ incident, alerts, hasUnfinishedFix, verifications, flapping, now }: State): NextStep {
   if (hasEnded(incident.status) || hasUnfinishedFix) return 'none';
+  if (alerts.every(({ resolvedAt = now }) => resolvedAt <= (incident.recurredAt ?? ''))) return 'none';
   // An alert also resolves when its pod is replaced or its metric disappears.
   if (verifications.some((item) => isRechecked(item, now))) return 'later';
   if (verifications.some((item) => hasOutlastedAlerts(item, alerts))) return 'none';

@@ -10,14 +10,14 @@ import type { Remediation } from '../../contracts/remediation/remediation.ts';
  */
 export function deriveFinalStatus(
   remediations: readonly Remediation[],
-  hasFiringAlerts: boolean,
+  hasOutage: boolean,
 ): { status: Extract<IncidentStatus, 'recovered' | 'escalated' | 'closed'>; reason: string } | undefined {
   if (remediations.length === 0 || remediations.some((remediation) => remediation.status !== 'ended')) return undefined;
   const reason = [...new Set(remediations.map((remediation) => remediation.reason))].join('; ');
   const outcomes = new Set(remediations.map((remediation) => remediation.outcome));
   if (outcomes.size === 1 && outcomes.has('recovered')) return { status: 'recovered', reason };
   const canClose = remediations.every(
-    ({ outcome }) => outcome === 'recovered' || outcome === 'withdrawn' || (outcome === 'rejected' && !hasFiringAlerts),
+    ({ outcome }) => outcome === 'recovered' || outcome === 'withdrawn' || (outcome === 'rejected' && !hasOutage),
   );
   return { status: canClose ? 'closed' : 'escalated', reason };
 }

@@ -8,14 +8,15 @@ import {
 } from '../execution/verification/recheck.ts';
 import { createCheckContext } from '../execution/verification/registry.ts';
 import { observeRecovery } from '../execution/verification/run-check.ts';
+import { getWatchInterval, hasProblemAgain } from '../execution/verification/watch.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
-import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
-import { combine } from '../incidents/transitions.ts';
+import { loadRemediationContext, type RemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { buildNextInvestigation, combine, fromStep, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { schemas, updateItem } from '../store/schemas.ts';
-import { defineStep, getStepIdempotencyKey } from './step.ts';
+import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const id = 'recheck-recovery';
 type Output = { verdict: 'continue' | 'done'; waitSeconds: number };
@@ -26,8 +27,8 @@ const isCurrent = ({ status, remediations }: Incident, remediation: string): boo
   status !== 'closed' && remediations.includes(remediation);
 
 /**
- * Checks a fix that ended as `unverified` once more, and reports the recovery if its symptoms have ended. It changes
- * nothing in the target, because the plan no longer holds its locks.
+ * Checks a fix whose remediation has ended. An `unverified` one is reported as recovered once its symptoms have ended,
+ * and a recovered one is watched for a while. It changes nothing in the target, because the plan no longer holds its locks.
  */
 export const recheckRecovery = defineStep({
   id,
@@ -37,6 +38,7 @@ export const recheckRecovery = defineStep({
     const { tenant, incident, now } = input;
     const { store } = ports;
     const initial = await loadRemediationContext(store, input);
+    if (initial.remediation.value.outcome === 'recovered') return watchRecovery(ports, input, initial);
     const proposal = initial.proposal.value;
     const key = keys.verification(tenant, incident, proposal.id);
     const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
@@ -74,7 +76,34 @@ export const recheckRecovery = defineStep({
       const detail = { verdict, message, checks: verification.checks };
       const log = [buildSystemEntry(id, now, 'verification_completed', proposal.id, detail)];
       const ending = await buildOutcome(store, context.incident, remediation, now);
-      return { output: done, ...combine({ writes: [...writes, update(remediation)], log }, ending) };
+      const output: Output = outcome === 'recovered' ? { verdict: 'continue', waitSeconds: 1 } : done;
+      return { output, ...combine({ writes: [...writes, update(remediation)], log }, ending) };
     });
   },
 });
+
+/** Reopens the incident if its problem returns without an alert. The investigation then corrects the verdict. */
+async function watchRecovery(
+  ports: StepPorts<typeof id>,
+  input: RemediationInput,
+  { incident, remediation, proposal }: RemediationContext,
+): Promise<Output> {
+  const { tenant, now } = input;
+  const { store } = ports;
+  const settings = (await ports.settings.read(tenant, 'recovery')).value;
+  const recoveredAt = incident.value.closedAt ?? remediation.value.endedAt ?? now;
+  const waitSeconds = getWatchInterval(proposal.value.plan, settings, recoveredAt, now);
+  if (waitSeconds === undefined || !isCurrent(incident.value, input.remediation)) return done;
+  const next: Output = { verdict: 'continue', waitSeconds };
+  // Until the incident has recovered, its other fixes are at work or a user has to look at it anyway.
+  if (incident.value.status !== 'recovered') return next;
+  // A cluster that cannot be read now may be readable at the next check.
+  if (!(await hasProblemAgain(createCheckContext(ports, proposal.value, now)).catch(() => false))) return next;
+  return commit<Output>(store, { tenant, incident: input.incident }, async () => {
+    const stored = await requireIncident(store, input);
+    if (stored.value.status !== 'recovered' || !isCurrent(stored.value, input.remediation)) return { output: done };
+    const changed = withChanges(stored, { recurredAt: now, correction: undefined });
+    const restart = { reason: 'the fixed object has a problem again' };
+    return { output: done, ...(await buildNextInvestigation(store, changed, restart, fromStep(id, now))) };
+  });
+}

@@ -22,12 +22,14 @@ export const triageIncident = defineStep({
     const receipt = getStepIdempotencyKey('triage-incident', input);
     return commit<{ verdict: 'actionable' | 'noise' | 'review' }>(store, { tenant, incident, receipt }, async () => {
       const stored = await requireInvestigatedIncident(store, input);
-      const { correction, flapping } = stored.value;
+      const { correction, flapping, recurredAt = '' } = stored.value;
       const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
       const settings = await ports.settings.read(tenant, 'triage');
       // The stored alert has its original status, so apply any later resolution.
       const currentAlerts = alerts.map(({ value }) =>
-        value.resolvedAt === undefined || flapping ? value.alert : { ...value.alert, status: 'resolved' as const },
+        value.resolvedAt === undefined || value.resolvedAt <= recurredAt || flapping
+          ? value.alert
+          : { ...value.alert, status: 'resolved' as const },
       );
       const triage = { ...triageAlerts(currentAlerts, settings.value), ...correction };
       const { severity, category, confidence, actionable, reasons } = triage;

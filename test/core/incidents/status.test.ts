@@ -22,34 +22,43 @@ describe('deriveFinalStatus', () => {
     [['withdrawn'], 'closed'],
     [['recovered', 'withdrawn'], 'closed'],
     [['recovered', 'refused'], 'escalated'],
-    [['rejected'], 'closed'],
-    [['rejected', 'recovered'], 'closed'],
+    [['rejected'], 'escalated'],
+    [['rejected', 'recovered'], 'escalated'],
     [['recovered', 'failed'], 'escalated'],
     [['rejected', 'expired'], 'escalated'],
     ...(['rolled_back', 'expired', 'refused', 'failed', 'stopped', 'pending'] as const).map(
       (outcome): [RemediationOutcome[], string] => [[outcome], 'escalated'],
     ),
   ])('%j: %s', ([outcomes, status]) => {
-    expect(deriveFinalStatus(outcomes.map((outcome) => remediation(outcome)))?.status).toBe(status);
+    expect(
+      deriveFinalStatus(
+        outcomes.map((outcome) => remediation(outcome)),
+        true,
+      )?.status,
+    ).toBe(status);
   });
 
   test.for(['planning', 'waiting', 'running', 'verifying'] as const)(
     'returns undefined while a remediation is %s',
     (status) => {
-      expect(deriveFinalStatus([remediation('recovered'), remediation('pending', status)])).toBeUndefined();
+      expect(deriveFinalStatus([remediation('recovered'), remediation('pending', status)], true)).toBeUndefined();
       // The outcome is stored before the remediation ends.
-      expect(deriveFinalStatus([remediation('recovered', status)])).toBeUndefined();
+      expect(deriveFinalStatus([remediation('recovered', status)], true)).toBeUndefined();
     },
   );
 
+  test('closes an incident without an outage when its plan is rejected', () => {
+    expect(deriveFinalStatus([remediation('rejected')], false)?.status).toBe('closed');
+  });
+
   test('returns undefined without remediations', () => {
-    expect(deriveFinalStatus([])).toBeUndefined();
+    expect(deriveFinalStatus([], true)).toBeUndefined();
   });
 
   test('deduplicates reasons', () => {
-    expect(deriveFinalStatus([remediation('failed'), remediation('failed'), remediation('recovered')])?.reason).toBe(
-      'because failed; because recovered',
-    );
+    expect(
+      deriveFinalStatus([remediation('failed'), remediation('failed'), remediation('recovered')], true)?.reason,
+    ).toBe('because failed; because recovered');
   });
 });
 

@@ -100,8 +100,8 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
   });
   now = addSeconds(now, 60);
   const defaults = structuredClone(defaultConfig);
-  // Most tests never resolve their alert.
-  defaults.recovery = { ...defaults.recovery, alertResolveSeconds: 0 };
+  // Most tests never resolve their alert, and end at the recovery.
+  defaults.recovery = { ...defaults.recovery, alertResolveSeconds: 0, watchSeconds: 0 };
   const sockets = createSocketRegistry({
     clock,
     ...(options.maxConnections !== undefined && { maxConnections: options.maxConnections }),

@@ -67,7 +67,9 @@ export async function selectRunbook(
 /** Whether an active runbook matches the incident and has not been tried. It may still be unable to run. */
 export async function hasMatchingRunbook(store: Store, incident: Incident): Promise<boolean> {
   const tried = await listTriedRunbooks(store, incident);
-  return (await listCandidates(store, incident, undefined)).some((candidate) => !tried.includes(toStrategy(candidate.name, candidate.activeVersion)));
+  return (await listCandidates(store, incident, undefined)).some(
+    (candidate) => !tried.includes(toStrategy(candidate.name, candidate.activeVersion)),
+  );
 }
 
 const toStrategy = (name: string, version: number | undefined): string => `runbook:${name}@${version}`;

@@ -2,6 +2,7 @@ import { createReadStream, existsSync, mkdtempSync, readdirSync, renameSync, rmS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { lockDataDirectory } from '../../../adapters/filesystem/data-directory.ts';
+import { readLayerConfig } from '../../../adapters/filesystem/default-config.ts';
 import { getDataLayout } from '../../../adapters/filesystem/layout.ts';
 import { syncDirectory, writePrivateFile } from '../../../adapters/filesystem/private-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
@@ -13,7 +14,9 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import { listTenants } from '../../../core/access/tenancy/tenants.ts';
 import { interruptStartedPlans, recordRestore } from '../../../core/incidents/restore.ts';
 import { closeRemediation } from '../../../core/steps/close-remediation.ts';
+import { createSettingsReader } from '../../../core/store/settings.ts';
 import { defaultTenant } from '../bootstrap.ts';
+import { findPackageRoot } from '../package-root.ts';
 import { databaseNames, extractArchive, fileNames, type Manifest } from './archive.ts';
 import { type BackupOptions, checkCopy, withStaging } from './create.ts';
 
@@ -72,6 +75,8 @@ async function prepare({ file, version }: BackupOptions, staging: string): Promi
 async function preventRepeats(database: Database, backupAt: Instant): Promise<Restored['interrupted']> {
   // The server delivers these changes, and so the notifications, when it starts.
   const store = createSqliteStore(database, { stream: ['OUTBOX#', 'LOG#'] });
+  const defaults = join(findPackageRoot(), 'layers', 'default-config');
+  const settings = createSettingsReader(store, readLayerConfig(defaults));
   const executions = createSqliteExecutionStore(database);
   const now = systemClock.now();
   const interrupted: Restored['interrupted'] = [];
@@ -80,7 +85,10 @@ async function preventRepeats(database: Database, backupAt: Instant): Promise<Re
     for (const { id, incident } of await interruptStartedPlans(store, tenant, backupAt)) {
       const row = executions.get(`remediation:${id}`);
       if (row) executions.save({ ...row, revision: row.revision + 1, status: 'aborted', phase: 'ended', endedAt: now });
-      await closeRemediation.run({ store }, { tenant, incident, remediation: id, execution: id, now, state: {} });
+      await closeRemediation.run(
+        { store, settings },
+        { tenant, incident, remediation: id, execution: id, now, state: {} },
+      );
       interrupted.push({ tenant, incident });
     }
   }

@@ -1,0 +1,37 @@
+import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import type { RecoverySettings } from '../../../contracts/config/settings.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
+import { getCause } from '../../causes/registry.ts';
+import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
+import type { CheckContext } from './verifier.ts';
+
+const defaultWatchSeconds = 1800;
+/** A problem that returns usually does so soon. The interval grows with the elapsed time, which makes about 12 checks. */
+const backoffShare = 0.5;
+const minIntervalSeconds = 15;
+
+/** Only the rules can be run again without side effects, and only the version that made the finding can be compared. */
+const listWatched = ({ verification, preconditions }: Plan) =>
+  verification.type === 'kubernetes'
+    ? preconditions.filter(({ analyzer, version }) => getCause(analyzer)?.version === version)
+    : [];
+
+/** Returns the whole seconds until a recovered target is checked again, or undefined if the watch is over. */
+export function getWatchInterval(
+  plan: Plan,
+  { watchSeconds = defaultWatchSeconds }: RecoverySettings,
+  recoveredAt: Instant,
+  now: Instant,
+): number | undefined {
+  const elapsed = secondsBetween(recoveredAt, now);
+  if (elapsed >= watchSeconds || listWatched(plan).length === 0) return undefined;
+  return Math.ceil(Math.min(Math.max(minIntervalSeconds, elapsed * backoffShare), watchSeconds - elapsed));
+}
+
+/** Whether an object that the plan fixed has a finding again. A rollout, a scale-down or missing evidence is not one. */
+export async function hasProblemAgain({ proposal, readClusterState }: CheckContext): Promise<boolean> {
+  const record = await readClusterState();
+  return listWatched(proposal.plan)
+    .map((precondition) => revalidatePrecondition(precondition, record))
+    .some((result) => result.is === 'valid' || (result.is === 'changed' && result.signal !== 'gone'));
+}
