@@ -17,18 +17,20 @@ interface Surroundings {
   metrics?: (seconds: number, now: number) => MetricSeries[];
   /** Adds an alert on the requests to `cart`. */
   hasRequestAlert?: boolean;
+  /** Whether the analyzers see the logs too. */
+  isDiagnosed?: boolean;
   resolves?: boolean;
 }
 
-async function applyFix({ logs = {}, metrics, hasRequestAlert, resolves = true }: Surroundings) {
+async function applyFix({ logs = {}, metrics, hasRequestAlert, isDiagnosed, resolves = true }: Surroundings) {
   let approvedAt: number | undefined;
   const getNow = () => toMillis(server.now()) / 1000;
   const observe = (cluster: Cluster): Cluster => ({
     ...cluster,
     async logs(query) {
       const phases = logs[query.pod.split('-')[0] ?? ''];
-      if (phases === undefined || query.period === undefined) return cluster.logs(query);
-      const { sinceSeconds, untilSeconds } = query.period;
+      if (phases === undefined || (query.period === undefined && !isDiagnosed)) return cluster.logs(query);
+      const { sinceSeconds = 60, untilSeconds } = query.period ?? {};
       const lines = phases[untilSeconds ? 'earlier' : server.appliedCount() > 0 ? 'after' : 'before'] ?? [];
       if (lines === 'forbidden') throw new MendgateError('Forbidden', 'denied', 'Allow pods/log.');
       return `${lines.join('\n')}\n`.repeat(Math.ceil((sinceSeconds - (untilSeconds ?? 0)) / 10));
@@ -117,6 +119,11 @@ describe('not recovered', () => {
     const next = async () => (await findPendingApproval(server)) ?? findEndedIncident(server);
     expect(await server.until('the next plan', next)).toMatchObject({ kind: 'plan_approval' });
   });
+});
+
+test('rolls back if ready pods fail every request, and that is a new finding', async () => {
+  const { result } = await applyFix({ logs: { cart: { after: [refused, nginx(500)] } }, isDiagnosed: true });
+  expect(result).toMatchObject({ verdict: 'not_recovered', message: expect.stringContaining('shop/cart failed') });
 });
 
 const series = (name: string, now: number, values: number[], labels: object): MetricSeries => ({

@@ -12,7 +12,7 @@ import { checkSymptoms, loadAlerts } from './symptoms/check.ts';
 import type { CheckContext } from './verifier.ts';
 import { type Observation, updateVerification } from './verify.ts';
 
-/** Runs a plan's own checks and, if they pass, those of the incident's symptoms. */
+/** Runs a plan's own checks and, if its objects are healthy, those of the incident's symptoms. */
 export async function observeRecovery(
   context: CheckContext,
   previous: Verification,
@@ -23,8 +23,10 @@ export async function observeRecovery(
   const spec = proposal.plan.verification;
   try {
     const check = await getVerifier(spec).check(spec, { ...context, baseline, startedAt });
-    if (check.is !== 'passed') return { check, settings, now };
-    const { stableSince = now } = updateVerification({ previous, check, settings, now });
+    if (check.is !== 'passed' && !(check.is === 'waiting' && check.isReady)) return { check, settings, now };
+    const next = updateVerification({ previous, check, settings, now });
+    // While a finding remains there is no stable period, so the time counts from the end of the rollout.
+    const stableSince = next.stableSince ?? next.progressAt ?? next.firstCheckAt ?? now;
     const symptoms = await checkSymptoms(context, previous, { settings, stableSince });
     const alerts = await loadAlerts(ports.store, proposal);
     const firing = alerts.find(({ alert, resolvedAt }) => resolvedAt === undefined && sendsResolveEvent(alert));

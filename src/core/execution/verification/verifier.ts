@@ -38,6 +38,8 @@ export type RecoveryCheck =
       progressDeadlineSeconds?: number;
       /** Marks an error that may be transient, such as a failed image pull. At the deadline it counts as `failed`. */
       failsAtDeadline?: boolean;
+      /** Set if the objects are healthy, and only a finding remains. The symptoms then tell whether the fix failed. */
+      isReady?: boolean;
     }
   /** There is evidence that the fix failed or did harm. The plan is rolled back. */
   | { is: 'failed'; message: string; isSameCause?: boolean }

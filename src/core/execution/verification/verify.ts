@@ -83,7 +83,7 @@ export function updateVerification({
     ...trackProgress(current, check, now),
     ...trackStability(current, check, now),
     symptoms: observation.symptoms?.record ?? current.symptoms,
-    failingSince: isIneffective(observation) ? (current.failingSince ?? now) : undefined,
+    failingSince: trackFailure(current, observation),
     firstCheckAt: current.firstCheckAt ?? now,
     nextCheckAt: undefined,
     checks: current.checks + 1,
@@ -127,6 +127,11 @@ function decide(verification: Verification, observation: Observation): Conclusio
       message: `Not recovered: ${check.message}.`,
       ...(check.isSameCause && { failureMode: 'cause_persisted' }),
     };
+  const failingSeconds = secondsBetween(verification.failingSince ?? now, now);
+  if (isIneffective(observation) && failingSeconds >= persistenceShare * settings.deadlineSeconds) {
+    const message = `Not recovered: ${listOpenSymptoms(observation).join('; ')}.`;
+    return { verdict: 'not_recovered', failureMode: 'cause_persisted', message };
+  }
   const window = getStabilityWindow(settings, verification.longestGapSeconds);
   const ownDeadline = check.is === 'waiting' ? (check.progressDeadlineSeconds ?? 0) : 0;
   const since = verification.progressAt ?? verification.firstCheckAt ?? now;
@@ -147,28 +152,37 @@ function decide(verification: Verification, observation: Observation): Conclusio
 }
 
 function decideWhileHealthy(
-  { longestGapSeconds, failingSince }: Verification,
+  { longestGapSeconds }: Verification,
   stableSeconds: number,
   observation: Observation,
 ): Conclusion {
-  const { settings, firingAlert, otherFix, now } = observation;
+  const { settings, firingAlert, otherFix } = observation;
   const window = getStabilityWindow(settings, longestGapSeconds);
   const [stable, required] = [formatSeconds(stableSeconds), formatSeconds(window)];
   if (stableSeconds < window)
     return { verdict: 'verifying', message: `All checks have passed for ${stable} of ${required}.` };
   const { alertResolveSeconds = defaultAlertResolveSeconds } = settings;
-  const open = (observation.symptoms?.statuses ?? []).filter((status) => status.is !== 'ended');
-  const reasons = open.slice(0, maxListedSymptoms).map(({ message }) => message);
+  const open = listOpenSymptoms(observation);
+  const reasons = [...open];
   if (firingAlert !== undefined && alertResolveSeconds > 0) reasons.push(`the alert "${firingAlert}" is still firing`);
   if (reasons.length === 0)
     return { verdict: 'recovered', message: `All checks passed for ${stable} (${required} required).` };
-  const summary = reasons.join('; ');
-  if (failingSince !== undefined && secondsBetween(failingSince, now) >= persistenceShare * settings.deadlineSeconds)
-    return { verdict: 'not_recovered', failureMode: 'cause_persisted', message: `Not recovered: ${summary}.` };
-  const message = `Applied, not verified: ${summary}.`;
-  if (open.some(({ is }) => is === 'unobservable')) return { verdict: 'unverifiable', message };
+  const message = `Applied, not verified: ${reasons.join('; ')}.`;
+  if (observation.symptoms?.statuses.some(({ is }) => is === 'unobservable'))
+    return { verdict: 'unverifiable', message };
   const patience = Math.max(alertResolveSeconds, open.length > 0 ? settings.deadlineSeconds : 0);
   return { verdict: stableSeconds < window + patience && otherFix !== 'blocked' ? 'verifying' : 'unverified', message };
+}
+
+const listOpenSymptoms = ({ symptoms }: Observation): string[] =>
+  (symptoms?.statuses ?? [])
+    .flatMap((status) => (status.is === 'ended' ? [] : status.message))
+    .slice(0, maxListedSymptoms);
+
+/** A finding that comes and goes restarts the window, in which symptoms are not assessed. That is no improvement. */
+function trackFailure({ failingSince }: Verification, observation: Observation): Instant | undefined {
+  if (isIneffective(observation)) return failingSince ?? observation.now;
+  return observation.symptoms?.isPending ? failingSince : undefined;
 }
 
 /**

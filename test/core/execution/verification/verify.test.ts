@@ -585,6 +585,12 @@ describe('early failure on recurrence', () => {
       { is: 'changed', message: 'x', signal: 'gone' },
       'verifying',
     ],
+    [
+      'fails after one OOM kill of a new pod',
+      crashing({ restarts: 1, terminatedAt: 20 }),
+      stillFailing,
+      'not_recovered',
+    ],
     ['continues after a single restart', crashing({ restarts: 1 }), stillFailing, 'verifying'],
     [
       'ignores restarts before execution',

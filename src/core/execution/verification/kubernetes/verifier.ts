@@ -161,8 +161,9 @@ async function readObject(
 
 function toFindingCheck(unresolved: RevalidationResult | undefined): RecoveryCheck {
   if (unresolved === undefined) return { is: 'passed' };
-  if (unresolved.is === 'valid') return { is: 'waiting', message: 'the original problem is still present' };
-  return unresolved.is === 'unknown' ? unresolved : { is: 'waiting', message: unresolved.message };
+  if (unresolved.is === 'unknown') return unresolved;
+  const message = unresolved.is === 'valid' ? 'the original problem is still present' : unresolved.message;
+  return { is: 'waiting', message, isReady: true };
 }
 
 /** A degraded workload in the same namespace blocks recovery. It may be a coincidence, so it causes no rollback. */
@@ -196,6 +197,7 @@ export function combineChecks(checks: readonly RecoveryCheck[]): RecoveryCheck {
   if (first !== undefined)
     return {
       ...first,
+      isReady: waiting.every((check) => check.isReady),
       progress: waiting.reduce((sum, check) => sum + (check.progress ?? 0), passed.length * passedProgress),
       progressDeadlineSeconds: Math.max(...waiting.map((check) => check.progressDeadlineSeconds ?? 0)),
     };

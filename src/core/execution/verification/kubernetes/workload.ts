@@ -43,22 +43,25 @@ export function checkWorkload(options: {
   const isFailing = revalidation?.is === 'valid' || (revalidation?.is === 'changed' && revalidation.signal !== 'gone');
   const crashing = isFailing ? newPods.find((pod) => hasCrashedSince(pod, startedAt)) : undefined;
   if (crashing !== undefined) {
-    const restarts = `pod ${crashing.metadata.name} restarted ${countRestarts(crashing)} times`;
+    const count = countRestarts(crashing);
+    const restarts = `pod ${crashing.metadata.name} ${count < 2 ? 'was OOM-killed' : `restarted ${count} times`}`;
     return { is: 'failed', isSameCause: true, message: `the problem recurred on the new revision: ${restarts}` };
   }
   const baseline = adjustForAutoscaling(options.baseline, clusterState, target, rollout.desired);
   const startError = newPods.map(describeStartError).find((error) => error !== undefined);
-  const problem =
+  const unready =
     startError ??
     checkRollout(rollout, isObserved, baseline) ??
     checkPods(rollout) ??
-    checkEndpoints(namespaceHealth.health.services, rollout, baseline) ??
-    (revalidation?.is === 'valid' ? 'the original problem is still present' : revalidation?.message);
+    checkEndpoints(namespaceHealth.health.services, rollout, baseline);
+  const problem =
+    unready ?? (revalidation?.is === 'valid' ? 'the original problem is still present' : revalidation?.message);
   if (problem === undefined) return toPassedCheck(rollout.pods ?? []);
   return {
     is: 'waiting',
     message: `${name}: ${problem}`,
     failsAtDeadline: startError !== undefined,
+    isReady: unready === undefined,
     // Counts of an earlier generation describe the previous rollout.
     ...(isObserved && measureProgress(rollout)),
   };

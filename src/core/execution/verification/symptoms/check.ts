@@ -51,7 +51,7 @@ export async function recordSymptoms(context: CheckContext): Promise<SymptomReco
 const watchesRequests = ({ resource }: Alert): boolean =>
   resource === undefined || !isKubernetesResource(resource) || /^(?:Service|Ingress|HTTPRoute)$/.test(resource.kind);
 
-/** Checks the recorded symptoms while the plan's own checks pass, as they have since `stableSince`. */
+/** Checks the recorded symptoms while the plan's objects are healthy, as they have been since `stableSince`. */
 export async function checkSymptoms(
   context: CheckContext,
   { symptoms: recorded, longestGapSeconds }: Verification,
@@ -62,7 +62,7 @@ export async function checkSymptoms(
   const reader = await openSymptomReader(context);
   const record = { ...recorded, symptoms: await sampleUsage(reader, recorded.symptoms, { stableSince, now }) };
   const stableSeconds = secondsBetween(stableSince, now);
-  if (stableSeconds < getStabilityWindow(settings, longestGapSeconds)) return { record, statuses: [] };
+  if (stableSeconds < getStabilityWindow(settings, longestGapSeconds)) return { record, statuses: [], isPending: true };
 
   const monitors = (await loadAlerts(ports.store, proposal)).filter(({ alert }) => sendsResolveEvent(alert));
   const requestAlerts = monitors.filter(({ alert }) => watchesRequests(alert));

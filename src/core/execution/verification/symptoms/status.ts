@@ -12,10 +12,12 @@ export type SymptomStatus =
   | { is: 'ended' }
   | { is: 'open' | 'unchanged' | 'failing' | 'unobservable'; message: string };
 
-/** The symptoms at one check. `statuses` is empty until the stability window has passed. */
+/** The symptoms at one check. */
 export interface SymptomCheck {
   record: SymptomRecord | undefined;
   statuses: SymptomStatus[];
+  /** Set until the stability window has passed. `statuses` is then empty. */
+  isPending?: true;
 }
 
 /** The status of a symptom that has ended. */
