@@ -59,7 +59,7 @@ const patterns: readonly RegExp[] = [
 type SecretPattern = readonly [pattern: RegExp, isSecret: (value: string, match: string) => boolean];
 
 /** The database users that Vault creates have random names. Diagnosis needs them to recognize an expired lease. */
-const vaultUsername = /^v[-_][a-z\d_-]{3,60}[-_][A-Za-z\d]{6,24}(?:[-_]\d{1,10})?$/;
+export const vaultUsername = /^v[-_][a-z\d_-]{3,60}[-_][A-Za-z\d]{6,24}(?:[-_]\d{1,10})?$/;
 const isToken = (value: string): boolean => isGenerated(value) && !vaultUsername.test(value);
 
 /** Patterns whose capture is a credential only if it passes a test. */

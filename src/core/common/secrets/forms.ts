@@ -1,6 +1,8 @@
 // Judges a value by its form. Configuration is masked unless it has a harmless form. Free text cannot be treated that
 // way, so only tokens with the form of a password, a card number or an email address are masked there.
+
 import type { Span } from '../../../contracts/common/spans.ts';
+import { vaultUsername } from './find-secrets.ts';
 import { toSnakeCase } from './names.ts';
 
 /** Technical terms that contain digits. */
@@ -129,7 +131,7 @@ const beforeIdentifier =
 /** Whether a token mixes both cases with digits in a way that names of classes, threads and versions do not. */
 function hasPasswordForm(token: string): boolean {
   const text = withoutTerms(token.replace(/%[\dA-F]{2}/g, '-'));
-  if (!hasBothCases(text) || !/\d/.test(text) || className.test(token)) return false;
+  if (!hasBothCases(text) || !/\d/.test(text) || className.test(token) || vaultUsername.test(token)) return false;
   if (innerSymbol.test(text.replace(/[#$]\d{1,2}(?!\d)|\$(?=[A-Z$])/g, ''))) return true;
   return text
     .split(/[_#$-]/)
