@@ -79,7 +79,7 @@ describe('plans', () => {
     const request = await server.openApprovalRequest();
     expect(await server.getPlan(request)).toMatchObject({
       origin: 'llm',
-      confidence: 0.7,
+      confidence: 0.52,
       basis: expect.stringContaining('LLM-generated'),
       action: { id: 'workload.set-resources', risk: 'medium' },
       evidence: [{ message: expect.stringContaining(unknownError) }],

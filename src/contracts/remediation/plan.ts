@@ -45,7 +45,7 @@ export type PlanInput = z.infer<typeof PlanInput>;
 /** Tells an approver what to enter for an input. */
 export function describeInput({ description, type = 'string', suggestions = [] }: PlanInput): string {
   const format = { string: '', integer: ' (integer)', json: ' (JSON)' }[type];
-  return `${description}${format}${suggestions.length > 0 ? ` (observed: ${suggestions.join(', ')})` : ''}`;
+  return `${description}${format}${suggestions.length > 0 ? ` (observed, not checked: ${suggestions.join(', ')})` : ''}`;
 }
 
 /** Lists a plan's numbered steps, or the values that it still needs. */

@@ -12,7 +12,7 @@ export const RunbookOrigin = z.strictObject({
   incident: z.string().max(100),
   /** Identifies the document section or fix that it is based on, so that each is drafted once. */
   basis: z.string().max(100),
-  /** How well the source fits the incident. For a plan, the confidence of its diagnosis. */
+  /** How well the source fits the incident. For a plan, its confidence. */
   relevance: Fraction,
   /** How far two independent drafts by the LLM agree. */
   consistency: Fraction.optional(),

@@ -7,6 +7,7 @@ import {
 } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
+import { addOtherFaults } from './other-faults.ts';
 import { identifyPod } from './pod-context.ts';
 import { getMeasuredPrecision } from './precision.ts';
 import type { Scope } from './scope.ts';
@@ -56,7 +57,11 @@ export function diagnose(
       actions: suggestActions(analysis),
     };
   });
-  const result = { findings, evidenceGaps, ...(starting.length > 0 && { starting }) };
+  const result = {
+    findings: addOtherFaults(cluster, findings),
+    evidenceGaps,
+    ...(starting.length > 0 && { starting }),
+  };
   return {
     diagnosis: { schema: 'mendgate.diagnosis/1', source: record.source, healthy: isHealthyResult(result), ...result },
     analyses: ranked.map((analysis) => ({ ...analysis, confidence: calibrate(analysis) })),

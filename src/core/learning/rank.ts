@@ -27,7 +27,7 @@ export function rankPlans(candidates: readonly UnrankedPlan[], history: History)
   const checked = candidates.map((candidate) => ({ ...candidate, exclusion: findExclusion(candidate.plan, history) }));
   const plans = checked
     .filter(({ exclusion }) => exclusion === undefined)
-    .map((candidate, index) => assess(candidate, index === 0, history))
+    .map((candidate, _, [first = candidate]) => assess(candidate, first.plan, history))
     .sort(
       (a, b) =>
         Number(needsInputs(a.plan)) - Number(needsInputs(b.plan)) ||
@@ -69,12 +69,15 @@ function listEvidence({ cause, namespace, resource, fix }: Records, settings: Le
   );
 }
 
-function assess({ plan, isRemembered }: UnrankedPlan, isFirst: boolean, history: History) {
+function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: History) {
   const { strategies, attempts, settings, now } = history;
   const name = getStrategyName(plan);
   const records = findRecords(strategies, name, hashFix(plan));
   const hasWorkedHere = (records.fix?.weights.good ?? 0) > 0.01;
-  const prior = plan.confidence * (isFirst || hasWorkedHere ? 1 : alternativeDiscount);
+  const prior =
+    plan === first || hasWorkedHere
+      ? plan.confidence
+      : Math.min(plan.confidence, first.confidence) * alternativeDiscount;
   const inherited = estimateSuccess(prior, listEvidence(records, settings), now, settings);
   const estimate = records.fix ? refineEstimate(inherited, records.fix.weights, now, settings) : inherited;
   const lastFailure = attempts.findLast(hasFailed);

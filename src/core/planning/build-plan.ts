@@ -21,6 +21,8 @@ import { listDerivableActions } from '../causes/derive.ts';
 import { hasPlaceholder } from '../common/redaction.ts';
 import type { ClusterState } from '../model/types.ts';
 import { computeBlastRadius } from './blast-radius.ts';
+import { checkSources } from './check-sources.ts';
+import { estimateConfidence } from './confidence.ts';
 import { renderDiff } from './diff.ts';
 import { checkGuardrails, isProtected } from './guardrails.ts';
 import { listRolloutWarnings } from './impact.ts';
@@ -67,6 +69,8 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   const context = { target: call.target ?? analysis.object, cluster, guardrails };
   const draft = call.inputs === undefined ? draftAction(action, call, context) : draftInputRequest(action, context);
   if ('refused' in draft) return draft;
+  const unsourced = checkSources(draft.writes, call, listSources(options), cluster);
+  if (unsourced !== undefined) return { refused: unsourced };
   const manager = survivesReconciliation(action.id) ? undefined : findManager(draft, context);
   const { namespace } = context.target;
   if (isProtected(namespace, action.id, guardrails))
@@ -128,7 +132,7 @@ function assemblePlan(
   draft: ActionDraft,
   manager: ResourceManager | undefined,
 ): Plan {
-  const { analysis, action: call, affected = [] } = options;
+  const { analysis, action: call, affected = [], otherFaults = [] } = options;
   const { analyzer, version, object, cause, facts } = analysis;
   const origin = getOrigin(analysis);
   const steps = [...draft.writes.map(toStep), ...(draft.steps ?? [])];
@@ -137,6 +141,7 @@ function assemblePlan(
   const sentences = [
     draft.solution,
     origin === 'llm' ? 'An LLM chose this change: check the evidence and the diff.' : call.reason,
+    ...(otherFaults.length > 0 ? [`This plan alone may not restore ${object.name}.`, ...otherFaults] : []),
     ...listRolloutWarnings(draft.writes, cause.id),
   ];
   return {
@@ -146,7 +151,12 @@ function assemblePlan(
     evidence: analysis.evidence.map(({ from, message }, index) => ({ id: `e${index + 1}`, from, message })),
     solution: sentences.filter((item) => item !== undefined).join(' '),
     basis: describeBasis(analysis, manager, options.demo),
-    confidence: analysis.confidence,
+    confidence: estimateConfidence({
+      diagnosis: analysis.confidence,
+      action: action.id,
+      sources: [call.source, ...Object.values(sources)],
+      hasOtherFaults: otherFaults.length > 0,
+    }),
     pattern: cause.id,
     // Use the registry's risk level, never the caller's.
     action: { id: action.id, params: call.params, risk: action.risk },

@@ -7,6 +7,7 @@ import { isJsonEqual } from '../common/json.ts';
 import { redactText } from '../common/redaction.ts';
 import { attachPullRequests } from '../gitops/plan-pull-requests.ts';
 import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
+import { sourceReliability } from '../planning/confidence.ts';
 import { keys } from '../store/keys.ts';
 import { requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
@@ -73,7 +74,21 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
   const sources = Object.fromEntries(
     Object.entries(action.params).map((entry) => [entry[0], getSource(entry)] as const),
   );
-  const plan = { ...original, sources, title, solution, action, steps, diff, preview, rollback, blastRadius, runbook };
+  const confidence = Math.min(original.confidence, sourceReliability.human);
+  const plan = {
+    ...original,
+    sources,
+    confidence,
+    title,
+    solution,
+    action,
+    steps,
+    diff,
+    preview,
+    rollback,
+    blastRadius,
+    runbook,
+  };
   if (original.verification.type === 'runbook' && rebuilt.verification.type === 'runbook')
     plan.verification = { ...original.verification, checks: rebuilt.verification.checks };
   return plan;

@@ -124,12 +124,12 @@ test.each([
   expect(apply({ object: { kind: 'Lease', namespace: null, name }, actions: [] }).findings).toHaveLength(count);
 });
 
-test.each(['listens on 22', 'listens on 22 22'])('rejects a port that "%s" cuts out of a longer number', (quote) => {
+test.each(['listens on 22', 'listens on 22 22'])('rejects a port that only the quote "%s" has', (quote) => {
   const { notes } = apply({
     statements: [{ observation: 'o5', quote, text: 'The port is wrong.' }],
     actions: [{ id: 'workload.set-probe', container: 'app', probe: 'readinessProbe', handler: 'httpGet', port: 22 }],
   });
-  expect(notes).toEqual([expect.stringContaining('port 22 is neither')]);
+  expect(notes).toEqual([expect.stringContaining('port 22 is not declared')]);
 });
 
 test('adds a note only if the model leaves out the rule-based fix', () => {

@@ -81,7 +81,7 @@ describe('buildPlan', () => {
         { id: 'e2', from: 'event/cart-h2-a', message: 'second observation' },
       ],
       basis: 'rule-based: pod.memory-limit-exceeded, version 1; the diagnosis has confidence 0.90',
-      confidence: 0.9,
+      confidence: 0.85,
       pattern: 'pod.memory-limit-exceeded',
       action: { id: 'workload.set-resources', params: { container: 'app', memoryLimit: '128Mi' }, risk: 'medium' },
       preview: 'kubectl -n shop set resources deployment/cart -c app --limits=memory=128Mi',

@@ -94,19 +94,6 @@ describe('without an earlier revision', () => {
   const misspelledAccount = [cart({}, { serviceAccountName: 'admins' }), object('ServiceAccount', 'admin')];
 
   test.each<[cause: string, facts: Fields, objects: KubeObject[], written: Json[]]>([
-    ['pod.image-not-found', image, [cart(), ...release], ['registry.example/cart:7']],
-    [
-      'pod.registry-unreachable',
-      image,
-      [cart({ image: 'nowhere.example/cart:7' }), ...release],
-      ['registry.example/cart:7'],
-    ],
-    [
-      'pod.image-pull-unauthorized',
-      image,
-      [cart(), readyPod('web', {}, { imagePullSecrets: [{ name: 'pull' }] })],
-      [[{ name: 'pull' }]],
-    ],
     ['pod.node-selector-matches-nothing', selector, [cart({}, { nodeSelector: { pool: 'bacth' } }), node()], ['batch']],
     [
       'pod.node-selector-matches-nothing',
@@ -140,9 +127,9 @@ describe('without an earlier revision', () => {
     ],
     [
       'address.service-not-found',
-      { location, host: 'billing' },
-      address('http://billing@billing:81/billing'),
-      ['http://billing@payment:80/billing'],
+      { location, host: 'paymnet' },
+      address('http://paymnet@paymnet:81/paymnet'),
+      ['http://paymnet@payment:80/paymnet'],
     ],
     ['address.port-not-served', { location, host: 'payment', port: 8080 }, address('payment:8080'), ['payment:80']],
     [
@@ -182,10 +169,35 @@ describe('without an earlier revision', () => {
       { account: 'admins' },
       [...misspelledAccount, readyPod('web', {}, { serviceAccountName: 'admin' })],
     ],
+    [
+      'use another registry',
+      'pod.registry-unreachable',
+      image,
+      [cart({ image: 'nowhere.example/cart:7' }), ...release],
+    ],
     ['ask for a credential', 'pod.variable-missing', { container: 'app', variable: 'DB_PASSWORD' }, [cart()]],
     ['restart a crashing application', 'pod.application-crash', { container: 'app' }, [cart()]],
   ])('does not %s', (_, cause, facts, objects) => {
     expect(plan(buildAnalysis(cause, facts), objects)).toBeUndefined();
+  });
+
+  test.each<[cause: string, facts: Fields, objects: KubeObject[], suggestions: string[]]>([
+    ['pod.image-not-found', image, [cart(), ...release], []],
+    [
+      'pod.image-not-found',
+      image,
+      [cart(), readyPod('web', { image: 'registry.example/cart:7' })],
+      ['registry.example/cart:7'],
+    ],
+    [
+      'pod.image-pull-unauthorized',
+      image,
+      [cart(), readyPod('web', {}, { imagePullSecrets: [{ name: 'pull' }] })],
+      ['pull'],
+    ],
+    ['address.service-not-found', { location, host: 'billing' }, address('billing:80'), ['payment:80']],
+  ])('only suggests what other workloads have for %s', (cause, facts, objects, suggestions) => {
+    expect(plan(buildAnalysis(cause, facts), objects)).toMatchObject({ steps: [], inputs: [{ suggestions }] });
   });
 
   test('asks for an unknown image and accepts only that value', () => {

@@ -32,12 +32,22 @@ const setPort = defineObjectEdit({
   ...serviceEdit,
   id: 'service.set-port',
   title: 'Update a Service port',
-  params: z.strictObject({ port: PortNumber, targetPort: PortReference, protocol: TransportProtocol.optional() }),
-  edit({ metadata, spec }, { port, ...fields }) {
+  params: z.strictObject({
+    port: PortNumber,
+    newPort: PortNumber.optional(),
+    targetPort: PortReference,
+    protocol: TransportProtocol.optional(),
+  }),
+  edit({ metadata, spec }, { port, newPort, ...fields }) {
     const [entry, ...others] = (spec.ports ?? []).filter((candidate) => candidate.port === port);
     if (entry === undefined || others.length > 0)
       return { refused: `Service ${metadata.name} does not have exactly one port ${port}` };
-    Object.assign(entry, fields);
+    Object.assign(entry, fields, { port: newPort ?? port });
+    if (newPort !== undefined)
+      return {
+        title: `Change port ${port} of Service ${metadata.name} to ${newPort}`,
+        solution: `Port ${port} no longer answers. No pod is restarted.`,
+      };
     return {
       title: `Forward port ${port} of Service ${metadata.name} to ${entry.protocol ?? 'TCP'} port ${fields.targetPort}`,
       solution: `Clients keep using port ${port}. No pod is restarted.`,

@@ -2,6 +2,7 @@ import { parseInstant } from '../../../contracts/common/time.ts';
 import type { Container, Deployment, Kind, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { asRecord, parseReplicaSets } from '../../model/cluster-state/parse.ts';
 import { isUncollected } from '../../model/cluster-state/uncollected.ts';
+import { findCondition, isReady } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { getControllerRevisions } from '../../model/workloads/controller-revisions.ts';
 import { inferWorkloads } from '../../model/workloads/inferred-workloads.ts';
@@ -83,6 +84,22 @@ export function getRevisions(
     default:
       return getControllerRevisions(cluster, object, listWorkloadPods(cluster, object));
   }
+}
+
+/** Lists the templates and pods that a workload is known to have run with. What they refer to existed then. */
+export function listWorkedTemplates(cluster: ClusterState, workload: Workload): Pick<PodTemplate, 'spec'>[] {
+  const { current, earlier } = getRevisions(cluster, workload);
+  const hasStarted = ({ status }: Pod) =>
+    status?.containerStatuses?.every(
+      ({ state, lastState }) => state?.running ?? state?.terminated ?? lastState?.terminated,
+    );
+  // A rollout completes only when its pods are available.
+  const progress = findCondition(workload.normalized.status?.conditions, 'Progressing');
+  return [
+    ...(current && progress?.reason === 'NewReplicaSetAvailable' ? [current.template] : []),
+    ...earlier.filter(({ availability }) => availability !== 'unknown').map(({ template }) => template),
+    ...listWorkloadPods(cluster, workload.object).filter((pod) => isReady(pod) || hasStarted(pod)),
+  ];
 }
 
 /** A scheduled Job's name ends with its start time in minutes, which serves as the revision number. */

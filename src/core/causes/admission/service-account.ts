@@ -1,15 +1,16 @@
 import * as z from 'zod';
 import { listKnown } from '../../actions/edit.ts';
 import { analyzeRejection, findAdmissionRejection, toRejectionEvidence } from '../../model/admission/rejections.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { findLineInUnhealthyPods } from '../../model/logs/search.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
+import { askFor } from '../fix.ts';
 import { findSubjectView, toSibling } from '../fixes/objects.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
-import { listNames, listReadyNeighbors, onWorkload } from '../fixes/workloads.ts';
+import { listNames, onWorkload } from '../fixes/workloads.ts';
 
 /** Detects pods that are rejected because their ServiceAccount does not exist. */
 export const serviceAccountMissing = defineCause({
@@ -57,19 +58,24 @@ export const serviceAccountMissing = defineCause({
     {
       action: 'workload.set-service-account',
       derive: onWorkload((context) => {
-        const own = context.analysis.object.name;
-        // Another workload's account would give these pods its permissions.
-        const taken = listReadyNeighbors(context)
-          .filter((pod) => !context.pods.includes(pod))
-          .map(({ spec }) => spec.serviceAccountName);
-        const free = listNames(context, 'ServiceAccount').filter((name) => !taken.includes(name));
-        const name = findSimilarName(context.facts.account, free) ?? free.find((item) => item === own);
-        if (name === undefined) return undefined;
-        return {
-          params: { name },
-          source: 'typo',
-          reason: `It ${name === own ? 'is named after the workload' : 'is the only near-identical name'}, and no other workload uses it.`,
-        };
+        const name = correctTypo(context.facts.account, listNames(context, 'ServiceAccount'));
+        const own = listNames(context, 'ServiceAccount').filter((item) => item === context.analysis.object.name);
+        if (name === undefined && own.length > 0)
+          return askFor(
+            {},
+            {
+              name: 'name',
+              description: `The ServiceAccount to use instead of ${context.facts.account}`,
+              suggestions: own,
+            },
+          );
+        return name === undefined
+          ? undefined
+          : {
+              params: { name },
+              source: 'typo',
+              reason: `${context.facts.account} is a misspelling of ${name}, which exists.`,
+            };
       }),
     },
     {
@@ -86,11 +92,12 @@ export const serviceAccountMissing = defineCause({
           ({ metadata }) => metadata.name,
         );
         // After a change or a typo, the reference is wrong, and a new account would lack the workload's permissions.
-        if (!hasUsedIt && (hadAnother || findSimilarName(name, accounts) !== undefined)) return undefined;
+        if (!hasUsedIt && (hadAnother || accounts.includes(view.name) || correctTypo(name, accounts) !== undefined))
+          return undefined;
         return {
           target: toSibling(context.analysis, 'ServiceAccount', name),
           params: {},
-          source: 'state',
+          source: hasUsedIt ? 'history' : 'estimate',
           reason: hasUsedIt
             ? 'Existing pods use this account, so it was deleted.'
             : 'The evidence shows no other account for this workload.',

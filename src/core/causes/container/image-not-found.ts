@@ -4,7 +4,7 @@ import { findLastGoodImage, listFailedPulls } from '../../model/pods/image-pulls
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
-import { inferImage, restoreImage } from '../fixes/images.ts';
+import { askForImage, restoreImage } from '../fixes/images.ts';
 import { rollBack } from '../fixes/rollback.ts';
 import type { WorkloadContext } from '../fixes/workloads.ts';
 
@@ -68,6 +68,6 @@ export const imageNotFound = defineCause({
     rollBack(['image', 'imagePullPolicy'], {
       hasSameFault: ({ previous, facts }: WorkloadContext<{ image: string }>) => previous?.image === facts.image,
     }),
-    inferImage('image'),
+    askForImage('image'),
   ],
 });

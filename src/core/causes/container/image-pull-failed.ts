@@ -16,7 +16,7 @@ import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { type Cause, defineCause, type WithFixes } from '../cause.ts';
-import { addPullSecret, inferImage, restoreImage } from '../fixes/images.ts';
+import { askForImage, askForPullSecret, restoreImage } from '../fixes/images.ts';
 import { moveFailingPods } from '../fixes/nodes.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { onWorkload } from '../fixes/workloads.ts';
@@ -61,8 +61,8 @@ const rules: readonly Rule[] = [
     fixes: [
       restoreImage('repository'),
       rollBack(['image', 'imagePullSecrets', ...templateFields.account]),
-      addPullSecret,
-      inferImage('repository'),
+      askForPullSecret,
+      askForImage('repository'),
     ],
   },
   {
@@ -77,7 +77,7 @@ const rules: readonly Rule[] = [
       { id: 'workload.set-image', message: 'Pull the image from a mirror' },
       { id: 'escalate', message: 'Or wait: the kubelet retries automatically' },
     ],
-    fixes: [addPullSecret],
+    fixes: [askForPullSecret],
   },
   {
     id: 'pod.registry-unreachable',
@@ -98,7 +98,7 @@ const rules: readonly Rule[] = [
       rollBack(['image', 'imagePullPolicy'], {
         hasSameFault: ({ previous, facts }) => getRegistry(previous?.image ?? '') === getRegistry(facts.image),
       }),
-      inferImage('registry'),
+      askForImage('registry'),
     ],
   },
   {

@@ -9,7 +9,7 @@ import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
-import { inferImage, restoreImage } from '../fixes/images.ts';
+import { askForImage, restoreImage } from '../fixes/images.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 
 /** The kernel's error for a binary of another architecture, or a script without a shebang. */
@@ -50,7 +50,7 @@ export const imageWrongPlatform = defineCause({
       pods: view.problems.map(({ pod }) => pod),
     });
   }),
-  fixes: [restoreImage('image'), rollBack(['image', ...templateFields.placement]), inferImage('image')],
+  fixes: [restoreImage('image'), rollBack(['image', ...templateFields.placement]), askForImage('image')],
 });
 
 /** Looks for a platform mismatch in pull errors, container start errors and logs, in that order. */

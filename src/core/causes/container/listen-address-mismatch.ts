@@ -21,6 +21,7 @@ import { defineCause } from '../cause.ts';
 import { findOnly } from '../fix.ts';
 import { followServedPort } from '../fixes/probes.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { getValue } from '../fixes/settings.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
 interface ListenMismatch {
@@ -100,7 +101,7 @@ export const listenAddressMismatch = defineCause({
     { action: 'workload.set-probe', derive: onWorkload(followServedPort) },
     {
       action: 'workload.set-env',
-      derive: onWorkload(({ container, facts }) => {
+      derive: onWorkload(({ container, previous, facts }) => {
         const isLoopback = facts.actualPort === facts.expectedPort;
         const pattern = isLoopback
           ? new RegExp(`(?:127\\.0\\.0\\.1|localhost)(?=$|:${facts.actualPort}$)`)
@@ -111,6 +112,8 @@ export const listenAddressMismatch = defineCause({
         );
         const variable = findOnly(own.length > 0 || isLoopback ? own : matching);
         if (variable?.value === undefined) return undefined;
+        // The application has worked with this value, so the other side changed.
+        if (getValue(previous, variable.name) === variable.value) return undefined;
         const value = variable.value.replace(pattern, isLoopback ? '0.0.0.0' : String(facts.expectedPort));
         return {
           params: { container: container.name, name: variable.name, value },

@@ -11,7 +11,7 @@ import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
-import { raiseMemory } from '../fixes/resources.ts';
+import { raiseMemory, undoMemoryGrowth } from '../fixes/resources.ts';
 
 interface OomKill extends PodContainer {
   termination: Termination;
@@ -64,7 +64,7 @@ export const memoryLimitExceeded = defineCause({
       pods: affected.map((kill) => kill.pod),
     });
   }),
-  fixes: [raiseMemory],
+  fixes: [undoMemoryGrowth, raiseMemory],
 });
 
 /** Returns the container's memory limit in the last working revision, if it was higher. */

@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { getEndpoint } from '../../actions/workloads/containers.ts';
-import { listAllContainers } from '../../actions/workloads/workload.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { toEventEvidence } from '../../model/cluster-state/events.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
@@ -22,9 +21,9 @@ import { findLastGoodRevision, recommendRollback } from '../../model/workloads/r
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 import { askFor, findOnly } from '../fix.ts';
-import { readLogs } from '../fixes/probes.ts';
-import { rollBack } from '../fixes/rollback.ts';
-import { listReadyNeighbors, onWorkload, type WorkloadContext } from '../fixes/workloads.ts';
+import { hasProbeWorked, readLogs } from '../fixes/probes.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { onWorkload, type WorkloadContext } from '../fixes/workloads.ts';
 
 interface ProbeContext {
   cluster: ClusterState;
@@ -224,7 +223,7 @@ export const probeMismatch = defineCause({
     });
   }),
   fixes: [
-    rollBack(probeNames),
+    rollBack([...probeNames, ...templateFields.application]),
     {
       action: 'workload.set-probe',
       derive: onWorkload((context) => {
@@ -232,8 +231,8 @@ export const probeMismatch = defineCause({
         const params = { container: container.name, probe: facts.probe };
         const wrong = getEndpoint(container[params.probe] ?? {});
         const working = listWorkingEndpoints(context, facts.probe);
-        const reason = 'Another probe of the same image uses this endpoint and does not fail.';
-        if (facts.field === 'host') return undefined;
+        const reason = 'Another probe of this container uses this endpoint and does not fail.';
+        if (facts.field === 'host' || hasProbeWorked(context, facts.probe)) return undefined;
         if (facts.field === 'scheme') {
           const scheme = wrong.scheme === 'HTTPS' ? 'HTTP' : 'HTTPS';
           return { params: { ...params, scheme }, source: 'state', reason: `The container answers with ${scheme}.` };
@@ -259,13 +258,7 @@ export const probeMismatch = defineCause({
             source: 'state',
             reason,
           };
-        if (wrong.port === undefined) return undefined;
-        return {
-          params: { ...params, handler: 'tcpSocket' },
-          source: 'estimate',
-          reason:
-            'The port accepts connections but not this protocol. A TCP probe checks less, so replace it later with one that fits.',
-        };
+        return undefined;
       }),
     },
   ],
@@ -355,12 +348,9 @@ function getProbeSetting(probe: PodContainer['spec']['readinessProbe'], { handle
 
 const lowercaseFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 
-/** Lists the endpoints that work for this container: those of ready pods with its image, then its probes that do not fail. */
+/** Lists the endpoints that work for this container: that of the last healthy revision, then its probes that do not fail. */
 function listWorkingEndpoints(context: WorkloadContext, name: ProbeName) {
   const { container, previous, pods, cluster } = context;
-  const peers = listReadyNeighbors(context)
-    .filter((pod) => !pods.includes(pod))
-    .flatMap(listAllContainers);
   const failing = pods
     .flatMap(listContainers)
     .filter(({ spec }) => spec.name === container.name)
@@ -372,7 +362,7 @@ function listWorkingEndpoints(context: WorkloadContext, name: ProbeName) {
         : failures.filter(({ message }) => /statuscode: 4|malformed|not implement/.test(message));
     });
   return [
-    ...[previous, ...peers]
+    ...[previous]
       .filter((other) => other?.image === container.image && isJsonEqual(other?.ports, container.ports))
       .map((other) => other?.[name]),
     ...probeNames

@@ -1,10 +1,12 @@
 import * as z from 'zod';
+import { readLog } from '../../actions/workloads/rollback-checks.ts';
 import { getObjectEvents, toEventEvidence } from '../../model/cluster-state/events.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
+import type { Evidence } from '../../model/finding.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
 import { getLogSignals } from '../../model/logs/workload-signals.ts';
 import { isDependencySignal } from '../../model/pods/logged-failure.ts';
-import { ageSeconds, getRunSeconds, type PodContainer } from '../../model/pods/pod-state.ts';
+import { ageSeconds, getRunSeconds, isReady, type PodContainer } from '../../model/pods/pod-state.ts';
 import {
   getProbeTarget,
   listProbeFailures,
@@ -14,15 +16,17 @@ import {
   probeNames,
   resolvePort,
 } from '../../model/probes/container-probes.ts';
+import { parseListenPorts } from '../../model/probes/listeners.ts';
 import type { ClusterState, UnknownResult } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 import { findSubjectView } from '../fixes/objects.ts';
-import { followServedPort, relaxTiming } from '../fixes/probes.ts';
-import { rollBack } from '../fixes/rollback.ts';
+import { relaxTiming } from '../fixes/probes.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { onWorkload } from '../fixes/workloads.ts';
+import { listenAddressMismatch } from './listen-address-mismatch.ts';
 import { probeMismatch } from './probe-mismatch.ts';
 import { probeWrongPort } from './probe-wrong-port.ts';
 
@@ -48,15 +52,11 @@ export const probeTooAggressive = defineCause({
   facts: { container: z.string(), probe: z.enum(probeNames) },
   recommendations: ['workload.set-probe'],
   detect: forWorkload((cluster, view) => {
-    const { kills, gap } = listProbeKills(cluster, view);
+    const { kills, gap } = listUnexplainedKills(cluster, view);
     const [first] = kills;
     if (first === undefined) return gap ?? { is: 'healthy' };
-    // The application is waiting for a dependency, so relaxing the probe would not help.
-    if (getLogSignals(cluster, view).signals.some((fact) => isDependencySignal(fact.kind))) return { is: 'healthy' };
-    const workload = { ...view.object, kind: view.kind };
-    if ([probeWrongPort, probeMismatch].some((other) => other.analyze(cluster, workload).is === 'finding'))
-      return { is: 'healthy' };
     const { podContainer, failure } = first;
+    if (!isKnownSlow(cluster, view, first)) return { is: 'healthy' };
     const spec = findContainer(view.template, podContainer.spec.name);
     const timing = getProbeTiming(spec, failure.probe);
     const lastGood = findLastGoodRevision(view.earlier);
@@ -77,13 +77,7 @@ export const probeTooAggressive = defineCause({
       confidence:
         (wasMoreLenient ? 0.9 : 0.76) + (podContainer.status.restartCount >= 3 ? 0.03 : 0) - (failure.event ? 0 : 0.2),
       evidence: [
-        failure.event
-          ? toEventEvidence(failure.event)
-          : { from: formatPodRef(podContainer.pod), message: failure.message },
-        {
-          from: formatPodRef(podContainer.pod),
-          message: `container ${podContainer.spec.name}: ${podContainer.status.restartCount} restarts; ${failure.probe} kills it after ${timing?.seconds ?? '?'} s, with a timeout of ${timing?.timeout ?? 1} s`,
-        },
+        ...describeKill(first),
         ...(wasMoreLenient
           ? [
               {
@@ -109,13 +103,8 @@ export const probeTooAggressive = defineCause({
     });
   }),
   fixes: [
-    rollBack(probeNames),
+    rollBack([...probeNames, 'resources', ...templateFields.application]),
 
-    // A declared port that is not in the log may be an admin port that opens later.
-    {
-      action: 'workload.set-probe',
-      derive: onWorkload((context) => (context.container.ports === undefined ? followServedPort(context) : undefined)),
-    },
     {
       action: 'workload.set-probe',
       derive: onWorkload((context) => {
@@ -126,6 +115,90 @@ export const probeTooAggressive = defineCause({
     },
   ],
 });
+
+/** Detects a probe that restarts a container without evidence that more time would help. */
+export const probeNeverPassed = defineCause({
+  id: 'pod.probe-never-passed',
+  title: 'Unhealthy: probe restarts the container and was never seen to pass',
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string(), probe: z.enum(probeNames) },
+  recommendations: ['escalate'],
+  detect: forWorkload((cluster, view) => {
+    const {
+      kills: [kill],
+    } = listUnexplainedKills(cluster, view);
+    if (kill === undefined || isKnownSlow(cluster, view, kill)) return { is: 'healthy' };
+    if (listenAddressMismatch.analyze(cluster, { ...view.object, kind: view.kind }).is === 'finding')
+      return { is: 'healthy' };
+    const {
+      podContainer: { pod, spec },
+      failure,
+    } = kill;
+    const flags = `${pod.metadata.name} -n ${pod.metadata.namespace ?? 'default'}`;
+    return createFinding({
+      view,
+      container: spec.name,
+      confidence: failure.event ? 0.76 : 0.6,
+      evidence: describeKill(kill),
+      facts: { container: spec.name, probe: failure.probe },
+      recommendations: [
+        {
+          id: 'escalate',
+          message: `Find out whether the ${failure.probe} has a wrong port (connection refused) or a wrong path (status 404): kubectl describe pod ${flags}`,
+        },
+        {
+          id: 'workload.set-probe',
+          message: `Correct the probe. Allow more time only if the log shows a slow start: kubectl logs ${flags} -c ${spec.name} --previous`,
+        },
+      ],
+      pods: [pod],
+    });
+  }),
+});
+
+function describeKill({ podContainer: { pod, spec, status }, failure }: ProbeKill): Evidence[] {
+  const [from, timing] = [formatPodRef(pod), getProbeTiming(spec, failure.probe)];
+  return [
+    failure.event ? toEventEvidence(failure.event) : { from, message: failure.message },
+    {
+      from,
+      message: `container ${spec.name}: ${status.restartCount} restarts; ${failure.probe} kills it after ${timing?.seconds ?? '?'} s, with a timeout of ${timing?.timeout ?? 1} s`,
+    },
+  ];
+}
+
+const startupWork =
+  /\b(?:starting|initiali[sz]ing|loading|warming|migrating|replaying|recovering|restoring|(?:re)?building|indexing|compiling|bootstrapping)\b/i;
+const startupDone = /\b(?:started|ready|listening|serving|resuming normal operations)\b/i;
+
+/** Whether the endpoint has answered before, is open but slow, or the log ends during work that precedes serving. */
+function isKnownSlow(
+  cluster: ClusterState,
+  view: WorkloadView,
+  { podContainer: { pod, spec }, failure }: ProbeKill,
+): boolean {
+  if (timedOut.test(failure.message) || findLastGoodRevision(view.earlier) !== undefined) return true;
+  // Without one of these probes, a container is ready as soon as it runs.
+  if ((spec.startupProbe ?? spec.readinessProbe) && view.pods.some(isReady)) return true;
+  const log = readLog(cluster, pod, spec.name);
+  const listening = parseListenPorts(log);
+  const port = getProbeTarget(spec, failure.probe)?.port;
+  if (port !== undefined && listening.length > 0) return listening.includes(resolvePort(spec, port) ?? 0);
+  const lines = log.slice(-20_000).split('\n');
+  return lines.findLastIndex((line) => startupWork.test(line)) > lines.findLastIndex((line) => startupDone.test(line));
+}
+
+function listUnexplainedKills(cluster: ClusterState, view: WorkloadView): ReturnType<typeof listProbeKills> {
+  const found = listProbeKills(cluster, view);
+  const workload = { ...view.object, kind: view.kind };
+  const isExplained =
+    found.kills.length > 0 &&
+    // The application is waiting for a dependency, so relaxing the probe would not help.
+    (getLogSignals(cluster, view).signals.some((fact) => isDependencySignal(fact.kind)) ||
+      [probeWrongPort, probeMismatch].some((other) => other.analyze(cluster, workload).is === 'finding'));
+  return isExplained ? { kills: [], gap: undefined } : found;
+}
 
 function listProbeKills(cluster: ClusterState, view: WorkloadView) {
   const found = view.unstableContainers
@@ -154,6 +227,8 @@ function findProbeKill(
       (event.container ?? spec.name) === spec.name &&
       (ageSeconds(event.last, cluster.at) ?? 0) <= maxAgeSeconds,
   );
+  // A process that exits with an error by itself also fails its probe.
+  if (!killed && ![0, 137, 143].includes(termination.exitCode)) return undefined;
   // Once the container is ready again, ignore a single restart and probe failures that did not cause one.
   if (status.ready && (!killed || status.restartCount < 2)) return undefined;
   const failures = listProbeFailures(cluster, podContainer);

@@ -22,7 +22,9 @@ import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
-import { onWorkload } from '../fixes/workloads.ts';
+import { hasProbeWorked } from '../fixes/probes.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import { onWorkload, type WorkloadContext } from '../fixes/workloads.ts';
 
 /** An undeclared port may still open late. Unless an earlier revision used another port, wait this long. */
 const graceSeconds = 30;
@@ -87,13 +89,21 @@ export const probeWrongPort = defineCause({
     });
   }),
   fixes: [
+    rollBack(['ports'], {
+      hasSameFault: (context: WorkloadContext<{ probe: ProbeName }>) => !hasProbeWorked(context, context.facts.probe),
+    }),
     {
       action: 'workload.set-probe',
       derive: onWorkload((context) => {
         const { container, probe, handler, port, expectedPort } = context.facts;
+        if (hasProbeWorked(context, probe)) return undefined;
+        const before = getProbeTarget(context.previous, probe)?.port;
+        const isRestored =
+          before !== undefined &&
+          resolvePort(context.container, before) === resolvePort(context.container, expectedPort);
         return {
           params: { container, probe, handler, port: expectedPort },
-          source: 'state',
+          source: isRestored ? 'history' : 'state',
           reason: `Nothing answers on port ${port}.`,
         };
       }),

@@ -3,7 +3,6 @@ import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { getObjectEvents, toEventEvidence } from '../../model/cluster-state/events.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
 import {
   type ConfigReference,
   listConfigReferences,
@@ -11,6 +10,7 @@ import {
   parseMissingObject,
 } from '../../model/configuration/references.ts';
 import { findFailingSecretControllers } from '../../model/configuration/secret-controllers.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { createFinding, type Evidence, formatPodRef, type Recommendation } from '../../model/finding.ts';
 import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
 import type { ClusterState, UnknownResult } from '../../model/types.ts';
@@ -111,7 +111,7 @@ export const referenceMissing = defineCause({
           : [])
           existing.push(...Object.keys(asRecord(data)).map((item) => ({ name: metadata.name, key: item })));
         const listKeys = (object: string) => existing.flatMap((item) => (item.name === object ? (item.key ?? []) : []));
-        const to = findSimilarName(key ?? name, [
+        const to = correctTypo(key ?? name, [
           ...new Set(key === undefined ? existing.map((item) => item.name) : listKeys(name)),
         ]);
         if (to === undefined) return undefined;
@@ -122,7 +122,7 @@ export const referenceMissing = defineCause({
         return {
           params: { kind, name, ...(key !== undefined && { key }), to },
           source: 'typo',
-          reason: `${to} is the only near-identical name that exists.`,
+          reason: `${key ?? name} is a misspelling of ${to}, which exists.`,
         };
       }),
     },
@@ -237,11 +237,11 @@ function buildRecommendations(
     const configMap = listed.objects.find((item) => item.metadata.name === name);
     const similar =
       key === undefined || configMap === undefined
-        ? findSimilarName(
+        ? correctTypo(
             name,
             listed.objects.map((item) => item.metadata.name),
           )
-        : findSimilarName(key, listKeys(configMap));
+        : correctTypo(key, listKeys(configMap));
     if (similar !== undefined)
       suggestions.push({ id: action, message: `Reference the existing ${similar} instead of ${key ?? name}` });
   }

@@ -15,7 +15,7 @@ import { nodeOutOfMemory } from './node-out-of-memory.ts';
 import { portInUse } from './port-in-use.ts';
 import { probeChanged } from './probe-changed.ts';
 import { probeMismatch } from './probe-mismatch.ts';
-import { probeTooAggressive } from './probe-too-aggressive.ts';
+import { probeNeverPassed, probeTooAggressive } from './probe-too-aggressive.ts';
 import { probeWrongPort } from './probe-wrong-port.ts';
 import { processExits } from './process-exits.ts';
 import { readinessFlapping } from './readiness-flapping.ts';
@@ -50,6 +50,7 @@ export const containerCauses: readonly Cause[] = [
   probeWrongPort,
   probeMismatch,
   probeTooAggressive,
+  probeNeverPassed,
   probeChanged,
   healthCheckFailing,
   readinessFlapping,

@@ -19,10 +19,9 @@ import { workloadKinds } from '../../model/workloads/kinds.ts';
 import type { Revision } from '../../model/workloads/revisions.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { type Detected, defineCause } from '../cause.ts';
-import type { FixValues } from '../fix.ts';
-import { askFor, findOnly } from '../fix.ts';
+import { askFor } from '../fix.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
-import { getValue, isNamedAfter, isServed, toHost } from '../fixes/settings.ts';
+import { getValue } from '../fixes/settings.ts';
 import { listReadyNeighbors, onWorkload } from '../fixes/workloads.ts';
 import { findReadyPodFailure } from './ready-pod-errors.ts';
 
@@ -79,25 +78,25 @@ export const variableMissing = defineCause({
         // A credential belongs in a Secret, not in a plan or its audit log.
         if (classifyName(name) === 'secret') return undefined;
         const params = { container: container.name, name };
-        const toFix = (value: string | undefined, reason: string): FixValues | undefined =>
-          value && !hasPlaceholder(value) ? { params: { ...params, value }, source: 'estimate', reason } : undefined;
+        const value = getValue(previous, name);
+        if (value && !hasPlaceholder(value))
+          return {
+            params: { ...params, value },
+            source: 'history',
+            reason: 'The last healthy revision had this value.',
+          };
         const misspelled = findSimilarName(name, [...getVariableNames(container)]);
         const used = listReadyNeighbors(context)
           .flatMap(listAllContainers)
           .flatMap((other) => getValue(other, name) ?? []);
-        const address = findOnly(used.filter((value) => isNamedAfter(name, toHost(value)) && isServed(context, value)));
         const suggestions = [...new Set([getValue(container, misspelled ?? '') ?? [], used].flat())].filter(
           (value) => !hasPlaceholder(value),
         );
-        return (
-          toFix(getValue(previous, name), 'The last healthy revision had this value.') ??
-          toFix(address, 'Ready pods in the namespace use this Service for the same variable.') ??
-          askFor(params, {
-            name: 'value',
-            description: `The value of ${name}. Do not enter a credential`,
-            suggestions: suggestions.slice(0, 5),
-          })
-        );
+        return askFor(params, {
+          name: 'value',
+          description: `The value of ${name}. Do not enter a credential`,
+          suggestions: suggestions.slice(0, 5),
+        });
       }),
     },
   ],

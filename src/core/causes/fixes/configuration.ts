@@ -4,7 +4,9 @@ import { type DependencyEdge, listConfigMapCallers } from '../../model/dependenc
 import type { Address } from '../../model/network/address.ts';
 import { resolveAddress } from '../../model/network/resolve.ts';
 import { askText, type FixContext, type FixValues } from '../fix.ts';
+import { wasEditedAfter } from './changed-side.ts';
 import { findSubject, isServing } from './objects.ts';
+import { isMisspelled } from './settings.ts';
 
 /** Corrects the host or port of a dependency in a ConfigMap. `port` is set if the port is wrong. */
 export function correctConfiguredAddress(
@@ -33,7 +35,14 @@ export function correctConfiguredAddress(
       : { ...address, port: Number(suggested) };
   const destination =
     suggested === undefined ? undefined : resolveAddress(cluster, corrected, analysis.object.namespace);
-  if (destination?.to !== 'service' || destination.port === 'not served' || !isServing(cluster, destination.service))
+  if (
+    destination?.to !== 'service' ||
+    destination.port === 'not served' ||
+    !isServing(cluster, destination.service) ||
+    (port === undefined
+      ? !isMisspelled(edge, destination.service)
+      : wasEditedAfter(cluster, destination.service, edge.definedIn))
+  )
     return {
       params: place,
       inputs: [askText('value', `The text to use instead of ${place.replace}`)],
@@ -41,7 +50,7 @@ export function correctConfiguredAddress(
     };
   return {
     params: { ...place, value: rewriteAddress(place.replace, address, corrected) },
-    source: 'linked',
+    source: port === undefined ? 'typo' : 'linked',
     reason: `Service ${destination.service.metadata.name} is running and serves the new address.`,
   };
 }

@@ -4,10 +4,10 @@ import { describeAppliedMigration } from '../../actions/workloads/rollback-check
 import { listAllContainers, listItems } from '../../actions/workloads/workload.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { isEvidentTypo } from '../../model/configuration/typos.ts';
 import { getRegistry } from '../../model/pods/image-pulls.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
-import { askFor, type Fix, type FixValues, findOnly } from '../fix.ts';
+import { askFor, type Fix, findOnly } from '../fix.ts';
 import { asText, listReadyNeighbors, onWorkload, type WorkloadContext } from './workloads.ts';
 
 /** What another image must differ in to avoid a failed pull. */
@@ -47,97 +47,44 @@ function parseImage(image: string) {
   return { prefix, name, repository, version: short.slice(repository.length) || ':latest' };
 }
 
-const listRunningImages = (context: WorkloadContext): string[] =>
-  listReadyNeighbors(context)
+/** Lists the images of ready pods in the namespace and of the nodes. They may belong to anyone. */
+const listObservedImages = (context: WorkloadContext): string[] => [
+  ...listReadyNeighbors(context)
     .flatMap(listAllContainers)
-    .flatMap(({ image }) => image ?? []);
-
-const listCachedImages = ({ cluster }: WorkloadContext): string[] =>
-  listKnown(cluster, 'Node', undefined)
+    .flatMap(({ image }) => image ?? []),
+  ...listKnown(context.cluster, 'Node', undefined)
     .flatMap(({ status }) => listItems(asRecord(status).images))
     .flatMap(({ names }) => (Array.isArray(names) ? names.map(String) : []))
-    .filter((name) => !name.includes('@'));
+    .filter((name) => !name.includes('@')),
+];
 
-/** Finds the one image that differs only in its tag, only in its registry, or by a misspelled name. */
-function findIntendedImage(context: WorkloadContext, fault: Fault, images: readonly string[]): string | undefined {
-  const wrong = parseImage(context.container.image ?? '');
-  const known = [...new Set(images)]
-    .filter((image) => avoidsFailure(context, fault, image))
-    .map((image) => ({ image, ...parseImage(image) }));
-  const otherTags = known.filter(({ repository }) => repository === wrong.repository);
-  if (otherTags.length > 0) return findOnly(otherTags)?.image;
-  const sameTag = known.filter(({ version }) => version === wrong.version);
-  const similar = findSimilarName(
-    wrong.name,
-    sameTag.map(({ name }) => name),
-  );
-  return findOnly(
-    sameTag.filter(({ name, prefix }) => name === wrong.name || (name === similar && prefix === wrong.prefix)),
-  )?.image;
-}
-
-/** Fewer images than this do not show that an application releases its services together. */
-const minReleaseImages = 3;
-
-/** If the other services all run `<prefix>/<own name>:<one tag>`, returns the image that this one would have. */
-function findReleaseImage(context: WorkloadContext): string | undefined {
-  const wrong = parseImage(context.container.image ?? '');
-  const { name } = context.analysis.object;
-  const peers = listReadyNeighbors(context).flatMap(({ metadata, spec }) =>
-    spec.containers
-      .map(({ image = '' }) => parseImage(image))
-      .filter((image) => image.prefix !== '' && metadata.name.startsWith(`${image.name}-`)),
-  );
-  const images = [...Map.groupBy(peers, ({ prefix }) => prefix)].flatMap(([prefix, group]) => {
-    const version = findOnly(group.map((image) => image.version));
-    if (version === undefined || new Set(group.map((image) => image.name)).size < minReleaseImages) return [];
-    const isSameService = wrong.name.includes(name) || findSimilarName(wrong.name, [name]) !== undefined;
-    return isSameService && (prefix === wrong.prefix || version === wrong.version)
-      ? [`${prefix}${name}${version}`]
-      : [];
-  });
-  return findOnly(images);
-}
-
-/** Sets an image that is inferred from other pods and from the nodes, or asks for one. */
-export const inferImage = (fault: Fault): Fix => ({
+/** Sets the image that the workload's own ready pods run, or asks for one. It suggests none from another registry or path. */
+export const askForImage = (fault: Fault): Fix => ({
   action: 'workload.set-image',
   derive: onWorkload((context) => {
-    const { container, pods, previous, template, workload } = context;
+    const { container, pods, previous, cluster, workload } = context;
     const params = { container: container.name };
-    const toFix = (image: string | undefined, reason: string): FixValues | undefined =>
-      image !== undefined && avoidsFailure(context, fault, image)
-        ? { params: { ...params, image }, source: 'estimate', reason }
-        : undefined;
-    const own = pods.filter(isReady).flatMap((pod) => findContainer(pod, container.name)?.image ?? []);
-    const fix =
-      toFix(findOnly(own), 'Ready pods of this workload run this image.') ??
-      toFix(
-        findIntendedImage(context, fault, listRunningImages(context)),
-        'It is the only near-identical image that ready pods in the namespace run.',
-      ) ??
-      toFix(
-        findReleaseImage(context),
-        'The other services in the namespace all use this registry, naming and tag. The image itself was not observed.',
-      ) ??
-      toFix(
-        findIntendedImage(context, fault, listCachedImages(context)),
-        'It is the only near-identical image on the nodes.',
-      );
-    const isSeenFailing = pods.some(
-      (pod) => !isReady(pod) && findContainer(pod, container.name)?.image === fix?.params.image,
-    );
-    // A version that this workload is not known to have run could damage its data.
-    const hasData =
-      workload.object.kind === 'StatefulSet' ||
-      listItems(template.spec.volumes).some((volume) => volume.persistentVolumeClaim);
-    if (fix !== undefined && previous === undefined && !isSeenFailing && !hasData) return fix;
-    if (fault !== 'image') return undefined;
-    const suggestions = fix === undefined || isSeenFailing ? [] : [String(fix.params.image)];
+    const listOwn = (ready: boolean) =>
+      pods.filter((pod) => isReady(pod) === ready).flatMap((pod) => findContainer(pod, container.name)?.image ?? []);
+    const isUsable = (image: string) => avoidsFailure(context, fault, image) && !listOwn(false).includes(image);
+    const image = findOnly(listOwn(true));
+    if (
+      image !== undefined &&
+      isUsable(image) &&
+      previous === undefined &&
+      !describeAppliedMigration(cluster, workload)
+    )
+      return { params: { ...params, image }, source: 'history', reason: 'Ready pods of this workload run this image.' };
+    const wrong = parseImage(container.image ?? '');
+    const suggestions = [...new Set(listObservedImages(context))].filter((other) => {
+      const { prefix, name } = parseImage(other);
+      return prefix === wrong.prefix && (name === wrong.name || isEvidentTypo(wrong.name, name)) && isUsable(other);
+    });
+    if (fault !== 'image' && suggestions.length === 0) return undefined;
     return askFor(params, {
       name: 'image',
       description: `The image to run instead of ${container.image}`,
-      suggestions,
+      suggestions: suggestions.slice(0, 5),
     });
   }),
 });
@@ -145,8 +92,8 @@ export const inferImage = (fault: Fault): Fix => ({
 const listSecretNames = ({ spec }: Pick<PodTemplate, 'spec'>): string[] =>
   listItems(spec.imagePullSecrets).flatMap(({ name }) => asText(name) ?? []);
 
-/** Adds the pull secret that ready pods use for the same registry path, or asks for one. */
-export const addPullSecret: Fix = {
+/** Asks for a pull secret, and suggests those that ready pods use for the same registry path. */
+export const askForPullSecret: Fix = {
   action: 'workload.set-pull-secret',
   derive: onWorkload((context) => {
     const { image: failing = '' } = context.container;
@@ -158,13 +105,6 @@ export const addPullSecret: Fix = {
       )
       .flatMap(listSecretNames)
       .filter((name) => !tried.includes(name));
-    const name = findOnly(working);
-    if (name !== undefined)
-      return {
-        params: { name },
-        source: 'estimate',
-        reason: 'Ready pods in the namespace pull from the same registry path with this Secret.',
-      };
     return askFor(
       {},
       {

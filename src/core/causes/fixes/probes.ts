@@ -1,5 +1,6 @@
 import { listKnown } from '../../actions/edit.ts';
 import { readLog } from '../../actions/workloads/rollback-checks.ts';
+import { isJsonEqual } from '../../common/json.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
 import { selectsWorkload } from '../../model/network/services.ts';
 import { getProbeTarget, type ProbeName, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
@@ -10,6 +11,10 @@ import type { WorkloadContext } from './workloads.ts';
 /** Returns the container's logs from all pods of the workload. */
 export const readLogs = ({ cluster, pods, container }: WorkloadContext): string =>
   pods.map((pod) => readLog(cluster, pod, container.name)).join('\n');
+
+/** Whether the last healthy revision had the same probe. The application then changed, and the probe must not follow it. */
+export const hasProbeWorked = ({ container, previous }: WorkloadContext, probe: ProbeName): boolean =>
+  previous?.[probe] !== undefined && isJsonEqual(previous[probe], container[probe]);
 
 /** Applies if the Service and the log agree on a port, and a probe uses a port that the log does not mention. */
 export function followServedPort(context: WorkloadContext): FixValues | undefined {
@@ -24,7 +29,7 @@ export function followServedPort(context: WorkloadContext): FixValues | undefine
     const target = getProbeTarget(container, name);
     return target !== undefined && !listening.includes(resolvePort(container, target.port) ?? 0);
   });
-  if (port === undefined || probe === undefined) return undefined;
+  if (port === undefined || probe === undefined || hasProbeWorked(context, probe)) return undefined;
   return {
     params: { container: container.name, probe, port },
     source: 'state',

@@ -13,8 +13,10 @@ import { findContainer } from '../../model/configuration/environment.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { hasUnusableMemoryLimit } from '../../model/pods/resources.ts';
 import type { NodeFilterResult } from '../../model/scheduling/filters.ts';
+import { diffTemplates } from '../../model/workloads/template-diff.ts';
 import type { Facts } from '../cause.ts';
 import { askFor, type Fix, type FixSource, type FixValues, findOnly } from '../fix.ts';
+import { rollBack, templateFields } from './rollback.ts';
 import {
   getLimitRangeBound,
   getPeakUsage,
@@ -67,6 +69,20 @@ export const raiseMemory: Fix<MemoryFacts> = {
     });
   }),
 };
+
+/** Undoes a release that needs more memory than the last healthy revision did within the same limit. */
+export const undoMemoryGrowth: Fix = rollBack('any', {
+  hasSameFault: ({ container, previous, template }, earlier) => {
+    const [before = 0n, now = 0n] = [previous, container].map((item) =>
+      getAmount(item, { side: 'limits', resource: 'memory' }),
+    );
+    const isReleased = diffTemplates(earlier, template).some(
+      (change) =>
+        (change.container ?? container.name) === container.name && templateFields.application.includes(change.field),
+    );
+    return before === 0n || before > now || !isReleased;
+  },
+});
 
 /** Few runtimes start with less, so a multiple of such a limit says nothing about what is needed. */
 const smallMemoryLimit = 64n * 2n ** 20n * unitQuantity;

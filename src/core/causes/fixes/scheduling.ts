@@ -4,23 +4,23 @@ import { applyScheduling, SchedulingParams } from '../../actions/workloads/pod-s
 import { listItems } from '../../actions/workloads/workload.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { getPodConstraints } from '../../model/scheduling/constraints.ts';
 import { matchesRequirement } from '../../model/workloads/label-selector.ts';
-import type { Fix, FixValues } from '../fix.ts';
-import { canSchedule, onWorkload, type WorkloadContext } from './workloads.ts';
+import type { Fix, FixSource, FixValues } from '../fix.ts';
+import { canSchedule, hasRunWith, onWorkload, type WorkloadContext } from './workloads.ts';
 
 const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferredField = 'preferredDuringSchedulingIgnoredDuringExecution';
 
-/** Scheduling fields to set, and the reason. */
-export type Option = [fields: Record<string, unknown>, reason: string];
+/** Scheduling fields to set, the reason, and their source unless they only drop a constraint. */
+export type Option = [fields: Record<string, unknown>, reason: string, source?: FixSource];
 
 /** Defines a fix that proposes the first option under which a node would accept the pod. */
 export const changeScheduling = (listOptions: (context: WorkloadContext) => Option[]): Fix => ({
   action: 'workload.set-scheduling',
   derive: onWorkload((context) => {
-    for (const [fields, reason] of listOptions(context)) {
+    for (const [fields, reason, source = 'default'] of listOptions(context)) {
       const params = SchedulingParams.safeParse(fields).data;
       if (params === undefined) continue;
       const template = structuredClone(context.template);
@@ -30,7 +30,7 @@ export const changeScheduling = (listOptions: (context: WorkloadContext) => Opti
       const check = fits
         ? 'With this change, a node accepts the pod.'
         : 'The nodes could not be read, so this is not confirmed.';
-      return { params: params as FixValues['params'], source: 'default', reason: `${reason} ${check}` };
+      return { params: params as FixValues['params'], source, reason: `${reason} ${check}` };
     }
     return undefined;
   }),
@@ -82,7 +82,7 @@ function correctSpelling(
   nodes: readonly Record<string, string>[],
 ): SelectorRequirement {
   const correct = (name: string, known: string[]) =>
-    known.includes(name) ? name : (findSimilarName(name, [...new Set(known)]) ?? name);
+    known.includes(name) ? name : (correctTypo(name, [...new Set(known)]) ?? name);
   const key = correct(requirement.key, nodes.flatMap(Object.keys));
   const values = requirement.values?.map((value) =>
     correct(
@@ -111,12 +111,15 @@ function normalizePlatform(requirement: SelectorRequirement): SelectorRequiremen
 /** Corrects a node requirement that no node meets, or else removes it. */
 export const matchNodes = changeScheduling((context) => {
   const { template, workload } = context;
+  // Nodes with these labels existed, so the nodes changed and the requirement is right.
+  if (hasRunWith(context, 'nodeSelector', 'affinity')) return [];
   const nodes = listNodeLabels(context);
   const isKept = (item: SelectorRequirement) =>
     isPlatform(item) || nodes.some((labels) => matchesRequirement(item, labels));
   const corrected: Option = [
     mapRequirements(template, (item) => (isKept(item) ? normalizePlatform(item) : correctSpelling(item, nodes))),
-    'Nodes have a near-identical label.',
+    'It misspells a label that nodes have.',
+    'typo',
   ];
   // Without its selector, a DaemonSet would run on every node.
   if (workload.object.kind === 'DaemonSet') return [corrected];

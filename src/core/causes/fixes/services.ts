@@ -51,6 +51,32 @@ export const listServicesOf = (cluster: ClusterState, workload: WorkloadSummary)
     matchesServiceSelector(service, workload),
   );
 
+/**
+ * Lists the workloads that a Service may be meant for, if it selects one that is not named after it: its namesake, or
+ * those that declare its target port and have no Service.
+ */
+export function listDisplacedWorkloads(
+  cluster: ClusterState,
+  service: Service,
+  target: number | string,
+): WorkloadSummary[] {
+  const { name, namespace } = service.metadata;
+  const workloads = listWorkloadSummaries(cluster, namespace);
+  const selected = workloads.filter((workload) => matchesServiceSelector(service, workload));
+  if (selected.some(({ object }) => object.metadata.name === name)) return [];
+  const others = workloads.filter((workload) => !selected.includes(workload) && mayServe(workload, service));
+  const namesakes = others.filter(
+    ({ object }) => object.metadata.name === name || asRecord(object.spec).serviceName === name,
+  );
+  if (namesakes.length > 0 || selected.some(({ object }) => name.startsWith(`${object.metadata.name}-`)))
+    return namesakes;
+  return others.filter(
+    (workload) =>
+      listPorts(workload).some((port) => port.number === target || port.name === target) &&
+      listServicesOf(cluster, workload).length === 0,
+  );
+}
+
 /** Derives a Service for a workload from the ports that clients and routes use. Each must map to one container port. */
 export function deriveService(
   cluster: ClusterState,

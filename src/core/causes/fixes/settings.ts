@@ -1,10 +1,12 @@
-import type { Container } from '../../../contracts/kubernetes/core.ts';
+import type { Container, Service } from '../../../contracts/kubernetes/core.ts';
 import { hasPlaceholder } from '../../common/redaction.ts';
+import { isEvidentTypo } from '../../model/configuration/typos.ts';
 import { type DependencyEdge, getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { splitSettingName } from '../../model/dependencies/setting-addresses.ts';
 import { parseAddresses } from '../../model/network/address.ts';
 import { resolveAddress } from '../../model/network/resolve.ts';
 import { askFor, type Fix, type FixContext, type FixValues, findOnly } from '../fix.ts';
+import { wasEditedAfter } from './changed-side.ts';
 import { listNames, onWorkload, type WorkloadContext } from './workloads.ts';
 
 /** Where a wrong address is configured. */
@@ -50,19 +52,22 @@ function proposeAddress<F extends AddressFacts>(
       reason: 'The last healthy revision used this address, and its Service exists.',
     };
   const written = port === undefined || isDefaultPort || portSetting !== undefined ? host : `${host}:${port}`;
-  const ask = askFor(
-    { ...at(edge.name), replace: written },
-    { name: 'value', description: `The address to use instead of ${written}` },
-  );
+  const input = { name: 'value', description: `The address to use instead of ${written}` };
+  const ask = askFor({ ...at(edge.name), replace: written }, input);
+  // An address that has worked is not misspelled: its Service was changed or deleted.
+  if (hasOtherSideChanged(context, edge)) return { ...ask, reason: `${written} has not changed, but its Service has.` };
   const intended = findHost(context, edge);
   const destination =
     intended === undefined
       ? undefined
       : resolveAddress(cluster, { ...edge.address, host: intended }, context.namespace);
   if (intended === undefined || destination?.to !== 'service') return ask;
+  if (intended !== host && !isMisspelled(edge, destination.service))
+    return { ...ask, inputs: [{ ...input, suggestions: [written.replace(host, intended)] }] };
+  const source = intended === host ? 'linked' : 'typo';
   const reason = `Service ${destination.service.metadata.name} serves this address.`;
   if (destination.port !== 'not served')
-    return { params: { ...at(edge.name), replace: host, value: intended }, source: 'linked', reason };
+    return { params: { ...at(edge.name), replace: host, value: intended }, source, reason };
   const ports = destination.service.spec.ports ?? [];
   const served = (
     ports.find(({ targetPort }) => targetPort === port) ??
@@ -77,21 +82,45 @@ function proposeAddress<F extends AddressFacts>(
     : { params: { ...at(portSetting), replace: String(port), value: String(served) }, source: 'linked', reason };
 }
 
+/** Whether an address misspells a Service. One with another name, or in another namespace, may hold other data. */
+export function isMisspelled({ destination }: DependencyEdge, { metadata }: Service): boolean {
+  const matches = (written = '', intended = '') => written === intended || isEvidentTypo(written, intended);
+  return (
+    destination.to === 'missing' &&
+    matches(destination.name, metadata.name) &&
+    matches(destination.namespace, metadata.namespace)
+  );
+}
+
+function hasOtherSideChanged(
+  { cluster, workload, container, previous }: WorkloadContext,
+  edge: DependencyEdge,
+): boolean {
+  if (edge.destination.to === 'service' && wasEditedAfter(cluster, edge.destination.service, workload.object))
+    return true;
+  const read = (item: Container) => [
+    item.command,
+    item.args,
+    ...[edge.name, edge.address.portSetting ?? ''].map((name) => getValue(item, name)),
+  ];
+  return previous !== undefined && JSON.stringify(read(previous)) === JSON.stringify(read(container));
+}
+
 /** Returns the literal value of an environment variable. */
 export const getValue = (container: Container | undefined, name: string): string | undefined =>
   container?.env?.findLast((item) => item.name === name)?.value;
 
 /** Whether an address leads to a port that a Service exposes. */
-export function isServed({ cluster, namespace }: WorkloadContext, value: string): boolean {
+function isServed({ cluster, namespace }: WorkloadContext, value: string): boolean {
   const destination = resolveAddress(cluster, parseAddresses(value)[0] ?? { text: value, host: value }, namespace);
   return destination.to === 'service' && destination.port !== 'not served';
 }
 
 /** Returns the host of an address. */
-export const toHost = (value: string): string => parseAddresses(value)[0]?.host ?? value;
+const toHost = (value: string): string => parseAddresses(value)[0]?.host ?? value;
 
 /** Whether a setting such as `CART_SERVICE_ADDR` is named after a Service such as `cart` or `cartservice`. */
-export function isNamedAfter(setting: string, service: string): boolean {
+function isNamedAfter(setting: string, service: string): boolean {
   const toStem = (words: string[]) => words.join('').replace(/(?:service|svc)$/, '');
   return toStem(splitSettingName(setting).slice(0, -1)) === toStem(splitSettingName(service));
 }

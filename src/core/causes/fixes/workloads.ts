@@ -1,7 +1,14 @@
 import type { Container, Kind, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { findRevisionFailure } from '../../actions/workloads/rollback-checks.ts';
-import { findWorkload, getRevisions, listWorkloadPods, type Workload } from '../../actions/workloads/workload.ts';
+import {
+  findWorkload,
+  getRevisions,
+  listWorkedTemplates,
+  listWorkloadPods,
+  type Workload,
+} from '../../actions/workloads/workload.ts';
+import { isJsonEqual } from '../../common/json.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.ts';
@@ -70,6 +77,12 @@ function findLastGood(cluster: ClusterState, workload: Workload): Revision | und
   const assumed = isAvailable && lifetime >= settledSeconds ? earlier.slice(0, 1) : [];
   return [...known, ...assumed].find((revision) => findRevisionFailure(cluster, workload, revision) === undefined);
 }
+
+/** Whether the workload has run with the current value of a field of its pod spec. What it names was then deleted. */
+export const hasRunWith = ({ cluster, workload, template }: WorkloadContext, ...fields: string[]): boolean =>
+  listWorkedTemplates(cluster, workload).some(({ spec }) =>
+    fields.every((field) => isJsonEqual(spec[field] ?? null, template.spec[field] ?? null)),
+  );
 
 /** Returns the value if it is a string. */
 export const asText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);

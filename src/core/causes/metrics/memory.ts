@@ -12,7 +12,7 @@ import { findRecurringOomKill, type RecurringOomKill } from '../../model/pods/re
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { type Detected, defineCause } from '../cause.ts';
-import { memoryFacts, raiseMemory } from '../fixes/resources.ts';
+import { memoryFacts, raiseMemory, undoMemoryGrowth } from '../fixes/resources.ts';
 
 /** Slower growth is not urgent. */
 const maxHoursToLimit = 24;
@@ -146,7 +146,7 @@ export const memoryNearLimit = defineCause({
       ],
     });
   }),
-  fixes: [raiseMemory],
+  fixes: [undoMemoryGrowth, raiseMemory],
 });
 
 function getLimitRatio({ metric }: MetricChange, limit: number | undefined): number {

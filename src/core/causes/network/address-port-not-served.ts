@@ -15,7 +15,9 @@ import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 import type { FixContext } from '../fix.ts';
+import { restoreServicePort, wasEditedAfter } from '../fixes/changed-side.ts';
 import { correctConfiguredAddress } from '../fixes/configuration.ts';
+import { findSubject } from '../fixes/objects.ts';
 import { mentionsWord, rollBack, templateFields } from '../fixes/rollback.ts';
 import { correctArgumentAddress, correctVariableAddress, keepHost } from '../fixes/settings.ts';
 import {
@@ -112,6 +114,19 @@ export const addressPortNotServed = defineCause({
     });
   },
   fixes: [
+    {
+      action: 'service.set-port',
+      derive: (context) => {
+        const { cluster, facts } = context;
+        const subject = findSubject(context);
+        const suspects = subject === undefined ? [] : findSuspectAddresses(cluster, subject);
+        const { service } =
+          suspects.find(({ edge: { address } }) => address.host === facts.host && address.port === facts.port) ?? {};
+        return subject && service && wasEditedAfter(cluster, service, subject)
+          ? restoreServicePort(cluster, service, facts.port)
+          : undefined;
+      },
+    },
     correctVariableAddress(keepHost),
     rollBack(templateFields.settings, {
       hasSameFault: ({ facts }: FixContext<{ host: string; port: number }>, earlier) =>

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import {
   areCallersUnaffected,
   buildCallerLogQueries,
@@ -202,7 +202,7 @@ function findSimilarService(
   const localServices = getServicesByName(cluster, from);
   const candidates = missing === 'service' ? getServicesByName(cluster, namespace) : localServices;
   if (missing === 'namespace' && localServices?.has(name)) return name;
-  const similar = candidates === undefined ? undefined : findSimilarName(name, [...candidates.keys()]);
+  const similar = candidates === undefined ? undefined : correctTypo(name, [...candidates.keys()]);
   if (similar !== undefined) return namespace === from ? similar : `${similar}.${namespace}`;
   const clusterWide = cluster.list('Service', undefined);
   const sameName =

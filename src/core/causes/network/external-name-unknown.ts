@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { getServicesByName, listVisibleServices, resolveAddress } from '../../model/network/resolve.ts';
@@ -24,7 +24,7 @@ export const externalNameUnknown = defineCause({
     if (!host.includes('.svc.')) return { is: 'healthy' };
     const destination = resolveAddress(cluster, { text: host, host }, service.metadata.namespace);
     if (destination.to !== 'missing') return { is: 'healthy' };
-    const similar = findSimilarName(destination.name, [
+    const similar = correctTypo(destination.name, [
       ...(getServicesByName(cluster, destination.namespace)?.keys() ?? []),
     ]);
     const isCalled = findServiceCallers(cluster, service).length > 0;
@@ -57,7 +57,7 @@ export const externalNameUnknown = defineCause({
         const services = listVisibleServices(cluster, analysis.object.namespace).filter(
           (service) => service.spec.type !== 'ExternalName' && isServing(cluster, service),
         );
-        const similar = findSimilarName(
+        const similar = correctTypo(
           name,
           services.filter(({ metadata }) => metadata.namespace === namespace).map(({ metadata }) => metadata.name),
         );

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import { exposesPort } from '../../actions/objects/routes.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { getServicesByName, isKnownNamespace } from '../../model/network/resolve.ts';
 import { getRouteBackends, type RouteBackend } from '../../model/network/routes.ts';
@@ -10,6 +10,7 @@ import { ageSeconds } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { defineCause } from '../cause.ts';
 import { askInteger, askText, type FixContext, pickOnly } from '../fix.ts';
+import { restoreServicePort, wasEditedAfter } from '../fixes/changed-side.ts';
 import { findSubject, isServing, toSibling } from '../fixes/objects.ts';
 import { deriveService, listServicesOf } from '../fixes/services.ts';
 import { auxiliaryPortPattern } from './service-helpers.ts';
@@ -61,7 +62,7 @@ export const ingressBackendMissing = defineCause({
     const invalid = findInvalidBackend(cluster, candidate, 'service');
     if (invalid === undefined) return { is: 'healthy' };
     const { service, namespace, path, services } = invalid;
-    const similar = findSimilarName(service, [...services.keys()]);
+    const similar = correctTypo(service, [...services.keys()]);
     const hasWorkload = listWorkloadSummaries(cluster, namespace).some(
       (workload) => workload.object.metadata.name === service,
     );
@@ -135,8 +136,8 @@ export const ingressBackendMissing = defineCause({
         const port = keepsPort ? undefined : pickOnly(intended.spec.ports ?? [])?.port;
         return {
           params: { from, service, ...(port !== undefined && { port }) },
-          source: 'linked',
-          reason: `${service} is the only running Service that matches the name of the backend, its workload or the route.`,
+          source: service === facts.suggested ? 'typo' : findNamesake(context) ? 'linked' : 'estimate',
+          reason: `${service} is the only running Service that matches the name of the backend or its workload.`,
         };
       },
     },
@@ -162,7 +163,7 @@ export const ingressPortMissing = defineCause({
     const ports = resolved.spec.ports ?? [];
     const similarName =
       typeof port === 'string'
-        ? findSimilarName(
+        ? correctTypo(
             port,
             ports.flatMap((item) => item.name ?? []),
           )
@@ -190,8 +191,16 @@ export const ingressPortMissing = defineCause({
   },
   fixes: [
     {
+      action: 'service.set-port',
+      derive: (context) => {
+        const [service, { port }] = [findChangedService(context), context.facts];
+        return service && typeof port === 'number' ? restoreServicePort(context.cluster, service, port) : undefined;
+      },
+    },
+    {
       action: 'ingress.set-backend',
-      derive: ({ analysis, facts, cluster }) => {
+      derive: (context) => {
+        const { analysis, facts, cluster } = context;
         const { port: wrong, suggested } = facts;
         const service = facts.service;
         const ports = getServicesByName(cluster, analysis.object.namespace)?.get(service)?.spec.ports ?? [];
@@ -200,11 +209,14 @@ export const ingressPortMissing = defineCause({
           pickOnly(ports.filter(({ name = '' }) => !auxiliaryPortPattern.test(name)));
         const port = suggested ?? intended?.port;
         const params = { from: { service, port: wrong }, service };
-        if (port === undefined)
+        if (port === undefined || findChangedService(context) !== undefined)
           return {
             params,
             inputs: [askInteger('port', `One of the ports ${ports.map((item) => item.port).join(', ')}`)],
-            reason: `${service} has several application ports.`,
+            reason:
+              port === undefined
+                ? `${service} has several application ports.`
+                : `${service} changed, and the route did not.`,
           };
         return {
           params: { ...params, port },
@@ -217,6 +229,16 @@ export const ingressPortMissing = defineCause({
 });
 
 const stripRole = (name: string): string => name.replace(/-(?:svc|service|api|server|app|http)$/, '');
+
+/** Returns the backend if it was edited after the route. */
+function findChangedService(context: FixContext<{ service: string }>): Service | undefined {
+  const { cluster, analysis, facts } = context;
+  const [route, service] = [
+    findSubject(context),
+    getServicesByName(cluster, analysis.object.namespace)?.get(facts.service),
+  ];
+  return route && service && wasEditedAfter(cluster, service, route) ? service : undefined;
+}
 
 const findNamesake = ({ analysis, cluster, facts }: FixContext<{ service: string }>): WorkloadSummary | undefined =>
   listWorkloadSummaries(cluster, analysis.object.namespace).find(
@@ -236,15 +258,8 @@ function findIntendedService(
       : listServicesOf(cluster, namesake);
   const services = candidates.filter((service) => isServing(cluster, service));
   if (namesake !== undefined) return pickOnly(services);
-  const findByName = (name: string) =>
-    pickOnly(services.filter(({ metadata }) => stripRole(metadata.name) === stripRole(name)));
-  const others = getRouteBackends(route).filter(({ service }) => service !== missing);
-  // A route that uses both api-v1 and api-v2 does not misspell either.
-  const isOtherVersion = /\d$/.test(missing) && others.some(({ service }) => service === facts.suggested);
-  if (isOtherVersion) return undefined;
   return (
     services.find(({ metadata }) => metadata.name === facts.suggested) ??
-    findByName(missing) ??
-    (others.length === 0 ? findByName(route.metadata.name.replace(/-(?:ingress|route)$/, '')) : undefined)
+    pickOnly(services.filter(({ metadata }) => stripRole(metadata.name) === stripRole(missing)))
   );
 }

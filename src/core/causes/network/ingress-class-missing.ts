@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../actions/edit.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo, isEvidentTypo } from '../../model/configuration/typos.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
 import { defineCause } from '../cause.ts';
@@ -40,7 +40,7 @@ export const ingressClassMissing = defineCause({
     if (listResult.is === 'unknown') return listResult;
     const names = listResult.objects.map((object) => object.metadata.name);
     if (names.includes(requested)) return { is: 'healthy' };
-    const similar = findSimilarName(requested, names);
+    const similar = correctTypo(requested, names);
     const usesAnnotation = (candidate.spec as { ingressClassName?: unknown }).ingressClassName === undefined;
     // Older controllers accept the annotation without an IngressClass, so report only apparent misspellings.
     if (usesAnnotation && similar === undefined) return { is: 'healthy' };
@@ -82,7 +82,7 @@ export const ingressClassMissing = defineCause({
           };
         return {
           params: { className: suggested },
-          source: 'default',
+          source: isEvidentTypo(requested, suggested) ? 'typo' : 'default',
           reason: `${suggested} is the only class, or the only one with a nearly identical name.`,
         };
       },

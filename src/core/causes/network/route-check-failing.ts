@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { EditableRoute } from '../../actions/objects/routes.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { isEvidentTypo } from '../../model/configuration/typos.ts';
 import { createFinding, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
 import { findIngressControllerServices, getRouteBackends } from '../../model/network/routes.ts';
@@ -71,10 +71,7 @@ export const routeCheckFailing = defineCause({
             .flatMap(({ http }) => http?.paths ?? [])
             .flatMap(({ path: from = '/' }) => {
               const path = pathname.split('/').slice(0, from.split('/').length).join('/');
-              // Paths that differ in a number are different API versions.
-              const isTypo =
-                findSimilarName(from, [path]) !== undefined && from.replace(/\D/g, '') === path.replace(/\D/g, '');
-              return isTypo
+              return isEvidentTypo(from, path)
                 ? [
                     {
                       params: { host, from, path },

@@ -4,6 +4,7 @@ import { readObject } from '../../actions/objects/define.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
 import { findRecentFieldChange } from '../../model/cluster-state/recent-changes.ts';
 import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { isEvidentTypo } from '../../model/configuration/typos.ts';
 import { buildCallerLogQueries, findCallerErrors } from '../../model/dependencies/caller-errors.ts';
 import { toCallerTargets } from '../../model/dependencies/edges.ts';
 import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
@@ -23,6 +24,7 @@ import { isActivePod } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { listCustomRevisionLabels } from '../../model/workloads/custom-workloads.ts';
 import { defineCause } from '../cause.ts';
+import { askFor } from '../fix.ts';
 import { getStableLabels } from '../fixes/objects.ts';
 import { listServicesOf, mayServe, pickExclusiveSelector } from '../fixes/services.ts';
 import { forService, parseService } from './service-helpers.ts';
@@ -166,9 +168,7 @@ export const selectorMatchesNothing = defineCause({
         const closest = service && findClosestWorkload(cluster, service);
         if (service === undefined || closest === undefined || !mayServe(closest.workload, service)) return undefined;
         const { workload, differences, hasSameName } = closest;
-        const isTypo = differences.every(
-          ({ expected, actual = '' }) => findSimilarName(expected, [actual]) !== undefined,
-        );
+        const isTypo = differences.every(({ expected, actual = '' }) => isEvidentTypo(expected, actual));
         const isRelated =
           hasSameName || isTypo || workload.object.metadata.name.startsWith(`${service.metadata.name}-`);
         // A sibling component with a Service of its own does not replace a deleted workload.
@@ -179,6 +179,16 @@ export const selectorMatchesNothing = defineCause({
         const withStable = { ...sameKeys, ...getStableLabels(workload.object) };
         const hasAllKeys = differences.every(({ actual }) => actual !== undefined);
         const selector = pickExclusiveSelector(cluster, workload, hasAllKeys ? [sameKeys, withStable] : [withStable]);
+        if (selector !== undefined && !isRelated)
+          return askFor(
+            {},
+            {
+              name: 'selector',
+              type: 'json',
+              description: `The labels of the pods that ${service.metadata.name} is for`,
+              suggestions: [JSON.stringify(selector)],
+            },
+          );
         return (
           selector && {
             params: { selector },

@@ -1,19 +1,30 @@
 import * as z from 'zod';
-import type { Pod, Service } from '../../../contracts/kubernetes/core.ts';
+import { type Pod, Service } from '../../../contracts/kubernetes/core.ts';
+import { readObject } from '../../actions/objects/define.ts';
 import { findRecentFieldChange } from '../../model/cluster-state/recent-changes.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { buildCallerLogQueries, findCallerErrors, unreachableKinds } from '../../model/dependencies/caller-errors.ts';
 import { type Caller, toCallerTargets } from '../../model/dependencies/edges.ts';
 import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../model/finding.ts';
+import { createFinding, type Evidence, formatObjectRef, formatPodRef, toTarget } from '../../model/finding.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
 import { listRoutesToService } from '../../model/network/routes.ts';
-import { getServiceSelector, listServicePods, matchesServiceSelector } from '../../model/network/services.ts';
+import {
+  getServiceSelector,
+  listSelectedWorkloads,
+  listServicePods,
+  matchesServiceSelector,
+  type WorkloadSummary,
+} from '../../model/network/services.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { getProbeTarget, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
 import type { ClusterState } from '../../model/types.ts';
+import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { type Detected, defineCause } from '../cause.ts';
-import { askInteger } from '../fix.ts';
+import { askInteger, type FixContext, pickOnly } from '../fix.ts';
+import { getStableLabels } from '../fixes/objects.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import { listDisplacedWorkloads, listPorts, listServicesOf, pickExclusiveSelector } from '../fixes/services.ts';
 import { findRefusedPort } from './refused-port.ts';
 import {
   type DeclaredPort,
@@ -102,6 +113,7 @@ export const targetPortNotServed = defineCause({
         : typeof target === 'string'
           ? (suggested.name ?? suggested.number)
           : suggested.number;
+    const [displaced] = listDisplacedWorkloads(cluster, service, target);
     const message = protocol
       ? `Set the protocol of port ${port.port} of ${service.metadata.name} to ${suggested?.protocol}, which its pods use on port ${suggested?.number}`
       : `Set targetPort of port ${port.port} of ${service.metadata.name} to ${suggestedPort ?? 'the port its pods listen on'}${suggestedPort === undefined ? '' : ', which its pods expose'}`;
@@ -120,25 +132,64 @@ export const targetPortNotServed = defineCause({
         (service.spec.ports ?? []).length > 1 &&
         !hasEvidence &&
         filterCallersByPort(callers, port.port).length + listRoutesToService(cluster, service).length === 0,
-      recommendations: [
-        {
-          id: 'service.set-port',
-          message,
-          params: { port: port.port, ...(suggestedPort === undefined ? {} : { targetPort: suggestedPort }) },
-        },
-      ],
+      recommendations: displaced
+        ? [
+            {
+              id: 'service.set-selector',
+              message: `Check the selector of ${service.metadata.name}: it does not select ${displaced.object.metadata.name}`,
+            },
+          ]
+        : [
+            {
+              id: 'service.set-port',
+              message,
+              params: { port: port.port, ...(suggestedPort === undefined ? {} : { targetPort: suggestedPort }) },
+            },
+          ],
     });
   }),
   fixes: [
     {
+      action: 'service.set-selector',
+      derive: (context) => {
+        const workload = pickOnly(findChangedSide(context).displaced);
+        const selector = workload?.hasReplicas
+          ? pickExclusiveSelector(context.cluster, workload, [getStableLabels(workload.object)])
+          : undefined;
+        return (
+          selector && {
+            params: { selector },
+            source: 'linked',
+            reason: `The selector is wrong, not the port: ${workload?.object.metadata.name} serves port ${context.facts.targetPort} and is not selected.`,
+          }
+        );
+      },
+    },
+    {
+      action: 'workload.roll-back',
+      derive: (context) => {
+        const { released } = findChangedSide(context);
+        const target = released && toTarget(released.object);
+        const [fix] = [target && rollBack(['ports']).derive({ ...context, analysis: { object: target } })].flat();
+        return fix && { ...fix, target };
+      },
+    },
+    {
       action: 'service.set-port',
-      derive: ({ facts }) => {
-        const { port, suggestedPort, suggestedProtocol } = facts;
-        if (suggestedPort === undefined)
+      derive: (context) => {
+        const { port, suggestedPort, suggestedProtocol } = context.facts;
+        const { displaced, released, isShared } = findChangedSide(context);
+        if (displaced.length > 0) return undefined;
+        if (suggestedPort === undefined || released !== undefined || isShared)
           return {
             params: { port },
-            inputs: [askInteger('targetPort', 'The port that the pods listen on')],
-            reason: 'The evidence does not show which port the pods serve.',
+            inputs: [
+              {
+                ...askInteger('targetPort', 'The port that the pods listen on'),
+                suggestions: [suggestedPort ?? []].flat().map(String),
+              },
+            ],
+            reason: 'The evidence does not show that this Service should use another port of these pods.',
           };
         return {
           params: {
@@ -153,6 +204,37 @@ export const targetPortNotServed = defineCause({
     },
   ],
 });
+
+/** Looks for evidence that the selector or the pods are wrong, and the target port is right. */
+function findChangedSide(context: FixContext<{ targetPort: number | string }>) {
+  const {
+    cluster,
+    analysis,
+    facts: { targetPort },
+  } = context;
+  const service = readObject(cluster, analysis.object, Service);
+  if (service === undefined) return { displaced: [] };
+  const selected = listSelectedWorkloads(cluster, service);
+  const { name } = service.metadata;
+  return {
+    displaced: listDisplacedWorkloads(cluster, service, targetPort),
+    /** The workload whose last release removed the port. */
+    released: selected.find((workload) => {
+      const result = getWorkloadView(cluster, workload.object);
+      const template = result.is === 'found' ? result.view.earlier[0]?.template : undefined;
+      const hasPort = (item: WorkloadSummary) =>
+        listPorts(item).some((port) => port.number === targetPort || port.name === targetPort);
+      return template !== undefined && hasPort({ ...workload, template }) && !hasPort(workload);
+    }),
+    /** Whether the pods have a Service of their own, and this one has an unrelated name. */
+    isShared: selected.some(
+      (workload) =>
+        !name.includes(workload.object.metadata.name) &&
+        !workload.object.metadata.name.includes(name) &&
+        listServicesOf(cluster, workload).length > 1,
+    ),
+  };
+}
 
 /** Errors from callers of other ports are not evidence about this port. */
 const filterCallersByPort = (callers: readonly Caller[], port: number): Caller[] =>
@@ -236,7 +318,7 @@ function suggestPort(service: Service, port: Port, declared: readonly DeclaredPo
       !usedTargets.includes(candidate.name ?? ''),
   );
   const names = unused.flatMap((candidate) => candidate.name ?? []);
-  const similar = typeof port.targetPort === 'string' ? findSimilarName(port.targetPort, names) : undefined;
+  const similar = typeof port.targetPort === 'string' ? correctTypo(port.targetPort, names) : undefined;
   return (
     unused.find(
       (candidate) => candidate.name !== undefined && (candidate.name === port.name || candidate.name === similar),

@@ -120,8 +120,9 @@ function analyzeStatus(cluster: ClusterState, workload: KubeObject): Detected<ty
   });
 }
 
-function suggestLogs(cluster: ClusterState, { pod, symptom }: PodProblem): string {
-  const log = buildLogQueries(pod)[0];
+/** Advises the command that shows why a pod, or one of its containers, fails. */
+export function suggestLogs(cluster: ClusterState, { pod, symptom }: PodProblem, container?: string): string {
+  const log = buildLogQueries(pod).find((query) => query.container === (container ?? query.container));
   if (log === undefined || symptom === 'image' || symptom === 'config') return suggestDescribe(pod);
   const advice =
     cluster.logs(log).is === 'found' ? 'Read the full log' : 'The cause may be in a log that was not collected';

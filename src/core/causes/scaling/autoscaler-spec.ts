@@ -5,7 +5,7 @@ import { listKnown } from '../../actions/edit.ts';
 import { readObject } from '../../actions/objects/define.ts';
 import { toAmount } from '../../actions/objects/limits.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
 import { listAutoscalers, readAutoscaler } from '../../model/scaling/autoscalers.ts';
@@ -112,7 +112,7 @@ export const autoscalerTargetMissing = defineCause({
     const withoutAutoscaler = workloads.filter(
       (workload) => listAutoscalers(cluster, { kind, namespace, name: workload.metadata.name }).length === 0,
     );
-    const suggestion = findSimilarName(
+    const suggestion = correctTypo(
       name,
       withoutAutoscaler.map(({ metadata }) => metadata.name),
     );
@@ -163,7 +163,7 @@ export const autoscalerTargetMissing = defineCause({
         if (unscaled.length === 0) return undefined;
         const names = [
           missing,
-          findSimilarName(
+          correctTypo(
             missing,
             unscaled.map(({ name }) => name),
           ),
@@ -173,7 +173,7 @@ export const autoscalerTargetMissing = defineCause({
         if (match !== undefined)
           return {
             params: { kind: match.kind, workload: match.name },
-            source: 'linked',
+            source: match.name === missing ? 'state' : match.name === names[1] ? 'typo' : 'estimate',
             reason: `${match.name} has no other autoscaler and matches the name of the HPA or its target.`,
           };
         const kind = oldKind === 'StatefulSet' ? oldKind : 'Deployment';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { findPodRejection, toRejectionEvidence } from '../../model/admission/rejections.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { createFinding, type Evidence } from '../../model/finding.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
@@ -8,7 +8,7 @@ import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/wor
 import { type Cause, defineCause, type WithFixes } from '../cause.ts';
 import { rollBack } from '../fixes/rollback.ts';
 import { changeScheduling } from '../fixes/scheduling.ts';
-import { listNames } from '../fixes/workloads.ts';
+import { hasRunWith, listNames } from '../fixes/workloads.ts';
 
 const facts = { name: z.string() };
 
@@ -32,9 +32,10 @@ const rules: readonly ClassRule[] = [
     fixes: [
       rollBack(['priorityClassName']),
 
-      // Corrects a misspelled PriorityClass, or else removes it.
+      // Corrects a misspelled PriorityClass, or else removes one that never existed.
       changeScheduling((context) => {
-        const similar = findSimilarName(
+        if (hasRunWith(context, 'priorityClassName')) return [];
+        const similar = correctTypo(
           String(context.template.spec.priorityClassName),
           listNames(context, 'PriorityClass'),
         );
@@ -43,7 +44,8 @@ const rules: readonly ClassRule[] = [
             { priorityClassName: similar ?? null },
             similar === undefined
               ? 'The class does not exist, so the pods get the default priority.'
-              : `${similar} is the only near-identical class.`,
+              : `${similar} corrects a misspelling.`,
+            similar === undefined ? 'default' : 'typo',
           ],
         ];
       }),
@@ -80,7 +82,7 @@ export const missingClassCauses: readonly Cause[] = rules.map((rule) => {
       const { name, line } = missing;
       const classes = rule.kind === 'PriorityClass' ? cluster.list('PriorityClass', undefined) : undefined;
       const names = classes?.is === 'found' ? classes.objects.map((priorityClass) => priorityClass.metadata.name) : [];
-      const suggestion = findSimilarName(name, names);
+      const suggestion = correctTypo(name, names);
       return createFinding({
         view,
         confidence: 0.95,

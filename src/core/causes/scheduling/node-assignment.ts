@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { createFinding, formatObjectRef, formatPodRef } from '../../model/finding.ts';
 import { ageSeconds, isReady } from '../../model/pods/pod-state.ts';
 import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
@@ -36,7 +36,7 @@ export const nodeNameUnknown = defineCause({
     const names = nodes.objects.map((node) => node.metadata.name);
     // An empty list means that nodes were not collected.
     if (names.length === 0 || names.includes(nodeName)) return { is: 'healthy' };
-    const suggestion = findSimilarName(nodeName, names);
+    const suggestion = correctTypo(nodeName, names);
     return createFinding({
       view,
       confidence: 0.95,

@@ -112,6 +112,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
             return [
               { tolerations: [...current, ...added] },
               `The matching nodes have the taint ${taints.map(formatTaint).join(', ')}. Check that they are meant for this workload.`,
+              'estimate',
             ];
           });
       }),

@@ -13,6 +13,7 @@ import { forWorkload, getWorkloadView, type WorkloadView } from '../../model/wor
 import { defineCause } from '../cause.ts';
 import { rollBack } from '../fixes/rollback.ts';
 import { changeScheduling } from '../fixes/scheduling.ts';
+import { hasRunWith } from '../fixes/workloads.ts';
 
 /** Detects pods with a scheduling gate that its controller has not removed. */
 export const schedulingGated = defineCause({
@@ -102,13 +103,13 @@ export const schedulerUnresponsive = defineCause({
     rollBack(['schedulerName']),
 
     // Replaces a custom scheduler with the default one.
-    changeScheduling(({ template }) =>
-      template.spec.schedulerName === undefined
+    changeScheduling((context) =>
+      context.template.spec.schedulerName === undefined || hasRunWith(context, 'schedulerName')
         ? []
         : [
             [
               { schedulerName: 'default-scheduler' },
-              `Scheduler ${template.spec.schedulerName} does not schedule the pods.`,
+              `Scheduler ${context.template.spec.schedulerName} does not schedule the pods.`,
             ],
           ],
     ),

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { listKnown } from '../../actions/edit.ts';
 import { provisionsVolumes } from '../../actions/objects/storage.ts';
 import { toEventEvidence } from '../../model/cluster-state/events.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo, isEvidentTypo } from '../../model/configuration/typos.ts';
 import { findProvisionerWorkloads } from '../../model/storage/backends.ts';
 import { getStorageClassName, readPvcs } from '../../model/storage/volumes.ts';
 import type { ClusterState } from '../../model/types.ts';
@@ -21,7 +21,7 @@ export const provisioningCauses: readonly Cause[] = [
     facts: { className: z.string() },
     recommendations: ['pvc.recreate', 'reference.create'],
     explain({ className, classes }) {
-      const suggestion = findSimilarName(className, classes) ?? (classes.length === 1 ? classes[0] : undefined);
+      const suggestion = correctTypo(className, classes) ?? (classes.length === 1 ? classes[0] : undefined);
       const available = classes.length === 0 ? '' : `; available: ${classes.slice(0, 8).join(', ')}`;
       return {
         message: `StorageClass ${className} does not exist${available}`,
@@ -121,7 +121,7 @@ function chooseClass(cluster: ClusterState, param: string, requested = ''): FixV
     .filter(provisionsVolumes)
     .map(({ metadata }) => metadata.name);
   if (names.length === 0) return undefined;
-  const name = findSimilarName(requested, names) ?? pickOnly(names);
+  const name = correctTypo(requested, names) ?? pickOnly(names);
   if (name === undefined)
     return {
       params: {},
@@ -130,7 +130,7 @@ function chooseClass(cluster: ClusterState, param: string, requested = ''): FixV
     };
   return {
     params: { [param]: name },
-    source: 'default',
+    source: isEvidentTypo(requested, name) ? 'typo' : 'default',
     reason: `${name} is the only class that provisions volumes, or the only one with a nearly identical name.`,
   };
 }

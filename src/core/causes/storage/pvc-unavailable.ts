@@ -3,7 +3,7 @@ import { listKnown } from '../../actions/edit.ts';
 import { listItems } from '../../actions/workloads/workload.ts';
 import { listKnownEvents } from '../../model/cluster-state/events.ts';
 import { asRecord, parsePods } from '../../model/cluster-state/parse.ts';
-import { findSimilarName } from '../../model/configuration/nearest-name.ts';
+import { correctTypo } from '../../model/configuration/typos.ts';
 import { formatObjectRef } from '../../model/finding.ts';
 import { getPvcsByName, listPvcReferences } from '../../model/storage/pvcs.ts';
 import { askFor } from '../fix.ts';
@@ -22,7 +22,7 @@ export const pvcMissing = defineSchedulingCause({
   explain({ claim, volume, state, ephemeral }, { cluster, view }) {
     if (ephemeral || (state !== 'absent' && state !== 'deleted')) return undefined;
     const listed = getPvcsByName(cluster, view.namespace);
-    const suggestion = listed.is === 'found' ? findSimilarName(claim, [...listed.claims.keys()]) : undefined;
+    const suggestion = listed.is === 'found' ? correctTypo(claim, [...listed.claims.keys()]) : undefined;
     const detail = state === 'absent' ? 'which does not exist' : 'which is being deleted';
     return {
       facts: { claim },
@@ -57,12 +57,12 @@ export const pvcMissing = defineSchedulingCause({
           (name) => name !== facts.claim && !taken.includes(name),
         );
         if (volume === undefined || free.length === 0) return undefined;
-        const claim = findSimilarName(facts.claim, free);
+        const claim = correctTypo(facts.claim, free);
         if (claim !== undefined)
           return {
             params: { volume, claim },
             source: 'typo',
-            reason: `${claim} is the only near-identical PVC, and no other workload uses it.`,
+            reason: `${claim} corrects a misspelling, and no other workload uses it.`,
           };
         return askFor(
           { volume },

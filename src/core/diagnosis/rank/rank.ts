@@ -12,6 +12,7 @@ import type { CandidateReport } from '../analyze-candidate.ts';
 import { findConsequences } from './consequences.ts';
 import { collectObservations } from './observations.ts';
 import { isUnhealthy, sortFindings } from './order.ts';
+import { reportOtherContainers } from './other-containers.ts';
 import { findRootCauses } from './root-causes.ts';
 
 /** Adds the revision that introduced the problem to a specific cause, and the rollback target if one applies. */
@@ -111,7 +112,8 @@ export function rankFindings(cluster: ClusterState, reports: readonly CandidateR
     const selected = causes.has(report)
       ? [first, ...rest]
       : [withSymptoms(first, [...rest, ...ownErrors, ...listAbsorbedCauses(report)])];
-    for (const analysis of selected) reported.set(analysis, report);
+    for (const analysis of [...selected, ...reportOtherContainers(cluster, report, selected)])
+      reported.set(analysis, report);
     primaryResults.set(report, selected[0] ?? first);
   }
 

@@ -9,6 +9,7 @@ import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import { formatMemoryLimit } from '../../actions/quantities.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import { getProbeTarget } from '../../model/probes/container-probes.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
 
@@ -16,8 +17,6 @@ import { buildPlan } from '../../planning/build-plan.ts';
 interface ActionContext {
   analysis: AnalysisResult;
   view: WorkloadView;
-  /** The numbers in the verified quotes from cluster evidence. */
-  quotedNumbers: readonly number[];
   clusterState: ClusterStateRecord;
   guardrails: Guardrails;
 }
@@ -34,7 +33,7 @@ export function validateAction(proposed: ProposedAction, context: ActionContext)
 
 function resolveParams(
   action: ProposedAction,
-  { view, quotedNumbers }: ActionContext,
+  { view }: ActionContext,
 ): Pick<SourcedCall, 'params' | 'source'> | ActionRefusal {
   if (action.id === 'workload.roll-back') {
     const revision = view.earlier.find(({ number }) => number === action.revision);
@@ -63,9 +62,14 @@ function resolveParams(
       if (container[action.probe]?.[action.handler] === undefined)
         return { refused: `${container.name} has no ${action.handler} ${action.probe}` };
       const isDeclared = container.ports?.some(({ containerPort }) => containerPort === action.port);
-      return isDeclared || quotedNumbers.includes(action.port)
-        ? { params, source: 'state' }
-        : { refused: `port ${action.port} is neither declared by the container nor in the cited evidence` };
+      if (isDeclared) return { params, source: 'state' };
+      // Anyone who can write a log line can suggest a port, so quoted evidence is no source.
+      const wasProbed = view.earlier.some(
+        ({ template }) => getProbeTarget(findContainer(template, container.name), action.probe)?.port === action.port,
+      );
+      return wasProbed
+        ? { params, source: 'history' }
+        : { refused: `port ${action.port} is not declared by the container, and no earlier revision probed it` };
     }
   }
 }

@@ -119,8 +119,6 @@ export function checkCitations(
 /** Ignores the whitespace, quotation marks and escapes that change when text is copied through JSON. */
 const normalizeQuote = (text: string): string => text.replace(/\\+[nt]|[\s"'\\]/g, '');
 
-const listNumbers = (text: string): number[] => (text.match(/\d+/g) ?? []).map(Number);
-
 /** Makes a model's text safe to store and to print next to an approval prompt. */
 export const sanitizeReply = (text: string): string => normalizeLine(redactText(text), 1000);
 
@@ -151,19 +149,12 @@ function buildFinding(
       message: `"${sanitizeReply(quote)}" (LLM: ${sanitizeReply(text)})`,
     })),
   };
-  // A quote can end in the middle of a number, so "port 80" must not count if the original says "port 8080".
-  const quotedNumbers = citations
-    .filter(({ type }) => type === 'cluster')
-    .flatMap(({ quote, original }) => listNumbers(quote).filter((number) => listNumbers(original).includes(number)));
   const actions: SuggestedAction[] = [];
   const refusals: string[] = [];
   for (const proposed of finding.actions) {
     // Approvers select an alternative by its action ID.
     if (actions.some(({ id }) => id === proposed.id)) continue;
-    const result =
-      'refused' in target
-        ? target
-        : validateAction(proposed, { ...subject, analysis, view: target.view, quotedNumbers });
+    const result = 'refused' in target ? target : validateAction(proposed, { ...subject, analysis, view: target.view });
     if ('refused' in result)
       refusals.push(
         `The LLM's action ${proposed.id} on ${formatObjectRef(ref)} was rejected: ${result.refused.replace(/\.$/, '')}.`,

@@ -1,7 +1,7 @@
 import editDistance from 'damerau-levenshtein';
 
 /**
- * Suggests the existing name that was probably intended. Prefers a difference in case or separators, then up to two
+ * Finds a similar name, for a diagnosis or a question. A value in a plan needs `correctTypo` instead. Prefers a difference in case or separators, then up to two
  * edits, then a different version suffix.
  *
  * @returns Undefined if no name is similar or several are equally similar.

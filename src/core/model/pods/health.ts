@@ -89,8 +89,9 @@ export function findBlockingInit(pod: Pod, at: Instant): PodProblem | undefined 
   };
 }
 
-function findContainerProblem(pod: Pod, at: Instant): PodProblem | undefined {
-  const problems: PodProblem[] = [];
+/** Lists the problem of each container that cannot start or keeps crashing. */
+export function listContainerProblems(pod: Pod, at: Instant): (PodProblem & Pick<PodContainer, 'spec'>)[] {
+  const problems: ReturnType<typeof listContainerProblems> = [];
   for (const podContainer of listContainers(pod)) {
     if (isStable(podContainer)) continue;
     const { spec, status } = podContainer;
@@ -101,15 +102,20 @@ function findContainerProblem(pod: Pod, at: Instant): PodProblem | undefined {
     const crashMessage = `container ${spec.name} ${reason || 'fails'}${exitSuffix}, ${status.restartCount} restarts`;
     // The kubelet is throttling its own pulls, which resolves within seconds.
     if (/\bQPS exceeded/.test(message)) continue;
-    if (imageReasons.has(reason)) problems.push({ pod, symptom: 'image', message: waitingMessage });
-    else if (configReasons.has(reason)) problems.push({ pod, symptom: 'config', message: waitingMessage });
+    if (imageReasons.has(reason)) problems.push({ pod, spec, symptom: 'image', message: waitingMessage });
+    else if (configReasons.has(reason)) problems.push({ pod, spec, symptom: 'config', message: waitingMessage });
     else if (crashReasons.has(reason) || keepsCompleting(podContainer, at))
-      problems.push({ pod, symptom: 'crash', message: crashMessage });
+      problems.push({ pod, spec, symptom: 'crash', message: crashMessage });
     else if (termination !== undefined && isCrashLooping(status, termination, at))
-      problems.push({ pod, symptom: 'crash', message: crashMessage });
+      problems.push({ pod, spec, symptom: 'crash', message: crashMessage });
   }
+  return problems;
+}
+
+function findContainerProblem(pod: Pod, at: Instant): PodProblem | undefined {
   const order: readonly Symptom[] = ['image', 'config', 'crash'];
-  return problems.sort((a, b) => order.indexOf(a.symptom) - order.indexOf(b.symptom))[0];
+  const [first] = listContainerProblems(pod, at).sort((a, b) => order.indexOf(a.symptom) - order.indexOf(b.symptom));
+  return first && { pod, symptom: first.symptom, message: first.message };
 }
 
 type Status = ReturnType<typeof listContainers>[number]['status'];

@@ -144,6 +144,14 @@ export const crashing = (logs: string, exitCode = 1): PodState => ({
   logs: `${logs}\n`,
 });
 
+/** The startup probe on port 9000 is refused until it kills the container, which logged this. */
+export const killedByProbe = (logs: string): PodState => ({
+  ...crashing(logs, 137),
+  events: {
+    Unhealthy: 'Startup probe failed: Get "http://10.0.0.7:9000/": dial tcp 10.0.0.7:9000: connect: connection refused',
+  },
+});
+
 /** runc could not start the container. */
 export function failingToStart(error: string): PodState {
   const message = `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init: ${error}: unknown`;

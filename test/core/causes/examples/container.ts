@@ -6,6 +6,7 @@ import {
   crashing,
   env,
   failingToStart,
+  killedByProbe,
   newImage,
   pending,
   released,
@@ -71,6 +72,12 @@ export const containerExamples: Example[] = [
     ),
     action: 'workload.set-pull-secret',
     answers: { name: 'docker-hub' },
+  },
+  {
+    cause: 'pod.probe-never-passed',
+    evidence: cart(killedByProbe(''), {
+      container: { ports: undefined, startupProbe: { httpGet: { port: 9000 } }, readinessProbe: undefined },
+    }),
   },
   {
     cause: 'pod.registry-unreachable',

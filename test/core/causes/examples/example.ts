@@ -91,11 +91,18 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
     const suggested = filterPlannable(suggestions).find((call) => call.id === id);
     if (analysis === undefined || suggested === undefined) return undefined;
     const { inputs: _, ...call } = suggested;
-    const action = answers ? { ...call, params: { ...call.params, ...answers } } : suggested;
+    const action = answers ? { ...call, params: { ...call.params, ...answers }, source: 'human' as const } : suggested;
     const state = cluster
       ? await fetchPlanningState(cluster, [{ analysis, actions: [action] }], record.at)
       : createClusterState(record);
-    const result = buildPlan({ analysis, action, cluster: state, guardrails, demo: false });
+    const result = buildPlan({
+      analysis,
+      action,
+      otherFaults: diagnosis.findings[0]?.otherFaults,
+      cluster: state,
+      guardrails,
+      demo: false,
+    });
     if ('refused' in result) throw new Error(`${id} was refused: ${result.refused}`);
     return result.plan;
   }

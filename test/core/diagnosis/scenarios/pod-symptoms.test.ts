@@ -97,7 +97,7 @@ test.each<[string, KubeObject[], string?]>([
     ),
     'pod.probe-wrong-port',
   ],
-  ['a kill at the liveness deadline, without events', [killedAfter(30)], 'pod.probe-too-aggressive'],
+  ['a kill at the liveness deadline, without events', [killedAfter(30)], 'pod.probe-never-passed'],
   ['a kill at another time, without events', [killedAfter(200)], 'workload.cause-unknown'],
 ])('%s', (_, objects, cause) => {
   expect(listFindings(objects).map((finding) => finding.cause.id)).toEqual(cause ? [cause] : []);

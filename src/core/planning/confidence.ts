@@ -1,0 +1,40 @@
+import type { ValueSource } from '../../contracts/remediation/value-source.ts';
+
+/** The probability that a fix with values from a source works, if the diagnosis is right. See docs/accuracy.md. */
+export const sourceReliability: Readonly<Record<ValueSource, number>> = {
+  history: 0.95,
+  state: 0.9,
+  typo: 0.9,
+  linked: 0.85,
+  calculation: 0.85,
+  human: 0.85,
+  runbook: 0.85,
+  default: 0.75,
+  estimate: 0.75,
+  submitter: 0.65,
+  unknown: 0.65,
+};
+
+/** These actions relieve a fault and leave its cause in place. */
+const mitigations = new Set(['node.drain', 'pvc.expand', 'rds.grow-storage']);
+const mitigationFactor = 0.7;
+/** Another visible fault may be a consequence of this one, or may not matter. Most are neither. */
+const otherFaultFactor = 0.4;
+
+/**
+ * Estimates the probability that a plan restores its resource, before any learned record: that the diagnosis is right,
+ * times that this action works with its least reliable value. Rounded down to a percent.
+ */
+export function estimateConfidence(plan: {
+  diagnosis: number;
+  action: string;
+  sources: readonly ValueSource[];
+  hasOtherFaults: boolean;
+}): number {
+  const confidence =
+    plan.diagnosis *
+    Math.min(...plan.sources.map((source) => sourceReliability[source])) *
+    (mitigations.has(plan.action) ? mitigationFactor : 1) *
+    (plan.hasOtherFaults ? otherFaultFactor : 1);
+  return Math.floor(confidence * 100 + 1e-6) / 100;
+}
