@@ -6,6 +6,7 @@ import { diagnoseIncident } from '../src/core/steps/diagnose-incident.ts';
 import { escalateIncident } from '../src/core/steps/escalate-incident.ts';
 import { evaluatePolicyStep } from '../src/core/steps/evaluate-policy.ts';
 import { learn } from '../src/core/steps/learn.ts';
+import { learnLateFailure } from '../src/core/steps/learn-late-failure.ts';
 import { observeOutcome } from '../src/core/steps/observe-outcome.ts';
 import { readDecision } from '../src/core/steps/read-decision.ts';
 import { runSelfTest } from '../src/core/steps/run-self-test.ts';
@@ -33,6 +34,7 @@ export const handler = createStepHandler(
     readDecision,
     observeOutcome,
     learn,
+    learnLateFailure,
     closeRemediation,
     runSelfTest,
   ],

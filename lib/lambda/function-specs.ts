@@ -154,6 +154,7 @@ const specs = {
       'read-decision',
       'observe-outcome',
       'learn',
+      'learn-late-failure',
       'close-remediation',
       'run-self-test',
     ],

@@ -151,6 +151,23 @@ describe('a recurrence', () => {
     expect(remediations.map((item) => item.outcome)).toContain(outcome);
   });
 
+  test('of a fix that was not verified counts against it, and leads to another', async () => {
+    const server = await start({
+      config: (defaults) => ({ ...defaults, recovery: { ...config(defaults).recovery, alertResolveSeconds: 120 } }),
+    });
+    await server.breakCart('100Mi');
+    await server.fire(cart);
+    await server.decideAll('approved');
+    expect((await server.incident()).reason).toContain('Applied, not verified');
+
+    await server.breakCart('200Mi', '128Mi');
+    await server.reach('waiting');
+    const { remediations, proposals } = await server.details((await server.incident()).id);
+    expect(remediations.map(({ outcome }) => outcome).sort()).toEqual(['pending', 'recurred']);
+    expect(listLimits(proposals.map(({ plan }) => plan)).sort()).toEqual(['128Mi', '256Mi']);
+    expect((await server.get('strategies')).items).toMatchObject([{ counts: { failures: 1, unknown: 0 } }]);
+  });
+
   test('after someone undid the fix does not count against it', async () => {
     const server = await start();
     for (const _ of [1, 2]) {

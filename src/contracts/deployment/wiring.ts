@@ -126,6 +126,7 @@ export const stepWiring = {
   'revalidate-preconditions': [...verifierPorts, 'objects'],
   'execute-plan': [...executorPorts, 'clock'],
   'verify-recovery': verifierPorts,
+  'learn-late-failure': ['store', 'settings'],
   'recheck-recovery': verifierPorts,
   'roll-back': executorPorts,
   replan: ['docker', 'prober', 'clock', 'store', 'clusters', 'aws', 'connectors', 'settings', 'secrets', 'git'],

@@ -42,7 +42,7 @@ export interface EpisodeWrites {
 
 /**
  * Builds the transaction that stores an episode and counts it in strategies and totals. An episode is counted once:
- * after that, only its first recurrence changes anything.
+ * after that, only a late failure after an unknown result and its first recurrence change anything.
  */
 export async function buildEpisodeWrites(
   store: Store,
@@ -51,9 +51,10 @@ export async function buildEpisodeWrites(
 ): Promise<EpisodeWrites> {
   const key = keys.episode(episode.tenant, episode.incident, episode.id);
   const stored = await loadItem(store, schemas.episode, key);
-  const previous = stored?.value.learned && stored.value;
+  const previous = stored?.value.learned ? stored.value : undefined;
   const result: EpisodeWrites = { writes: [], autonomyChanges: [] };
-  if (previous && (previous.recurrence || !episode.recurrence)) return result;
+  const isLateFailure = previous?.outcome === 'unknown' && episode.outcome === 'failure';
+  if (previous && !isLateFailure && (previous.recurrence || !episode.recurrence)) return result;
   const contribution = getContribution(episode, previous, settings);
   let isNewStrategy = false;
   for (const scope of listScopes(episode)) {

@@ -19,8 +19,10 @@ import { schemas, updateItem } from '../store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const id = 'recheck-recovery';
-type Output = { verdict: 'continue' | 'done'; waitSeconds: number };
+type Output = { verdict: 'continue' | 'failed' | 'done'; waitSeconds: number };
 const done: Output = { verdict: 'done', waitSeconds: 1 };
+
+const nextVerdicts = { recovered: 'continue', recurred: 'failed', unverified: 'done' } as const;
 
 /** A user who closes the incident, or a new investigation, takes over from the fix. */
 const isCurrent = ({ status, remediations }: Incident, remediation: string): boolean =>
@@ -71,12 +73,13 @@ export const recheckRecovery = defineStep({
           writes,
         };
       }
-      const outcome = verdict === 'recovered' ? 'recovered' : 'unverified';
+      const outcome = verdict === 'recovered' ? verdict : verdict === 'not_recovered' ? 'recurred' : 'unverified';
       const remediation: Remediation = { ...context.remediation.value, outcome, reason: message };
       const detail = { verdict, message, checks: verification.checks };
       const log = [buildSystemEntry(id, now, 'verification_completed', proposal.id, detail)];
-      const ending = await buildOutcome(store, context.incident, remediation, now);
-      const output: Output = outcome === 'recovered' ? { verdict: 'continue', waitSeconds: 1 } : done;
+      const changed = withChanges(context.incident, outcome === 'recurred' ? { recurredAt: now } : {});
+      const ending = await buildOutcome(store, changed, remediation, now);
+      const output: Output = { verdict: nextVerdicts[outcome], waitSeconds: 1 };
       return { output, ...combine({ writes: [...writes, update(remediation)], log }, ending) };
     });
   },

@@ -11,6 +11,7 @@ import { evaluatePolicyStep } from './evaluate-policy.ts';
 import { executePlan } from './execute-plan.ts';
 import { investigateWithLlm } from './investigate-with-llm.ts';
 import { learn } from './learn.ts';
+import { learnLateFailure } from './learn-late-failure.ts';
 import { observeOutcome } from './observe-outcome.ts';
 import { planRemediation } from './plan-remediation.ts';
 import { planRunbook } from './plan-runbook.ts';
@@ -60,5 +61,6 @@ export const workflowSteps = [
   recordManualFix,
   closeRemediation,
   recheckRecovery,
+  learnLateFailure,
   runSelfTest,
 ] as const;
