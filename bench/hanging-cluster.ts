@@ -4,8 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import type { ApprovalRequest } from '../src/contracts/remediation/remediation.ts';
-import { formatApprovalName } from '../src/core/approvals/requests.ts';
+import type { ApprovalList } from '../src/contracts/api/approvals.ts';
 import { buildPodAlert, buildServerArgs, deployOutOfMemory } from '../test/cluster/storm/workloads.ts';
 import { createKubeClient, type KubeClient, startControlPlane, stopControlPlane } from '../tools/k8s/kube.ts';
 import { deliver, measurePlans, withServer } from './alert-storm.ts';
@@ -20,21 +19,18 @@ const patience = { timeoutMs: 600_000, intervalMs: 10 };
 /** Measures the time from an alert to its approval request, and from the approval to the change in the cluster. */
 async function measureIncident(server: BenchServer, kube: KubeClient, namespace: string) {
   const { ms: planMs } = await measurePlans(server, namespace, ['app0']);
-  const [request] = (await server.get<{ items: { approvalRequest: ApprovalRequest }[] }>('/api/v1/approvals')).items;
+  const [request] = (await server.get<ApprovalList>('/api/v1/approvals')).items;
   if (request === undefined) throw new Error('No approval request is pending.');
   const getGeneration = async (): Promise<number> =>
     JSON.parse((await kube('GET', `/apis/apps/v1/namespaces/${namespace}/deployments/app0`)).text).metadata.generation;
   const before = await getGeneration();
   const token = readFileSync(join(server.data, 'owner.token'), 'utf8').trim();
   const startTime = performance.now();
-  const response = await fetch(
-    `${server.address}/api/v1/approvals/${formatApprovalName(request.approvalRequest)}/decision`,
-    {
-      method: 'POST',
-      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-      body: JSON.stringify({ verdict: 'approved', planHash: request.approvalRequest.planHash }),
-    },
-  );
+  const response = await fetch(`${server.address}/api/v1/approvals/${request.name}/decision`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+    body: JSON.stringify({ verdict: 'approved', planHash: request.planHash }),
+  });
   if (!response.ok) throw new Error(`The approval was refused: ${await response.text()}`);
   await pollUntil('the change', async () => (await getGeneration()) > before || undefined, patience);
   return { planMs, startMs: performance.now() - startTime };

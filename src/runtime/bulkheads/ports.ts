@@ -2,6 +2,7 @@ import { systemClock } from '../../adapters/shared/system-clock.ts';
 import type { SendResult } from '../../contracts/channels/delivery.ts';
 import { NoResponseError, NotSentError } from '../../contracts/common/errors.ts';
 import type { BulkheadPortName } from '../../contracts/deployment/wiring.ts';
+import type { AccessScope } from '../../contracts/tenancy/project.ts';
 import type { Caller, Cluster, FailedCompletion, Ports } from '../../core/ports.ts';
 import { deriveId } from '../../core/store/hash.ts';
 import { keys } from '../../core/store/keys.ts';
@@ -130,15 +131,15 @@ const guardDocker: Guard<Ports['docker']> = (docker, bulkheads) =>
   }));
 
 const guardConnectors: Guard<Ports['connectors']> = (connectors, { call, getCircuit, limits }) => {
-  const toTarget = (tenant: string, name: string): Target => ({
+  const toTarget = (scope: AccessScope, name: string): Target => ({
     name: `connection ${name}`,
-    ping: () => connectors.test(tenant, name),
+    ping: () => connectors.test(scope, name),
   });
   return {
     ...connectors,
-    run: (tenant, name, request, options) =>
-      call(toTarget(tenant, name), {
-        run: () => connectors.run(tenant, name, request, options),
+    run: (scope, name, request, options) =>
+      call(toTarget(scope, name), {
+        run: () => connectors.run(scope, name, request, options),
         isWrite: !options.readOnly,
         timeoutSeconds: 180,
         // A slow command looks the same, and the ping tells them apart.
@@ -147,9 +148,9 @@ const guardConnectors: Guard<Ports['connectors']> = (connectors, { call, getCirc
           (outcome.status === 'rejected' || outcome.value.is === 'rejected' || outcome.value.is === 'aborted'),
       }),
     // A user who has corrected a connection need not wait for its circuit.
-    async test(tenant, name) {
-      const result = await connectors.test(tenant, name);
-      if (result.ok) await getCircuit(toTarget(tenant, name)).close();
+    async test(scope, name) {
+      const result = await connectors.test(scope, name);
+      if (result.ok) await getCircuit(toTarget(scope, name)).close();
       return result;
     },
   };
