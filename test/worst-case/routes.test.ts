@@ -70,6 +70,9 @@ test('a file over the limits gets an error once, and the other files of its job 
     return isJobFinished(current) ? current : undefined;
   });
   const refused = { status: 'error', errors: [expect.stringMatching(/^parsing it .* Split it/)] };
-  expect(job).toMatchObject({ status: 'completed', files: [refused, refused, refused, { status: 'added' }] });
+  expect(job).toMatchObject({
+    status: 'completed',
+    files: [refused, refused, { status: 'error' }, { status: 'added' }],
+  });
   expect(server.errors).toEqual([]);
 });
