@@ -2,9 +2,9 @@ import Alert from '@cloudscape-design/components/alert';
 import type { ReactNode } from 'react';
 import { InlineText } from '../components/untrusted-text.tsx';
 
-/** Warns that a plan may change another resource than the one that the alert is about. */
+/** Shows what an approver must know first, such as the warnings of the safety check. */
 export const TargetWarning = ({ text }: { text: string }): ReactNode => (
   <Alert type="warning" header="Before you approve">
-    <InlineText text={text} maxLength={600} />
+    <InlineText text={text} maxLength={4000} />
   </Alert>
 );

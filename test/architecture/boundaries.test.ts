@@ -14,6 +14,7 @@ const coreFeatures = [
   'alerts',
   'model',
   'actions',
+  'safety',
   'causes',
   'diagnosis',
   'planning',
@@ -43,6 +44,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   // Causes and their fixes are pure functions of the collected cluster state.
   'src/core/model/': [contracts, common, 'src/core/alerts/labels.ts'],
   'src/core/actions/': [contracts, common, 'src/core/model/'],
+  'src/core/safety/': [contracts, common, 'src/core/model/', 'src/core/actions/'],
   'src/core/causes/': [contracts, common, 'src/core/model/', 'src/core/actions/'],
   'src/core/steps/': [...ports, ...coreFeatures],
   'src/core/routes/': [...ports, ...coreFeatures],

@@ -7,6 +7,7 @@ import { ConnectionInfo } from '../connectors/request.ts';
 import { EvidenceLine } from '../diagnosis/evidence.ts';
 import { Probe } from '../probes/manifest.ts';
 import { RunbookCheck, RunbookRef } from '../runbooks/definition.ts';
+import { SafetyWarning } from './safety.ts';
 import { describeStep, PlanStep } from './step.ts';
 import { ValueSource, ValueSources } from './value-source.ts';
 
@@ -201,6 +202,8 @@ export const Plan = z.strictObject({
   /** Describes the rollback. Omitted if the plan has none. */
   rollback: z.string().optional(),
   blastRadius: BlastRadius,
+  /** What the safety check found. A plan with a warning always requires approval. */
+  warnings: z.array(SafetyWarning).min(1).optional(),
 });
 export type Plan = z.infer<typeof Plan>;
 nameSchema({ Plan }, 'A remediation plan: cause, evidence, changes and rollback.');

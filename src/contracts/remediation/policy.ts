@@ -126,7 +126,7 @@ export const PolicyDecision = z.strictObject({
   by: SettingRef,
   /** The user who selected the band. */
   overriddenBy: z.string().exactOptional(),
-  /** A doubt about the plan's target, or a freeze, which approvers must see before they decide. */
+  /** What approvers must see before they decide: the plan's warnings, a doubt about its target, or a freeze. */
   warning: z.string().exactOptional(),
 });
 export type PolicyDecision = z.infer<typeof PolicyDecision>;

@@ -18,6 +18,8 @@ export function checkPreconditions(options: {
   /** The result of checking each precondition against fresh evidence. */
   results: readonly RevalidationResult[];
   policy: Pick<PolicyDecision, 'verdict' | 'reason'>;
+  /** What the safety check now has against the plan. */
+  objection?: string | undefined;
   approved: string | undefined;
   stopped: boolean;
   /** Why the approval, by users or by the policy, no longer counts. */
@@ -40,6 +42,7 @@ export function checkPreconditions(options: {
       return { verdict: 'refused', message: `the plan no longer applies: ${result.message}` };
     if (result.is !== 'valid') return { verdict: result.is, message: result.message };
   }
+  if (options.objection !== undefined) return { verdict: 'changed', message: options.objection };
   // Enforce the approval requirement regardless of how the workflow reached this step.
   if (awaitsApproval) return { verdict: 'needs_approval', message: 'the policy requires approval of this plan' };
   if (lapse !== undefined) return { verdict: 'changed', message: lapse, hasLapsed: true };

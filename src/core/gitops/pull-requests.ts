@@ -103,7 +103,12 @@ function describePullRequest(
     return `Reverts the fix for Mendgate incident \`${incident}\`, which did not end in a verified recovery. Close this to keep the fix.`;
   const details = [
     '## Cause and fix',
-    quote([`Cluster: ${cluster}`, plan.rootCause, plan.solution]),
+    quote([
+      `Cluster: ${cluster}`,
+      plan.rootCause,
+      plan.solution,
+      ...(plan.warnings ?? []).map(({ message }) => message),
+    ]),
     '## Evidence',
     quote(plan.evidence.slice(0, 20).map(({ from, message }) => `${from}: ${message}`)),
   ];

@@ -135,6 +135,7 @@ function getMode({ proposal, settings, facts }: AutonomyContext): OperatingMode 
 
 /** Finds a reason to ask a human even if the policy would not. */
 function findDoubt({ proposal: { plan }, settings, episodes }: AutonomyContext): string | undefined {
+  if (plan.warnings) return 'the safety check has a warning';
   if (plan.confidence < settings.minConfidence)
     return `confidence ${plan.confidence.toFixed(2)} is below ${settings.minConfidence}`;
   if (plan.strategy?.reason === 'remembered') return 'the values come from an earlier incident';

@@ -20,12 +20,13 @@ import { repeatChange } from '../actions/workloads/repeat-change.ts';
 import { listDerivableActions } from '../causes/derive.ts';
 import { hasPlaceholder } from '../common/redaction.ts';
 import type { ClusterState } from '../model/types.ts';
+import { checkSafety } from '../safety/check-safety.ts';
+import type { KnownFault } from '../safety/effect.ts';
 import { computeBlastRadius } from './blast-radius.ts';
 import { checkSources } from './check-sources.ts';
 import { estimateConfidence } from './confidence.ts';
 import { renderDiff } from './diff.ts';
 import { checkGuardrails, isProtected } from './guardrails.ts';
-import { listRolloutWarnings } from './impact.ts';
 import { adaptToManagers } from './managed-objects.ts';
 import { survivesReconciliation } from './manual-commands.ts';
 
@@ -44,13 +45,22 @@ export interface BuildPlanOptions {
   affected?: readonly Target[] | undefined;
   /** The faults that would keep the object failing after this one is fixed. */
   otherFaults?: readonly string[] | undefined;
+  /** All findings of the incident, for the safety check. */
+  findings?: readonly KnownFault[] | undefined;
+  /** Set if an approver entered the call's missing values. */
+  hasSuppliedInputs?: boolean;
 }
 
 /** A refusal. It includes the draft if the change is sound, but Mendgate must not make it. */
-export type PlanRefusal = ActionRefusal & { draft?: ActionDraft };
+export type PlanRefusal = ActionRefusal & {
+  draft?: ActionDraft;
+  /** The title of the plan, if the safety check refused it. */
+  unsafe?: string;
+};
 
 /**
- * Builds a plan and checks it against the guardrails. If the call has open inputs, the plan asks for them and has no steps.
+ * Builds a plan and checks it against the guardrails and the safety rules. If the call has open inputs, the plan asks
+ * for them and has no steps.
  *
  * @returns The plan, or the reason that the action cannot be applied.
  */
@@ -75,14 +85,21 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   const { namespace } = context.target;
   if (isProtected(namespace, action.id, guardrails))
     return { refused: `namespace ${namespace} is protected: fix it manually`, draft };
-  if ((manager?.reverts && !manager.isGitOps) || (manager?.isGitOps && options.chosenBy === 'runbook'))
+  if (manager?.isGitOps && options.chosenBy === 'runbook')
     return {
       refused: `${describeTarget(context.target)} is managed by ${manager.name}, which would revert the change: make it at the source`,
       draft,
     };
-  const plan = assemblePlan(options, action, draft, manager);
-  const check = checkGuardrails(plan, guardrails);
+  const assembled = assemblePlan(options, action, draft, manager);
+  const isHumanChoice = options.hasSuppliedInputs || options.chosenBy === 'editor' || options.chosenBy === 'runbook';
+  const { refusals, warnings } = checkSafety({ plan: assembled, cluster, findings: options.findings, isHumanChoice });
+  const [refusal] = refusals;
+  // The change is still right if it is made in the operator's resource.
+  if (refusal?.rule === 'operator' && refusals.length === 1) return { refused: refusal.message, draft };
+  if (refusal !== undefined) return { refused: refusal.message, unsafe: draft.title };
+  const check = checkGuardrails(assembled, guardrails);
   if (!check.ok) return { refused: check.message };
+  const plan = { ...assembled, ...(warnings.length > 0 && { warnings }) };
   return { plan: manager === undefined ? plan : adaptToManagers(plan, draft.writes) };
 }
 
@@ -123,7 +140,7 @@ const draftInputRequest = ({ title }: Action, { target }: ActionContext): Action
 function findManager({ writes }: ActionDraft, context: ActionContext): ResourceManager | undefined {
   const changed = writes.length === 0 ? [findTarget(context)] : writes.filter(({ verb }) => verb === 'patch');
   const managers = changed.flatMap((item) => ('object' in item ? (findResourceManager(item.object) ?? []) : []));
-  return managers.find(({ reverts, isGitOps }) => reverts && !isGitOps) ?? managers[0];
+  return managers[0];
 }
 
 function assemblePlan(
@@ -142,7 +159,6 @@ function assemblePlan(
     draft.solution,
     origin === 'llm' ? 'An LLM chose this change: check the evidence and the diff.' : call.reason,
     ...(otherFaults.length > 0 ? [`This plan alone may not restore ${object.name}.`, ...otherFaults] : []),
-    ...listRolloutWarnings(draft.writes, cause.id),
   ];
   return {
     origin,
@@ -189,7 +205,8 @@ const withUid = (object: KubeObject): KubeObject => ({
   metadata: { ...object.metadata, uid: object.metadata.uid ?? 'unknown' },
 });
 
-function toStep(write: Write): PlanStep {
+/** Builds the step that makes a write. */
+export function toStep(write: Write): PlanStep {
   switch (write.verb) {
     case 'patch':
       return buildPatchStep(withUid(write.object), write.changes, write);

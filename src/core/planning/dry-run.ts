@@ -1,13 +1,13 @@
 import { applyPatch, createPatch } from 'rfc6902';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { Deployment, type KubeObject, type PodTemplate } from '../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../contracts/remediation/step.ts';
 import { isPatchApplied, passesPatchTests } from '../actions/patch.ts';
+import { resolveMaxUnavailable } from '../actions/workloads/workload.ts';
 import { getValueAt, isJsonEqual, parsePointer } from '../common/json.ts';
 import { parseAdmissionError } from '../model/admission/rejection-messages.ts';
 import { asRecord } from '../model/cluster-state/parse.ts';
 import type { Cluster } from '../ports.ts';
-import { canRollOutWithinQuota } from './impact.ts';
 
 /**
  * Builds a Pod from a workload's template, to check it against Pod Security, quotas and LimitRanges. Use it only in a
@@ -68,6 +68,26 @@ export async function dryRunPod(
     return { warnings: [`a ResourceQuota is full: a new pod can start only after an old one terminates (${message})`] };
   }
 }
+
+/**
+ * Whether a rollout can proceed under a full quota because a pod with the same resources is removed first. That is the
+ * case if a stuck rollout left a surge pod or the strategy allows unavailable pods.
+ */
+function canRollOutWithinQuota(before: KubeObject, after: KubeObject): boolean {
+  const [old, updated] = [Deployment.safeParse(before).data, Deployment.safeParse(after).data];
+  if (old === undefined || updated === undefined) return false;
+  if (!isJsonEqual(listContainerResources(old.spec.template), listContainerResources(updated.spec.template)))
+    return false;
+  const desired = old.spec.replicas ?? 1;
+  const existing = old.status?.replicas ?? 0;
+  const strategy = asRecord(old.spec.strategy);
+  const removesOldPodFirst =
+    strategy.type === 'Recreate' || resolveMaxUnavailable(asRecord(strategy.rollingUpdate).maxUnavailable, desired) > 0;
+  return existing > desired || (existing > 0 && removesOldPodFirst);
+}
+
+const listContainerResources = ({ spec }: PodTemplate) =>
+  [...spec.containers, ...(spec.initContainers ?? [])].map(({ name, resources }) => ({ name, resources }));
 
 /**
  * Validates a rollback by applying it in memory to the dry-run result and checking that every changed field is

@@ -1,14 +1,25 @@
+import pMap from 'p-map';
 import type { Instant } from '../../contracts/common/time.ts';
-import { type EvidenceQuery, formatQuery, type QueryResult } from '../../contracts/diagnosis/cluster-state.ts';
+import {
+  type EvidenceQuery,
+  formatQuery,
+  type QueryResult,
+  type RecordedQuery,
+} from '../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
-import type { FindingRecord } from '../../contracts/incidents/incident.ts';
+import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { requireCluster } from '../access/tenancy/clusters.ts';
 import { findAction } from '../actions/registry.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import type { ClusterState } from '../model/types.ts';
-import type { Cluster } from '../ports.ts';
+import { toTargetKey } from '../model/format.ts';
+import type { ClusterState, LogQuery } from '../model/types.ts';
+import type { Cluster, Ports } from '../ports.ts';
+import { checkSafety, type SafetyResult } from '../safety/check-safety.ts';
+import { listSafetyKinds, listSafetyLogs } from '../safety/evidence.ts';
 
 type ListQuery = Extract<EvidenceQuery, { verb: 'list' }>;
 
@@ -26,28 +37,85 @@ const revisionKinds: Partial<Record<Kind, Kind>> = {
  *
  * @throws MendgateError if a read fails in a way that a retry could fix.
  */
-export async function fetchPlanningState(
+export function fetchPlanningState(
   cluster: Cluster,
   findings: readonly Pick<FindingRecord, 'analysis' | 'actions'>[],
   at: Instant,
 ): Promise<ClusterState> {
-  const queries = findings.flatMap((finding) =>
-    finding.actions.flatMap(({ id, target }) => listQueries(id, target ?? finding.analysis.object)),
+  const subjects = findings.flatMap(({ analysis, actions }) =>
+    actions.map(({ id, target = analysis.object }) => {
+      const { reads = [], rules = [] } = findAction(id) ?? {};
+      return { target, reads: [...reads, ...rules.flatMap(({ kind }) => listSafetyKinds(kind))] };
+    }),
   );
-  const unique = new Map(queries.map((query) => [formatQuery(query), query]));
+  return fetchState(cluster, subjects, at);
+}
+
+/**
+ * Runs the safety check of a finished plan on the live state of what it changes.
+ *
+ * @throws MendgateError if a read fails in a way that a retry could fix.
+ */
+export async function checkLivePlan(
+  { clusters }: Pick<Ports, 'clusters'>,
+  proposal: Pick<Proposal, 'plan' | 'cluster' | 'hasSuppliedInputs'>,
+  incident: Incident,
+  at: Instant,
+): Promise<SafetyResult> {
+  const { plan, hasSuppliedInputs } = proposal;
+  const subjects = plan.steps
+    .filter(({ type }) => type.startsWith('kubernetes.') || type === 'git.change')
+    .map(({ type, ref }) => ({ target: ref, reads: listSafetyKinds(type === 'kubernetes.evict' ? 'Pod' : ref.kind) }));
+  if (subjects.length === 0) return { refusals: [], warnings: [] };
+  const reader = await clusters.open(requireCluster(proposal), 'reader', { session: incident.id });
+  return checkSafety({
+    plan,
+    cluster: await fetchState(reader, subjects, at),
+    findings: incident.diagnosis?.findings,
+    isHumanChoice: hasSuppliedInputs || plan.runbook !== undefined,
+  });
+}
+
+/** An object to change, and the other kinds to list in its namespace. */
+interface Subject {
+  target: Target;
+  reads: readonly Kind[];
+}
+
+async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: Instant): Promise<ClusterState> {
+  const unique = new Map(subjects.flatMap(listQueries).map((query) => [formatQuery(query), query]));
   const reads = await Promise.all(
     [...unique.values()].map(async (query) => ({ query, result: await readSharedList(cluster, query) })),
   );
-  return createClusterState({ schema: 'mendgate.cluster-state/1', source: 'planning', at, reads });
+  const record = { schema: 'mendgate.cluster-state/1', source: 'planning', at, reads } as const;
+  const listed = createClusterState(record);
+  const targets = new Map(subjects.map(({ target }) => [toTargetKey(target), target]));
+  const queries = [...targets.values()].flatMap((target) => listSafetyLogs(listed, target));
+  const logs = await pMap(queries, (query) => readLog(cluster, query), { concurrency: 8 });
+  return logs.length === 0 ? listed : createClusterState({ ...record, reads: [...reads, ...logs] });
 }
 
-function listQueries(action: string, { kind: targetKind, namespace }: Target): ListQuery[] {
+/** Enough to reach the start of a container that has just migrated a database. */
+const logLines = 1000;
+
+async function readLog(cluster: Cluster, log: LogQuery): Promise<RecordedQuery> {
+  const query = { verb: 'logs', ...log } as const;
+  try {
+    const text = await cluster.logs({ ...log, lines: logLines });
+    return { query, result: text === undefined ? { is: 'absent' } : { is: 'text', text } };
+  } catch (error) {
+    // The kubelet that serves the log may be part of the incident.
+    return { query, result: { is: 'unknown', reason: toGapReason(error) } };
+  }
+}
+
+function listQueries({ target: { kind: targetKind, namespace }, reads }: Subject): ListQuery[] {
   const own = Kind.safeParse(targetKind).data;
   if (own === undefined) return [];
   const revisions = revisionKinds[own];
   // The blast radius of every plan counts Services and pods.
   const related: Kind[] = [...(revisions === undefined ? [] : [revisions]), 'Service', 'Pod'];
-  return [own, ...related, ...(findAction(action)?.reads ?? [])].map((kind) => ({
+  return [own, ...related, ...reads].map((kind) => ({
     verb: 'list',
     kind,
     namespace: kinds[kind].namespaced ? namespace : undefined,

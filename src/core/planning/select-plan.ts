@@ -4,6 +4,7 @@ import type { ActionCall, Plan, SourcedCall } from '../../contracts/remediation/
 import type { Alternative, Proposal } from '../../contracts/remediation/remediation.ts';
 import { attributeValues } from '../../contracts/remediation/value-source.ts';
 import type { ClusterState } from '../model/types.ts';
+import type { KnownFault } from '../safety/effect.ts';
 import { buildPlan } from './build-plan.ts';
 
 /** The action that an approver selected, and any values that they entered. */
@@ -23,11 +24,15 @@ export type SelectResult =
 export interface BuiltPlans {
   plans: Plan[];
   refusals: string[];
+  /** A sentence for each fix that the safety check refused. */
+  unsafe?: string[];
 }
 
 /** The finding to select a plan for, and the live state to build it from. */
 export interface SelectOptions {
   finding: Omit<FindingRecord, 'id' | 'rank'>;
+  /** All findings of the incident. */
+  findings?: readonly KnownFault[] | undefined;
   chosen?: Choice | undefined;
   cluster: ClusterState;
   guardrails: Guardrails;
@@ -45,7 +50,8 @@ export interface SelectOptions {
  */
 export function selectPlan(options: SelectOptions): SelectResult {
   const { finding, chosen } = options;
-  const { plans, refusals } = orderPlans(options.built ?? buildPlans(options), options);
+  const built = options.built ?? buildPlans(options);
+  const { plans, refusals } = orderPlans(built, options);
   const [plan, ...alternatives] = plans;
   if (plan === undefined && chosen?.inputs !== undefined) {
     const inputError = refusals[0] ?? 'the problem has changed, so the values no longer apply';
@@ -56,7 +62,7 @@ export function selectPlan(options: SelectOptions): SelectResult {
       refused: refusals[0] ?? finding.refusal ?? `no executable action is available for ${finding.analysis.cause.id}`,
     };
   return {
-    plan,
+    plan: { ...plan, solution: [plan.solution, ...(built.unsafe ?? []).slice(0, 2)].join(' ') },
     ...(alternatives.length > 0 && { alternatives: alternatives.map(toAlternative) }),
     ...(chosen?.inputs !== undefined && { hasSuppliedInputs: true }),
     ...(chosen?.inputError !== undefined && { inputError: chosen.inputError }),
@@ -64,9 +70,11 @@ export function selectPlan(options: SelectOptions): SelectResult {
 }
 
 /** Builds a plan for each of a finding's actions, in order. */
-function buildPlans({ finding, chosen, cluster, guardrails, demo }: SelectOptions): BuiltPlans {
+function buildPlans({ finding, findings, chosen, cluster, guardrails, demo }: SelectOptions): BuiltPlans {
   const plans: Plan[] = [];
   const refusals: string[] = [];
+  const unsafe: string[] = [];
+  const hasSuppliedInputs = chosen?.inputs !== undefined;
   const { analysis, affected, otherFaults } = finding;
   const ordered = finding.actions.toSorted((a, b) => Number(b.id === chosen?.action) - Number(a.id === chosen?.action));
   const calls =
@@ -74,11 +82,22 @@ function buildPlans({ finding, chosen, cluster, guardrails, demo }: SelectOption
       ? ordered.map((action) => ({ action }))
       : completeCall(ordered, chosen.action, chosen.inputs);
   for (const call of calls) {
-    const result = buildPlan({ ...call, analysis, affected, otherFaults, cluster, guardrails, demo });
+    const result = buildPlan({
+      ...call,
+      analysis,
+      affected,
+      otherFaults,
+      cluster,
+      guardrails,
+      demo,
+      findings,
+      hasSuppliedInputs,
+    });
     if ('plan' in result) plans.push(result.plan);
     else refusals.push(result.refused);
+    if ('unsafe' in result) unsafe.push(`"${result.unsafe}" is not offered, because ${result.refused}.`);
   }
-  return { plans, refusals };
+  return { plans, refusals, unsafe };
 }
 
 /** Alternatives are selected by action, so each action keeps one plan. */

@@ -7,15 +7,17 @@ import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import type { Risk, SourcedCall, Target } from '../../contracts/remediation/plan.ts';
-import { findTarget } from '../actions/edit.ts';
+import { diffFields, findTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
+import { findWorkload, getRevisions, getTemplatePath } from '../actions/workloads/workload.ts';
 import { deriveActionCalls, type FindingContext } from '../causes/derive.ts';
-import { checkRollbackAdvice } from '../causes/fixes/rollback.ts';
 import { getCause } from '../causes/registry.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../model/types.ts';
-import { buildPlan } from './build-plan.ts';
+import { findLastGoodRevision } from '../model/workloads/revisions.ts';
+import { checkSafety } from '../safety/check-safety.ts';
+import { buildPlan, toStep } from './build-plan.ts';
 import { appendManualCommand } from './manual-commands.ts';
 
 const states = new WeakMap<ClusterStateRecord, ClusterState>();
@@ -36,7 +38,9 @@ export function suggestRemediations(
   const complete = derived.filter(({ executable }) => executable);
   const manual = listManualAdvice(context).filter(({ id }) => !complete.some((item) => item.id === id));
   // An incomplete or refused fix takes the place of the analyzer's advice for the same action.
-  const others = derived.filter(({ id }) => !complete.some((item) => item.id === id));
+  const others = derived
+    .filter(({ id }) => !complete.some((item) => item.id === id))
+    .filter(({ refusal }, index, all) => !refusal || all.findIndex((item) => item.refusal === refusal) === index);
   const suggestions = new Set([
     ...complete,
     ...manual.map((advice) => others.find(({ id }) => id === advice.id) ?? advice),
@@ -119,6 +123,24 @@ function listManualAdvice(context: FindingContext): SuggestedAction[] {
       executable: false,
     };
   });
+}
+
+/** Returns the evidence against the advice to roll back, if there is any. */
+function checkRollbackAdvice({ analysis, cluster }: FindingContext): string | undefined {
+  const { object: target, cause } = analysis;
+  const workload = findWorkload({ cluster, target });
+  if ('refused' in workload) return undefined;
+  const { current, earlier } = getRevisions(cluster, workload);
+  const revision = findLastGoodRevision(earlier) ?? earlier[0];
+  // The pending change of a paused rollout has no revision yet.
+  if (revision === undefined)
+    return current?.number === 1 && !workload.normalized.spec.paused ? 'there is no earlier revision' : undefined;
+  const changes = diffFields([...getTemplatePath(target.kind), 'spec'], workload.template.spec, revision.template.spec);
+  if (changes.length === 0) return `revision ${revision.number} has the same pod spec`;
+  const steps = [toStep({ verb: 'patch', object: workload.object, changes })];
+  const { refusals } = checkSafety({ plan: { steps, target, pattern: cause.id }, cluster });
+  // The advice then says to make the change at the source.
+  return refusals.find(({ rule }) => rule !== 'operator')?.message;
 }
 
 function findTargetManager(cluster: ClusterState, target: Target): ResourceManager | undefined {

@@ -96,6 +96,7 @@ function applyBand(policy: Policy, facts: PolicyFacts, by: SettingRef, condition
     verdict,
     reason: `${explanation}: ${matchDescription}, so band "${band}" applies (${by.document} version ${by.version}).`,
     by,
+    ...(facts.warnings && { warning: facts.warnings.join(' ') }),
   };
 }
 
@@ -137,6 +138,8 @@ function getVerdict(
     return { verdict: 'needs_approval', explanation: 'Approval is required for every LLM-generated plan' };
   if (facts.isFromUserRule)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan from a user-defined rule' };
+  if (facts.warnings)
+    return { verdict: 'needs_approval', explanation: 'Approval is required because the safety check has a warning' };
   if (policy.resolution_requires_approval)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan' };
   if (flags.requires_approval)

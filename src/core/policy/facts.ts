@@ -37,6 +37,8 @@ export interface PolicyFacts {
   /** Set if a user's rule selected the plan. */
   isFromUserRule?: true;
   chosen?: ChosenFacts | undefined;
+  /** The warnings of the safety check, if it has any. */
+  warnings?: string[];
   /** Applied after the conditions, by `applyBandOverride`. */
   bandOverride?: BandOverride | undefined;
 }
@@ -93,6 +95,7 @@ export function buildPolicyFacts(input: {
     ...(plan.inputs !== undefined && { inputs: 'missing' }),
     ...(input.hasSuppliedInputs && { inputs: 'supplied' }),
     ...(isFromUserRule(plan) && { isFromUserRule: true }),
+    ...(plan.warnings && { warnings: plan.warnings.map(({ message }) => message) }),
     ...(input.bandOverride && { bandOverride: input.bandOverride }),
     dryRunPassed: dryRun?.ok === true,
   };

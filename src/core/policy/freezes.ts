@@ -47,7 +47,8 @@ export function applyFreezes(
     verdict: 'needs_approval',
     ...(decision.verdict === 'allow' && { reason: `Approval is required because ${description}.` }),
     ...(!freeze.allowApproved && {
-      warning: `This plan cannot start while ${description}. You can approve it to run later.`,
+      warning:
+        `${decision.warning ?? ''} This plan cannot start while ${description}. You can approve it to run later.`.trim(),
     }),
   };
 }

@@ -68,7 +68,7 @@ function toNextProposal(source: Proposal, { incident, proposal, now }: Revision,
 
 /** An edit changes what is done. The origin, evidence and preconditions stay. */
 function replaceChange(original: Plan, rebuilt: Plan): Plan {
-  const { title, solution, action, steps, diff, preview, rollback, blastRadius, runbook } = rebuilt;
+  const { title, solution, action, steps, diff, preview, rollback, blastRadius, runbook, warnings } = rebuilt;
   const getSource = ([name, value]: [string, Json]) =>
     isJsonEqual(value, original.action.params[name]) ? (original.sources[name] ?? 'unknown') : 'human';
   const sources = Object.fromEntries(
@@ -88,6 +88,7 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
     rollback,
     blastRadius,
     runbook,
+    warnings,
   };
   if (original.verification.type === 'runbook' && rebuilt.verification.type === 'runbook')
     plan.verification = { ...original.verification, checks: rebuilt.verification.checks };
@@ -126,5 +127,6 @@ async function rebuildAction(
   const reader = await openResource(ports, location, { session: id, at: now });
   const cluster = await reader.readLive([{ id, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
-  return buildPlan({ analysis, action, cluster, guardrails, demo, chosenBy: 'editor' });
+  const findings = incident.diagnosis?.findings;
+  return buildPlan({ analysis, action, findings, cluster, guardrails, demo, chosenBy: 'editor' });
 }

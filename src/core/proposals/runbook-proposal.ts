@@ -7,6 +7,7 @@ import { loadCommandGuard } from '../command-guard/guard.ts';
 import { redactText } from '../common/redaction.ts';
 import { isResultUnknown } from '../execution/executors/executor.ts';
 import { buildPlan, createEmptyAnalysis } from '../planning/build-plan.ts';
+import { checkLivePlan } from '../planning/live-state.ts';
 import type { Choice } from '../planning/select-plan.ts';
 import type { Ports } from '../ports.ts';
 import { compileRunbook } from '../runbooks/compile.ts';
@@ -36,7 +37,7 @@ export async function draftRunbookProposal(ports: RunbookPorts, options: Runbook
   const { chosen, runbook } = options;
   try {
     const located = { ...options, incident: await addWebhookCluster(ports, options.incident) };
-    const plan = await compile(ports, located);
+    const plan = await checkWholeRunbook(ports, located, await compile(ports, located));
     const inputs = { hasSuppliedInputs: chosen?.inputs !== undefined, inputError: chosen?.inputError };
     // Connections are real even if the incident is in the demo cluster.
     return { proposal: createProposal(located, { plan, demo: false, ...inputs }) };
@@ -74,6 +75,17 @@ async function compile(ports: RunbookPorts, options: RunbookDraftOptions): Promi
   });
 }
 
+/** Steps that are safe one by one can do harm together. */
+async function checkWholeRunbook(
+  ports: RunbookPorts,
+  { incident, now }: RunbookDraftOptions,
+  plan: Plan,
+): Promise<Plan> {
+  const { refusals, warnings } = await checkLivePlan(ports, { plan, cluster: incident.cluster }, incident, now);
+  if (refusals[0] !== undefined) throw createRunbookError(refusals[0].message);
+  return { ...plan, ...(warnings.length > 0 && { warnings }) };
+}
+
 async function planAction(
   ports: RunbookPorts,
   { incident, runbook, now }: RunbookDraftOptions,
@@ -84,7 +96,8 @@ async function planAction(
   const reader = await openResource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
   const cluster = await reader.readLive([{ id: runbook.name, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
-  const result = buildPlan({ analysis, action, cluster, guardrails, demo: reader.demo, chosenBy: 'runbook' });
+  const findings = incident.diagnosis?.findings;
+  const result = buildPlan({ analysis, action, findings, cluster, guardrails, demo: reader.demo, chosenBy: 'runbook' });
   if ('refused' in result) throw createRunbookError(result.refused);
   return result.plan;
 }

@@ -22,12 +22,14 @@ import {
 } from '../incidents/remediation.ts';
 import { combine, type Transition } from '../incidents/transitions.ts';
 import { decideApproval } from '../learning/autonomy.ts';
+import { checkLivePlan } from '../planning/live-state.ts';
 import { pickStricterDecision } from '../policy/evaluate.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import { prepareStart } from '../policy/limits.ts';
 import { getEarliestRunTime } from '../policy/maintenance-window.ts';
 import type { Store, Write } from '../ports.ts';
+import { findNewObjection } from '../safety/check-safety.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
@@ -39,7 +41,8 @@ type Output = { verdict: PreconditionVerdict } | { verdict: 'blocked'; notBefore
 
 /**
  * Runs the final checks before execution: no other plan is changing the same resources, the preconditions are met, the
- * current policy allows the plan, the approval matches the plan hash and still counts, and the kill switch is off. It waits for
+ * safety check has no new objection, the current policy allows the plan, the approval matches the plan hash and still
+ * counts, and the kill switch is off. It waits for
  * freezes and hourly limits, then takes the locks and stores the baseline for verification.
  */
 export const revalidatePreconditions = defineStep({
@@ -63,6 +66,10 @@ export const revalidatePreconditions = defineStep({
 
     const checks = createCheckContext(ports, proposal, now);
     const results = await Promise.all(proposal.plan.preconditions.map((item) => checkPrecondition(item, checks)));
+    // Any other result already keeps the plan from running.
+    const safety = results.every(({ is }) => is === 'valid')
+      ? await checkLivePlan(ports, proposal, initial.incident.value, now)
+      : undefined;
     const record = await checks.getEvidence();
     const evidence = record === undefined ? null : await ports.objects.put(utf8ToBytes(JSON.stringify(record)));
     return commit<Output>(store, scope, async () => {
@@ -75,6 +82,7 @@ export const revalidatePreconditions = defineStep({
       const { verdict, message, hasLapsed } = checkPreconditions({
         plan: context.proposal.value.plan,
         results,
+        objection: safety && findNewObjection(safety, proposal.plan.warnings),
         policy: decision,
         approved: request?.value.status === 'approved' ? request.value.planHash : undefined,
         stopped: await isKillSwitchOn(store, tenant),

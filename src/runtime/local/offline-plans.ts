@@ -47,7 +47,7 @@ export async function buildOfflinePlans(options: {
       unplanned.push({ object, reason: state.message });
       continue;
     }
-    const draft = selectPlan({ finding: record, cluster: state, guardrails: config.guardrails, demo });
+    const draft = selectPlan({ finding: record, findings, cluster: state, guardrails: config.guardrails, demo });
     if ('refused' in draft) {
       unplanned.push({ object, reason: draft.refused });
       continue;

@@ -22,6 +22,7 @@ import {
   toState,
   wrongPort,
 } from '../actions/fixtures.ts';
+import { memory, workload as runningWorkload } from '../safety/world.ts';
 
 const defaultObjects: KubeObject[] = [
   deployment(),
@@ -238,24 +239,27 @@ describe('buildPlan', () => {
     [
       { type: 'Recreate' },
       3,
-      'All 3 pods terminate before the first replacement starts, so cart is unavailable during the rollout.',
+      'All 3 ready pods terminate before the first replacement starts, so cart is unavailable during the rollout.',
     ],
     [
       { type: 'Recreate' },
       1,
-      'The only pod terminates before its replacement starts, so cart is unavailable during the rollout.',
+      'The only ready pod terminates before its replacement starts, so cart is unavailable during the rollout.',
     ],
-    [{ type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%', maxSurge: 0 } }, 3, 'All 3 pods terminate'],
-    [{ type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } }, 1, 'The only pod terminates'],
+    [
+      { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%', maxSurge: 0 } },
+      3,
+      'All 3 ready pods terminate',
+    ],
+    [{ type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } }, 1, 'The only ready pod terminates'],
     [{ type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 1 } }, 3, undefined],
     [{ type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '25%', maxSurge: '25%' } }, 1, undefined],
     [undefined, 1, undefined],
   ])('warns only if there is downtime: %j with %i replicas', (strategy, replicas, message) => {
-    const workload = deployment();
-    const objects = [{ ...workload, spec: { ...(workload.spec as object), replicas, strategy } } as KubeObject];
-    const { solution } = expectPlan(outOfMemory(), { objects });
-    if (message === undefined) expect(solution).not.toContain('unavailable during the rollout');
-    else expect(solution).toContain(message);
+    const pods = Array.from({ length: replicas }, () => 'ready' as const);
+    const objects = runningWorkload('cart', [{ pods, container: memory('64Mi') }], { spec: { strategy } });
+    const { warnings } = expectPlan(outOfMemory(), { objects });
+    expect(warnings).toEqual(message && [{ rule: 'downtime', message: expect.stringContaining(message) }]);
   });
 
   test.each<[string, AnalysisResult, boolean]>([
@@ -268,10 +272,11 @@ describe('buildPlan', () => {
     ['the same image with more memory', outOfMemory(), false],
   ])('warns about data compatibility only for a downgrade: %s', (_, analysis, expectsWarning) => {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'cart' } }];
-    const old = replicaSet(1, podTemplate(app({ image: 'registry.example/cart:1' }), { volumes }));
-    const plan = expectPlan(analysis, { objects: [deployment(podTemplate(app(), { volumes })), old] });
-    expect(plan.solution.includes('Make sure that the earlier image can read')).toBe(expectsWarning);
-    expect(expectPlan(analysis).solution).not.toContain('stores data');
+    const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+    const old = replicaSet(1, podTemplate(app({ image: 'registry.example/cart:1', volumeMounts }), { volumes }));
+    const plan = expectPlan(analysis, { objects: [deployment(podTemplate(app({ volumeMounts }), { volumes })), old] });
+    expect(JSON.stringify(plan.warnings ?? []).includes('cart:1 can read')).toBe(expectsWarning);
+    expect(JSON.stringify(expectPlan(analysis))).not.toContain('stores data');
   });
 
   test('mentions the demo cluster in the basis', () => {

@@ -11,15 +11,9 @@ import {
 import type { Action, ActionContext, ActionRefusal, Write } from '../action.ts';
 import { editObject, listKnown } from '../edit.ts';
 import { ObjectName, readEditableTarget, readObject, toDraft } from './define.ts';
-import {
-  checkDisruptionBudgets,
-  checkRecreated,
-  checkRescheduling,
-  describeDisruption,
-  isNodeReady,
-  listDrainablePods,
-} from './disruption.ts';
+import { isNodeReady, listDrainablePods } from './disruption.ts';
 
+const podReplacement = 'Controllers create new pods. PVCs are kept, and data in emptyDir volumes is lost.';
 const Names = z.array(ObjectName).min(1).max(250);
 const nodeAction = { risk: 'high', group: 'nodes', rules: [{ kind: 'Node', verbs: ['patch'] }], reads: [] } as const;
 
@@ -112,7 +106,7 @@ const drain: Action<z.infer<typeof Drain>> = {
   title: 'Drain a node',
   risk: 'critical',
   rules: [...nodeAction.rules, { kind: 'Pod', verbs: ['evict'] }],
-  reads: ['Pod', 'PodDisruptionBudget', 'PersistentVolumeClaim', 'PersistentVolume', 'Namespace'],
+  reads: [],
   params: Drain,
   build({ only }, context) {
     const { cluster, target } = context;
@@ -123,13 +117,11 @@ const drain: Action<z.infer<typeof Drain>> = {
         only === undefined || (metadata.namespace === only.namespace && only.pods.includes(metadata.name)),
     );
     if (pods.length === 0) return { refused: `found no pods to evict from node ${target.name}` };
-    const refusal =
-      checkRecreated(pods) ?? checkDisruptionBudgets(cluster, pods) ?? checkRescheduling(cluster, found.object, pods);
     const summary = {
       title: `Cordon node ${target.name} and evict ${pods.length} of its pods`,
-      solution: `${describeDisruption(cluster, pods)} The node still needs repair or replacement.`,
+      solution: `${podReplacement} The node still needs repair or replacement.`,
     };
-    return refusal ?? toDraft(summary, [cordonNode(found.object), { verb: 'evict', object: found.object, pods }]);
+    return toDraft(summary, [cordonNode(found.object), { verb: 'evict', object: found.object, pods }]);
   },
 };
 
@@ -141,7 +133,7 @@ function definePodRemoval(verb: 'evict' | 'delete', title: string): Action<{ pod
     risk: 'low',
     group: 'pods',
     rules: [{ kind: 'Pod', verbs: [verb] }],
-    reads: ['Pod', 'PodDisruptionBudget'],
+    reads: [],
     params: z.strictObject({ pods: Names }),
     build({ pods: names }, { cluster, target }) {
       const pods = parsePods(listKnown(cluster, 'Pod', target.namespace)).valid.filter(
@@ -153,15 +145,11 @@ function definePodRemoval(verb: 'evict' | 'delete', title: string): Action<{ pod
         return { refused: 'deleting a ready pod would bypass its PodDisruptionBudget: use pod.evict' };
       const summary = {
         title: `${verb === 'evict' ? 'Evict' : 'Delete'} pod ${names.join(', ')}`,
-        solution: describeDisruption(cluster, pods),
+        solution: podReplacement,
       };
-      return (
-        checkRecreated(pods) ??
-        checkDisruptionBudgets(cluster, pods) ??
-        toDraft(
-          summary,
-          pods.map((object) => ({ verb, object })),
-        )
+      return toDraft(
+        summary,
+        pods.map((object) => ({ verb, object })),
       );
     },
   };

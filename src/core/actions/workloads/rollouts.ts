@@ -6,9 +6,8 @@ import { asRecord } from '../../model/cluster-state/parse.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { type Action, type ActionContext, type ActionRefusal, formatKubectl } from '../action.ts';
 import { editObject, findTarget, listKnown } from '../edit.ts';
-import { findRollbackObstacle } from './rollback-checks.ts';
 import { defineTemplateAction, type EditDescription, formatPatchCommand, ObjectName } from './template-action.ts';
-import { findWorkload, getRevisions } from './workload.ts';
+import { getRevisions } from './workload.ts';
 
 /** Restores the pod template of an earlier revision, like `kubectl rollout undo`. */
 export const rollBackWorkload = defineTemplateAction({
@@ -28,8 +27,6 @@ export const rollBackWorkload = defineTemplateAction({
     // The controller renumbers a revision on rollback, so a different number means that one has already happened.
     if (revision.number !== number)
       return { refused: `${replicaSet} is now revision ${revision.number}, not ${number}: diagnose again` };
-    const obstacle = findRollbackObstacle(cluster, workload, revision);
-    if (obstacle !== undefined) return { refused: obstacle };
     template.spec = structuredClone(revision.template.spec);
     // The controllers of these kinds add their own labels to each revision.
     if (target.kind !== 'CronJob' && target.kind !== 'Rollout') {
@@ -91,27 +88,17 @@ function defineSpecAction<P>({ kinds, edit, ...action }: SpecAction<P>): Action<
   };
 }
 
-/** Sets the replica count. Refuses a count that an autoscaler would undo. */
+/** Sets the replica count. */
 export const scaleWorkload = defineSpecAction({
   id: 'workload.scale',
   kinds: ['Deployment', 'StatefulSet', 'Rollout'],
-  reads: ['HorizontalPodAutoscaler'],
+  reads: [],
   params: z.strictObject({ replicas: z.int().min(1).max(1000) }),
-  edit({ replicas }, context) {
-    const { target, cluster, ref } = context;
-    const autoscaler = findAutoscaler(cluster, target);
-    const workload = findWorkload(context);
-    // An autoscaler is inactive while its target has no replicas.
-    if (autoscaler !== undefined && ('refused' in workload || workload.normalized.spec.replicas !== 0))
-      return {
-        refused: `HorizontalPodAutoscaler ${autoscaler.metadata.name} would undo the change: change its limits instead`,
-      };
-    return {
-      title: `Scale ${target.name} to ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`,
-      kubectl: ['scale', ref, `--replicas=${replicas}`],
-      spec: { replicas },
-    };
-  },
+  edit: ({ replicas }, { target, ref }) => ({
+    title: `Scale ${target.name} to ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`,
+    kubectl: ['scale', ref, `--replicas=${replicas}`],
+    spec: { replicas },
+  }),
 });
 
 /** Finds the HorizontalPodAutoscaler of a workload. */

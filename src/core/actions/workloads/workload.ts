@@ -2,6 +2,7 @@ import { parseInstant } from '../../../contracts/common/time.ts';
 import type { Container, Deployment, Kind, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { asRecord, parseReplicaSets } from '../../model/cluster-state/parse.ts';
 import { isUncollected } from '../../model/cluster-state/uncollected.ts';
+import { findPodProblem } from '../../model/pods/health.ts';
 import { findCondition, isReady } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { getControllerRevisions } from '../../model/workloads/controller-revisions.ts';
@@ -119,4 +120,28 @@ function toJobRevision(job: KubeObject): Revision[] {
       availability: findTrueCondition(job, 'Complete') === undefined ? 'unknown' : 'before',
     },
   ];
+}
+
+/** Whether a pod was created from this revision of a workload. */
+export function isPodOf({ metadata }: Pod, { replicaSet }: Revision, workload: KubeObject): boolean {
+  const hash = metadata.labels?.['controller-revision-hash'];
+  return [metadata.ownerReferences?.[0]?.name, hash, `${workload.metadata.name}-${hash}`].includes(replicaSet);
+}
+
+/** Describes the problem of a revision whose remaining pods all fail. */
+export function findRevisionFailure(
+  cluster: ClusterState,
+  { object }: Workload,
+  revision: Revision,
+): string | undefined {
+  const problems = listWorkloadPods(cluster, object)
+    .filter((pod) => isPodOf(pod, revision, object))
+    .map((pod) => findPodProblem(pod, cluster.at));
+  return problems.includes(undefined) ? undefined : problems[0]?.message;
+}
+
+/** Converts `maxUnavailable` to a pod count. Kubernetes rounds percentages down. */
+export function resolveMaxUnavailable(maxUnavailable: unknown, replicas: number): number {
+  const percent = /^(\d{1,3})%$/.exec(String(maxUnavailable))?.[1];
+  return percent === undefined ? Number(maxUnavailable ?? 0) : Math.floor((Number(percent) * replicas) / 100);
 }

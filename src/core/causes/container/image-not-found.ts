@@ -1,8 +1,9 @@
 import * as z from 'zod';
-import { createFinding, formatPodRef } from '../../model/finding.ts';
-import { findLastGoodImage, listFailedPulls } from '../../model/pods/image-pulls.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../model/finding.ts';
+import { type FailedPull, findLastGoodImage, listFailedPulls } from '../../model/pods/image-pulls.ts';
+import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
-import { forWorkload } from '../../model/workloads/workload-view.ts';
+import { forWorkload, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 import { askForImage, restoreImage } from '../fixes/images.ts';
 import { rollBack } from '../fixes/rollback.ts';
@@ -24,8 +25,9 @@ export const imageNotFound = defineCause({
     const affected = notFound.filter((pull) => pull.spec.name === first.spec.name);
     // Lower the confidence if another pod got a different error for the same image.
     const isInconsistent = pulls.some((pull) => pull.image === first.image && !notFound.includes(pull));
-    const lastGood = findLastGoodImage(view.earlier, first.spec.name, first.image);
-    const evidence = [...first.evidence];
+    const proof = findProofOfImage(view, first);
+    const lastGood = proof ? undefined : findLastGoodImage(view.earlier, first.spec.name, first.image);
+    const evidence = [...first.evidence, ...(proof ? [proof] : [])];
     if (affected.length > 1)
       evidence.push({ from: formatPodRef(first.pod), message: `${affected.length} pods are waiting for this image` });
     if (lastGood !== undefined) {
@@ -50,8 +52,14 @@ export const imageNotFound = defineCause({
         image: first.image,
         lastGoodImage: lastGood?.image,
       },
-      recommendations:
-        lastGood === undefined
+      recommendations: proof
+        ? [
+            {
+              id: 'escalate',
+              message: `${first.image} ran here and has since been removed from the registry: restore it or use a mirror, and keep the ready pods, which could not be started again`,
+            },
+          ]
+        : lastGood === undefined
           ? [{ id: 'workload.set-image', message: `Correct ${first.image}: the registry has no such image` }]
           : [
               {
@@ -71,3 +79,12 @@ export const imageNotFound = defineCause({
     askForImage('image'),
   ],
 });
+
+/** Finds a ready pod that pulled the same image. One that was loaded onto its node has no digest from a registry. */
+function findProofOfImage(view: WorkloadView, { image }: FailedPull): Evidence | undefined {
+  const running = [...view.pods, ...view.olderPods]
+    .filter(isReady)
+    .flatMap(listContainers)
+    .find(({ spec, status }) => spec.image === image && !String(status.imageID).startsWith('sha256:'));
+  return running && { from: formatPodRef(running.pod), message: `is ready and runs ${image}` };
+}

@@ -4,8 +4,10 @@ import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
 import { listKnownEvents } from '../../model/cluster-state/events.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
+import { formatResourceQuantity } from '../../model/format.ts';
 import { getRecentTermination, type PodContainer, type Termination } from '../../model/pods/pod-state.ts';
 import { getContainerUsage, hasUnusableMemoryLimit } from '../../model/pods/resources.ts';
+import { findVerticalAutoscaler, verticalAutoscalerAdvice } from '../../model/pods/vertical-autoscaler.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../model/workloads/revisions.ts';
@@ -47,6 +49,8 @@ export const memoryLimitExceeded = defineCause({
       .map((kill) => ({ from: formatPodRef(kill.pod), message: describeKill(kill) }));
     if (affected.length > 3)
       evidence.push({ from: formatPodRef(worst.pod), message: `${affected.length} pods are affected` });
+    const override = describeOverride(view, worst);
+    if (override !== undefined) evidence.push({ from: formatPodRef(worst.pod), message: override.evidence });
     if (usage !== undefined) evidence.push(usage);
     if (previous !== undefined)
       evidence.push({ from: previous.from, message: `ran with a memory limit of ${previous.limit}` });
@@ -60,12 +64,37 @@ export const memoryLimitExceeded = defineCause({
         memoryLimit: worst.limit,
         lastGoodLimit: previous?.limit,
       },
-      recommendations: [{ id: 'workload.set-resources', message: recommendLimit(worst, previous?.limit) }],
+      recommendations: [
+        override === undefined
+          ? { id: 'workload.set-resources', message: recommendLimit(worst, previous?.limit) }
+          : { id: 'escalate', message: override.advice },
+      ],
       pods: affected.map((kill) => kill.pod),
     });
   }),
   fixes: [undoMemoryGrowth, raiseMemory],
 });
+
+/** Says what has given the pod another limit than its template has, if anything. */
+function describeOverride(view: WorkloadView, { pod, spec, limit }: OomKill) {
+  const autoscaler = findVerticalAutoscaler(pod);
+  // Without revisions, a pod can differ because it is older than the template.
+  const template = view.kind === 'Deployment' ? view.current?.template : undefined;
+  const source = autoscaler === undefined ? template : view.template;
+  const wanted = source && findContainer(source, spec.name)?.resources?.limits?.memory;
+  if (wanted === undefined || parseQuantity(wanted) === parseQuantity(limit)) return undefined;
+  const actual = formatResourceQuantity('memory', parseQuantity(limit) ?? 0n);
+  const difference = `has a memory limit of ${actual}, but its template has ${wanted}`;
+  return autoscaler === undefined
+    ? {
+        evidence: difference,
+        advice: `Find the admission webhook or resize that sets the memory limit of ${spec.name}, and raise the limit there`,
+      }
+    : {
+        evidence: `${difference}: VerticalPodAutoscaler ${autoscaler} changed it`,
+        advice: `Change VerticalPodAutoscaler ${autoscaler}: ${verticalAutoscalerAdvice}`,
+      };
+}
 
 /** Returns the container's memory limit in the last working revision, if it was higher. */
 function findPreviousHigherLimit(

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { readLog } from '../../actions/workloads/rollback-checks.ts';
 import { getObjectEvents, toEventEvidence } from '../../model/cluster-state/events.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import type { Evidence } from '../../model/finding.ts';
 import { createFinding, formatPodRef } from '../../model/finding.ts';
+import { readLog } from '../../model/logs/read.ts';
 import { getLogSignals } from '../../model/logs/workload-signals.ts';
 import { isDependencySignal } from '../../model/pods/logged-failure.ts';
 import { ageSeconds, getRunSeconds, isReady, type PodContainer } from '../../model/pods/pod-state.ts';

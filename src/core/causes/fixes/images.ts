@@ -1,6 +1,5 @@
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../actions/edit.ts';
-import { describeAppliedMigration } from '../../actions/workloads/rollback-checks.ts';
 import { listAllContainers, listItems } from '../../actions/workloads/workload.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
@@ -17,12 +16,11 @@ type Fault = 'image' | 'repository' | 'registry';
 export const restoreImage = (fault: Fault): Fix => ({
   action: 'workload.set-image',
   derive: onWorkload((context) => {
-    const { container, previous, lastGood, template, cluster, workload } = context;
+    const { container, previous, lastGood, template } = context;
     const image = previous?.image;
     if (lastGood === undefined || image === undefined || !avoidsFailure(context, fault, image)) return undefined;
     const sharing = listAllContainers(template).filter((other) => other.image === container.image);
     if (sharing.some(({ name }) => findContainer(lastGood.template, name)?.image !== image)) return undefined;
-    if (describeAppliedMigration(cluster, workload) !== undefined) return undefined;
     return {
       params: { container: container.name, image },
       source: 'history',
@@ -62,18 +60,13 @@ const listObservedImages = (context: WorkloadContext): string[] => [
 export const askForImage = (fault: Fault): Fix => ({
   action: 'workload.set-image',
   derive: onWorkload((context) => {
-    const { container, pods, previous, cluster, workload } = context;
+    const { container, pods, previous } = context;
     const params = { container: container.name };
     const listOwn = (ready: boolean) =>
       pods.filter((pod) => isReady(pod) === ready).flatMap((pod) => findContainer(pod, container.name)?.image ?? []);
     const isUsable = (image: string) => avoidsFailure(context, fault, image) && !listOwn(false).includes(image);
     const image = findOnly(listOwn(true));
-    if (
-      image !== undefined &&
-      isUsable(image) &&
-      previous === undefined &&
-      !describeAppliedMigration(cluster, workload)
-    )
+    if (image !== undefined && isUsable(image) && previous === undefined)
       return { params: { ...params, image }, source: 'history', reason: 'Ready pods of this workload run this image.' };
     const wrong = parseImage(container.image ?? '');
     const suggestions = [...new Set(listObservedImages(context))].filter((other) => {

@@ -1,7 +1,7 @@
 import { listKnown } from '../../actions/edit.ts';
-import { readLog } from '../../actions/workloads/rollback-checks.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
+import { readLog } from '../../model/logs/read.ts';
 import { selectsWorkload } from '../../model/network/services.ts';
 import { getProbeTarget, type ProbeName, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
 import { parseListenPorts } from '../../model/probes/listeners.ts';

@@ -1,13 +1,11 @@
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { replaceWord } from '../../actions/workloads/containers.ts';
-import { findRollbackObstacle } from '../../actions/workloads/rollback-checks.ts';
-import { findWorkload, getRevisions, listAllContainers } from '../../actions/workloads/workload.ts';
-import { isJsonEqual } from '../../common/json.ts';
+import { getRevisions, listAllContainers } from '../../actions/workloads/workload.ts';
 import { ageSeconds, findCondition } from '../../model/pods/pod-state.ts';
-import { findLastGoodRevision, type Revision } from '../../model/workloads/revisions.ts';
+import type { Revision } from '../../model/workloads/revisions.ts';
 import { describeTemplateChanges, diffTemplates } from '../../model/workloads/template-diff.ts';
 import type { Fix, FixContext, FixValues } from '../fix.ts';
-import { canSchedule, onWorkload, type WorkloadContext } from './workloads.ts';
+import { onWorkload, type WorkloadContext } from './workloads.ts';
 
 const command = ['command', 'args', 'workingDir'];
 const environment = ['env', 'envFrom'];
@@ -48,15 +46,13 @@ function proposeRollback<F>(
   fields: readonly string[] | 'any',
   { blamesRevision, hasSameFault }: RollbackOptions<F>,
 ): FixValues | undefined {
-  const { cluster, workload, template, lastGood, analysis } = context;
+  const { template, lastGood, analysis } = context;
   if (lastGood === undefined || hasSameFault?.(context, lastGood.template)) return undefined;
   if (!blamesRevision && !isLinkedToRollout(context, lastGood)) return undefined;
   const changed = diffTemplates(lastGood.template, template);
   const related = changed.filter(({ field }) => fields === 'any' || fields.includes(field));
   // A failure that began with the rollout justifies undoing it, whichever fields changed.
   if (changed.length === 0 || (related.length === 0 && analysis.lastGood === undefined)) return undefined;
-  if (findRollbackObstacle(cluster, workload, lastGood) !== undefined) return undefined;
-  if (lastGood.availability !== 'now' && canSchedule(context, lastGood.template) === false) return undefined;
   const health = lastGood.availability === 'now' ? 'still has ready pods' : 'was the last healthy one';
   return {
     params: { revision: lastGood.number, replicaSet: lastGood.replicaSet },
@@ -82,26 +78,6 @@ function isLinkedToRollout({ analysis, cluster, workload }: WorkloadContext, las
 export function mentionsWord(template: PodTemplate, word: string): boolean {
   const text = JSON.stringify(listAllContainers(template).map((item) => [item.env, item.command, item.args]));
   return replaceWord(text, word, '') !== text;
-}
-
-/** Returns the evidence against the advice to roll back, if there is any. */
-export function checkRollbackAdvice({
-  analysis,
-  cluster,
-}: Pick<FixContext, 'analysis' | 'cluster'>): string | undefined {
-  const workload = findWorkload({ cluster, target: analysis.object });
-  if ('refused' in workload) return undefined;
-  const { current, earlier } = getRevisions(cluster, workload);
-  const revision = findLastGoodRevision(earlier) ?? earlier[0];
-  // The pending change of a paused rollout has no revision yet.
-  if (revision === undefined)
-    return current?.number === 1 && !workload.normalized.spec.paused ? 'there is no earlier revision' : undefined;
-  return (
-    findRollbackObstacle(cluster, workload, revision) ??
-    (isJsonEqual(revision.template.spec, workload.template.spec)
-      ? `revision ${revision.number} has the same pod spec`
-      : undefined)
-  );
 }
 
 /** Whether the earlier template also has the host that the finding blames. */

@@ -1,7 +1,7 @@
 import type { Container, Kind, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../actions/edit.ts';
-import { findRevisionFailure } from '../../actions/workloads/rollback-checks.ts';
 import {
+  findRevisionFailure,
   findWorkload,
   getRevisions,
   listWorkedTemplates,

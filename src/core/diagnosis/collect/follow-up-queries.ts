@@ -6,7 +6,9 @@ import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
 import { sampleDataStoreClients } from '../../model/dependencies/data-stores.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { extractLogSignals } from '../../model/logs/extract.ts';
+import { listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { buildLogQueries } from '../../model/pods/pod-state.ts';
+import { listPvcReferences } from '../../model/storage/pvcs.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
 import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
@@ -92,9 +94,31 @@ function getAnalyzerQueries(analyzer: Cause, cluster: ClusterState, candidate: K
   }
 }
 
-/** Evidence that only a fix needs: the Rollout to patch, and the logs of init containers that may have run a migration. */
+/** Whether a node has a finding that a drain could fix, and a pod whose data the drain could leave behind. */
+function mayDrainVolumes(cluster: ClusterState, node: KubeObject): boolean {
+  const listed = listPodsOnNode(cluster, node.metadata.name);
+  if (listed.is !== 'found' || !listed.pods.some((pod) => listPvcReferences(pod).length > 0)) return false;
+  try {
+    return getCausesForKind('Node')
+      .filter(({ fixes }) => fixes.some(({ action }) => action === 'node.drain'))
+      .some((cause) => cause.analyze(cluster, node).is === 'finding');
+  } catch {
+    // The analysis reports it.
+    return false;
+  }
+}
+
+/**
+ * Evidence that only a fix needs: the volumes on a failing node, the Rollout to patch, and the logs of init containers
+ * that may have run a migration.
+ */
 function getPlanningQueries(cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {
   const { kind, metadata } = candidate;
+  if (kind === 'Node' && mayDrainVolumes(cluster, candidate))
+    return [
+      { verb: 'list', kind: 'PersistentVolumeClaim' },
+      { verb: 'list', kind: 'PersistentVolume' },
+    ];
   const rollouts: EvidenceQuery[] = kind === 'Rollout' ? [{ verb: 'list', kind, namespace: metadata.namespace }] : [];
   const pod = findView(cluster, candidate)?.problems[0]?.pod;
   if (pod?.spec.initContainers === undefined) return rollouts;

@@ -29,7 +29,7 @@ export async function draftFindingProposal(
   options: ProposalOptions & SelectOptions,
 ): Promise<DraftResult> {
   const built = await buildServicePlans(ports, options, options.finding);
-  const selected = await selectBestPlan(ports, { ...options, built });
+  const selected = await selectBestPlan(ports, { ...options, built, findings: options.incident.diagnosis?.findings });
   if ('refused' in selected) return selected;
   const plan = addReportedCause(selected.plan, options.incident.correction?.likelyCause);
   return {

@@ -35,7 +35,16 @@ export async function draftSubmittedProposal(
   const action: SourcedCall = { id, params, risk, source: 'submitter', target: { ...analysis.object, ...target } };
   const cluster = await reader.readLive([{ id, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
-  const result = buildPlan({ analysis, action, cluster, guardrails, demo: reader.demo, chosenBy: 'submitter' });
+  const findings = incident.diagnosis?.findings;
+  const result = buildPlan({
+    analysis,
+    action,
+    findings,
+    cluster,
+    guardrails,
+    demo: reader.demo,
+    chosenBy: 'submitter',
+  });
   if ('refused' in result) return { refused: result.refused };
 
   const plan = attributePlan(result.plan, submission);

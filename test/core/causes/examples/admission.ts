@@ -51,12 +51,15 @@ export const admissionExamples: Example[] = [
   },
   {
     cause: 'workload.rbac-denied',
-    evidence: cart(
-      crashing(
-        'F0303 09:59:30.120431       1 main.go:58] configmaps is forbidden: User "system:serviceaccount:shop:default" cannot list resource "configmaps" in API group "" in the namespace "shop"',
+    evidence: [
+      ...cart(
+        crashing(
+          'F0303 09:59:30.120431       1 main.go:58] configmaps is forbidden: User "system:serviceaccount:shop:default" cannot list resource "configmaps" in API group "" in the namespace "shop"',
+        ),
+        { spec: { serviceAccountName: 'cart' }, change: { spec: { serviceAccountName: 'default' } } },
       ),
-      { spec: { serviceAccountName: 'cart' }, change: { spec: { serviceAccountName: 'default' } } },
-    ),
+      object('ServiceAccount', 'cart'),
+    ],
     ...rollBack,
   },
   {

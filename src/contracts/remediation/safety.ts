@@ -1,0 +1,37 @@
+import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
+
+/** The rules of the safety check. */
+export const SafetyRuleId = z.enum([
+  'operator',
+  'autoscaler',
+  'admission',
+  'direction',
+  'limit-range',
+  'quota',
+  'node-fit',
+  'node-local-data',
+  'ephemeral-data',
+  'data-location',
+  'data-version',
+  'not-recreated',
+  'disruption-budget',
+  'rescheduling',
+  'remaining-nodes',
+  'quorum',
+  'replacement',
+  'endpoints',
+  'downtime',
+  'scale-down',
+  'identity',
+  'revision-health',
+  'revision-not-at-fault',
+  'revision-age',
+  'migration',
+]);
+export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
+
+/** A risk that the safety check found in a plan, as one sentence. */
+export const SafetyWarning = z.strictObject({ rule: z.string(), message: z.string() });
+export type SafetyWarning = z.infer<typeof SafetyWarning>;
+nameSchema({ SafetyWarning }, 'A risk that the safety check found in a plan.');

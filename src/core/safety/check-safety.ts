@@ -1,0 +1,80 @@
+import type { SafetyRuleId, SafetyWarning } from '../../contracts/remediation/safety.ts';
+import { redactText } from '../common/redaction.ts';
+import { computeEffect, type PlanInIncident } from './effect.ts';
+import type { Objection, SafetyRule } from './rule.ts';
+import { capacityRules } from './rules/capacity.ts';
+import { dataRules } from './rules/data.ts';
+import { direction } from './rules/direction.ts';
+import { endpoints } from './rules/endpoints.ts';
+import { evictionRules } from './rules/evictions.ts';
+import { feasibilityRules } from './rules/feasibility.ts';
+import { goingBackRules } from './rules/going-back.ts';
+import { identity } from './rules/identity.ts';
+import { overrideRules } from './rules/overrides.ts';
+import { replacement } from './rules/replacement.ts';
+
+/** All rules. If several refuse a plan, the reason of the first is shown. */
+export const safetyRules: readonly SafetyRule[] = [
+  ...overrideRules,
+  direction,
+  ...dataRules,
+  ...evictionRules,
+  ...goingBackRules,
+  replacement,
+  ...feasibilityRules,
+  endpoints,
+  ...capacityRules,
+  identity,
+];
+
+/** A plan to check. */
+export interface SafetyInput extends PlanInIncident {
+  /** Set if a human chose the values: by an edit, as an input or in a runbook. */
+  isHumanChoice?: boolean | undefined;
+}
+
+/** Why a plan must not run, and what its approver must know. A refusal is a clause, and a warning is a sentence. */
+export interface SafetyResult {
+  refusals: { rule: SafetyRuleId; message: string }[];
+  warnings: SafetyWarning[];
+}
+
+/** Checks the state that a plan would leave behind, whatever made the plan. */
+export function checkSafety(input: SafetyInput, rules = safetyRules): SafetyResult {
+  const effect = computeEffect(input);
+  const result: SafetyResult = { refusals: [], warnings: [] };
+  for (const { id: rule, check } of rules) {
+    const objections = check(effect);
+    const refusal = objections.find(
+      ({ level }) => level === 'refusal' || (level !== 'warning' && !input.isHumanChoice),
+    );
+    // Live objects and logs are not redacted.
+    if (refusal !== undefined) result.refusals.push({ rule, message: redactText(refusal.message) });
+    else for (const text of summarize(objections)) result.warnings.push({ rule, message: redactText(text) });
+  }
+  return result;
+}
+
+/** A drain can have the same objection for each of many pods. */
+const maxWarningsPerRule = 3;
+
+function summarize(objections: readonly Objection[]): string[] {
+  const ordered = objections.toSorted((a, b) => Number(a.level === 'warning') - Number(b.level === 'warning'));
+  const messages = [...new Set(ordered.map(({ message }) => message))];
+  const omitted = messages.length - maxWarningsPerRule;
+  return messages.slice(0, maxWarningsPerRule).map((message, index) => {
+    const more = omitted > 0 && index === maxWarningsPerRule - 1 ? ` (and ${omitted} more like this)` : '';
+    return `${message.charAt(0).toUpperCase()}${message.slice(1)}${more}.`;
+  });
+}
+
+/**
+ * Says why an approved plan must be planned again: a refusal, or a kind of warning that its approver has not seen.
+ * Warnings are compared by rule, because they name pods and counts that change all the time.
+ */
+export function findNewObjection(result: SafetyResult, seen: readonly SafetyWarning[] = []): string | undefined {
+  const [refusal] = result.refusals;
+  if (refusal !== undefined) return `the safety check now refuses the plan: ${refusal.message}`;
+  const warning = result.warnings.find(({ rule }) => !seen.some((other) => other.rule === rule));
+  return warning && `the safety check has a new warning, so the plan needs a new approval: ${warning.message}`;
+}

@@ -1,0 +1,36 @@
+import type { Kind } from '../../contracts/kubernetes/core.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { findWorkload, getRevisions, templateKinds } from '../actions/workloads/workload.ts';
+import type { ClusterState, LogQuery } from '../model/types.ts';
+import { diffTemplates } from '../model/workloads/template-diff.ts';
+import { listMigrationLogs } from './migrations.ts';
+
+/** What decides whether a new pod can start, and what it finds there. */
+const podKinds: Kind[] = [
+  'Node',
+  'Namespace',
+  'ConfigMap',
+  'ServiceAccount',
+  'PriorityClass',
+  'PersistentVolumeClaim',
+  'PersistentVolume',
+  'PodDisruptionBudget',
+  'StatefulSet',
+];
+const workloadKinds: Kind[] = [...podKinds, 'HorizontalPodAutoscaler', 'LimitRange', 'ResourceQuota', 'Job'];
+
+/** Lists the kinds that the rules read for a change to this kind, besides itself, its revisions, pods and Services. */
+export function listSafetyKinds(changed: string): Kind[] {
+  if (changed === 'Pod') return podKinds;
+  return templateKinds.some((kind) => kind === changed) ? workloadKinds : [];
+}
+
+/** Lists the logs that the rules read for a change to this object. Only a workload with an earlier image needs any. */
+export function listSafetyLogs(cluster: ClusterState, target: Target): LogQuery[] {
+  const workload = findWorkload({ cluster, target });
+  if ('refused' in workload) return [];
+  const hasEarlierImage = getRevisions(cluster, workload).earlier.some(({ template }) =>
+    diffTemplates(template, workload.template).some(({ field }) => field === 'image'),
+  );
+  return hasEarlierImage ? listMigrationLogs(cluster, workload) : [];
+}

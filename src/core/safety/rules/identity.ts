@@ -1,0 +1,41 @@
+// Changes that give a workload someone else's code, credentials or data.
+import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { findOtherOwner, type Identity, listIdentities } from '../../model/configuration/identities.ts';
+import type { PlanEffect, WorkloadChange } from '../effect.ts';
+import { flattenValues } from '../fields.ts';
+import { getRepository } from '../images.ts';
+import { type Objection, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+
+/** Another tag of an image, or another key of a Secret, is the same identity. */
+const formatIdentity = ({ kind, name }: Identity): string =>
+  kind === 'image' ? `image repository ${getRepository(name)}` : `${kind} ${name}`;
+
+const listUsers = ({ spec }: PodTemplate): unknown[] =>
+  [...flattenValues(spec)].filter(([path]) => path.endsWith('securityContext.runAsUser')).map(([, user]) => user);
+
+function checkWorkload({ cluster }: PlanEffect, change: WorkloadChange): Objection[] {
+  const { name, workload, after, current, earlier, pods } = change;
+  const history = [workload.template, ...[current, ...earlier].flatMap((item) => item?.template ?? []), ...pods];
+  const own = new Set(history.flatMap(listIdentities).map(formatIdentity));
+  const identities = listIdentities(after.spec.template)
+    .filter((item) => item.kind !== 'ConfigMap' && item.key === undefined && !own.has(formatIdentity(item)))
+    .flatMap((item) => {
+      const message = `${name} has never used ${formatIdentity(item)}`;
+      const isShared = item.kind === 'ServiceAccount' && item.name === 'default';
+      const owner = isShared ? undefined : findOtherOwner(cluster, workload.object, item);
+      return owner === undefined ? warn(message) : refuseUnlessChosen(`${message}, which belongs to ${owner}`);
+    });
+  const users = listUsers(after.spec.template)
+    .filter((user) => !history.flatMap(listUsers).includes(user))
+    .flatMap((user) => (user === 0 ? refuseUnlessChosen : warn)(`${name} has never been set to run as user ${user}`));
+  return [...identities, ...users];
+}
+
+/**
+ * Objects to an image repository, ServiceAccount, Secret, PVC or user that is not in the workload's own history. Planning
+ * has already refused one without an acceptable source.
+ */
+export const identity: SafetyRule = {
+  id: 'identity',
+  check: (effect) => effect.workloads.flatMap((change) => checkWorkload(effect, change)),
+};

@@ -1,0 +1,55 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { SafetyRuleId } from '../../../src/contracts/remediation/safety.ts';
+import { checkSafety, findNewObjection, safetyRules } from '../../../src/core/safety/check-safety.ts';
+import { type Harm, harms } from './harms.ts';
+import { type Scenario, toInput } from './world.ts';
+
+const names = fc.stringMatching(/^w[a-z]{2,8}(?:-[a-z]{2,6})?x$/);
+
+function check(scenario: Scenario, isHumanChoice = false, rules = safetyRules) {
+  const input = toInput(scenario);
+  if (typeof input === 'string') throw new Error(`the scenario has no plan: ${input}`);
+  return checkSafety({ ...input, isHumanChoice }, rules);
+}
+
+/** Holds if the rules stop the harm at its level, whichever of them does. */
+const isStopped = ([, level, , build]: Harm, rules = safetyRules) =>
+  fc.property(names, fc.boolean(), (name, isHumanChoice) => {
+    const { refusals, warnings } = check(build(name, true), isHumanChoice, rules);
+    const isRefused = level === 'refusal' || (level === 'overridable' && !isHumanChoice);
+    return isRefused ? refusals.length > 0 : refusals.length === 0 && warnings.length > 0;
+  });
+const runs = { numRuns: 6, examples: [['web', true] as [string, boolean], ['web', false] as [string, boolean]] };
+
+describe.each(harms.map((harm) => [harm[2], harm] as const))('a plan that %s', (_, harm) => {
+  const [rule, , , build] = harm;
+
+  test('is stopped, with one sentence from its rule', () => {
+    fc.assert(isStopped(harm), runs);
+    const { refusals, warnings } = check(build('web', true));
+    expect([...refusals, ...warnings].find((item) => item.rule === rule)?.message).toMatch(
+      /^(?!.*(?:undefined|\w\. )).{20,250}$/,
+    );
+  });
+
+  test('passes without the hazard', () => {
+    expect(check(build('web', false))).toEqual({ refusals: [], warnings: [] });
+  });
+});
+
+test.each(SafetyRuleId.options)('removing the rule %s lets a harmful plan through', (id) => {
+  const mutant = safetyRules.filter((rule) => rule.id !== id);
+  const own = harms.filter(([rule]) => rule === id);
+  expect(own.some((harm) => fc.check(isStopped(harm, mutant), { ...runs, endOnFailure: true }).failed)).toBe(true);
+});
+
+test('only a refusal or a new kind of warning stops an approved plan', () => {
+  const seen = [{ rule: 'downtime', message: 'All 3 ready pods terminate.' }];
+  const again = { refusals: [], warnings: [{ rule: 'downtime', message: 'All 2 ready pods terminate.' }] };
+  expect(findNewObjection(again, seen)).toBeUndefined();
+  expect(findNewObjection(again)).toContain('needs a new approval: All 2');
+  expect(findNewObjection({ ...again, refusals: [{ rule: 'quorum', message: 'no quorum' }] }, seen)).toContain(
+    'no quorum',
+  );
+});
