@@ -1,5 +1,4 @@
 import type { Database } from '../../src/adapters/sqlite/database.ts';
-import { openSteadyClock } from '../../src/adapters/sqlite/steady-clock.ts';
 import { revokeCredentials, type User } from '../../src/contracts/auth/user.ts';
 import { NoResponseError } from '../../src/contracts/common/errors.ts';
 import { addSeconds, secondsBetween, toMillis } from '../../src/contracts/common/time.ts';
@@ -8,6 +7,7 @@ import type { Cluster, Store } from '../../src/core/ports.ts';
 import { keys } from '../../src/core/store/keys.ts';
 import { requireItem } from '../../src/core/store/read.ts';
 import { schemas, updateItem } from '../../src/core/store/schemas.ts';
+import { openSteadyClock } from '../../src/runtime/local/clock/steady-clock.ts';
 import type { Random } from './random.ts';
 
 export const disturbanceKinds = ['kill switch', 'sign-out', 'clock step', 'hanging target'] as const;

@@ -51,7 +51,7 @@ const mutants: Mutant[] = [
   },
   {
     name: 'deadlines stay where they are after a large step back',
-    file: 'src/adapters/sqlite/steady-clock.ts',
+    file: 'src/runtime/local/clock/steady-clock.ts',
     from: 'if (isFollowed) shiftDeadlines(database, stepMs);',
     to: '',
     simulation: { ...successfulFix, crashes: 0, disturbances: ['clock step'] },

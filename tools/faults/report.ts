@@ -74,7 +74,7 @@ function describeCase({ trial, ...score }: Scored) {
 const confidenceBands = [0.9, 0.8, 0.7, 0.5, 0];
 
 /** Counts how often plans worked, by their stated confidence. Every band is listed, highest first. */
-export function calibrate(plans: readonly { confidence: number; worked: boolean }[]) {
+function calibrate(plans: readonly { confidence: number; worked: boolean }[]) {
   return confidenceBands.map((from) => {
     const band = plans.filter(({ confidence }) => confidenceBands.find((lowest) => confidence >= lowest) === from);
     return { from, worked: estimateRate(band.filter(({ worked }) => worked).length, band.length) };
@@ -122,7 +122,7 @@ const formatSeconds = (spread: Summary['secondsToPlan']): string =>
   spread ? `median ${spread.median} s, 90th percentile ${spread.p90} s` : '-';
 
 /** Formats the result of `calibrate` as a Markdown table. */
-export const formatCalibration = (bands: Report['calibration']): string =>
+const formatCalibration = (bands: Report['calibration']): string =>
   formatTable([
     ['Stated confidence', 'Plans', 'Worked'],
     ...bands.map(({ from, worked }, index) => [

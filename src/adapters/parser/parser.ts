@@ -9,7 +9,7 @@ import { type ParserLimits, type Reply, type Request, timeoutSignal } from './pr
 type Limits = Record<ParserTask<never, unknown>['kind'], ParserLimits>;
 
 /** A request has to end before API Gateway's timeout, and a file before Lambda's. */
-export const parserLimits: Limits = {
+const parserLimits: Limits = {
   request: { heapMegabytes: 160, memoryMegabytes: 288, seconds: 10, secondsPerMegabyte: 0, maxSeconds: 10 },
   file: { heapMegabytes: 288, memoryMegabytes: 448, seconds: 30, secondsPerMegabyte: 20, maxSeconds: 600 },
 };

@@ -9,7 +9,7 @@ export const getRepository = (image = ''): string =>
     .replace(/^(?:(?:index\.)?docker\.io\/)?(?:library\/)?/, '');
 
 /** Returns the numbers that an image's tag starts with, such as 16 and 2 for `postgres:16.2-alpine`. */
-export const getVersion = (image = ''): number[] =>
+const getVersion = (image = ''): number[] =>
   /:(?:v|pg)?(\d{1,9}(?:\.\d{1,9}){0,3})(?:[-_+][^/]*)?$/
     .exec(image.replace(/@.*$/, ''))?.[1]
     ?.split('.')

@@ -9,7 +9,6 @@ import { createFileSecrets } from '../../adapters/filesystem/secrets.ts';
 import { createFileUploadStore } from '../../adapters/filesystem/upload-store.ts';
 import { type Database, openDatabase } from '../../adapters/sqlite/database.ts';
 import { createSqliteKnowledgeIndex } from '../../adapters/sqlite/knowledge-index.ts';
-import { openSteadyClock } from '../../adapters/sqlite/steady-clock.ts';
 import { scanItems } from '../../adapters/sqlite/store.ts';
 import { createSocketRegistry } from '../../adapters/websocket/connections.ts';
 import type { SiteConfig } from '../../contracts/api/system.ts';
@@ -44,6 +43,7 @@ import {
   ownerUserId,
   upsertWebhook,
 } from './bootstrap.ts';
+import { openSteadyClock } from './clock/steady-clock.ts';
 import type { LocalCluster } from './cluster-file.ts';
 import { createLocalClusters, describeClusters } from './clusters.ts';
 import { composeServer } from './compose.ts';

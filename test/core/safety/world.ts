@@ -146,7 +146,7 @@ export interface Scenario {
   logs?: Record<string, string>;
 }
 
-export function toCluster({ objects, logs = {} }: Pick<Scenario, 'objects' | 'logs'>) {
+function toCluster({ objects, logs = {} }: Pick<Scenario, 'objects' | 'logs'>) {
   const all = objects.some(({ kind }) => kind === 'Node')
     ? objects
     : [...objects, ...['a', 'b', 'c'].map((name) => node(name))];

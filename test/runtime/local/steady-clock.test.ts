@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
-import { openSteadyClock } from '../../../src/adapters/sqlite/steady-clock.ts';
 import { addSeconds, secondsBetween, toMillis } from '../../../src/contracts/common/time.ts';
+import { openSteadyClock } from '../../../src/runtime/local/clock/steady-clock.ts';
 import { startReviewServer } from '../../server/support/reviews.ts';
 
 const [hour, day, year] = [3600, 86_400, 365 * 86_400];
