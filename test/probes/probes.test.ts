@@ -32,6 +32,14 @@ test.each([
   expect(() => parseManifest(`services:\n  - name: web\n    ${line}`, 'm.yaml', {})).toThrow(message);
 });
 
+test.each([
+  ['one value', [{ name: 'web', url: `http://web/${`\${A}`.repeat(200)}` }]],
+  ['many values', Array.from({ length: 200 }, (_, index) => ({ name: `web${index}`, url: `http://web/\${A}` }))],
+])('rejects a manifest whose variables expand to too much text in %s', (_, services) => {
+  const source = JSON.stringify({ variables: { A: 'x'.repeat(10_000) }, services });
+  expect(() => parseManifest(source, 'm.yaml', {})).toThrow('the variables expand to more than');
+});
+
 test('the example manifest needs no variables', () => {
   expect(
     parseManifest(readFileSync(repoPath('examples/probes/services.yaml'), 'utf8'), 'example', {}).services,

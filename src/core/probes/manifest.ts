@@ -16,6 +16,8 @@ interface Problem {
 
 const maxDepth = 8;
 const maxProblems = 10;
+/** For the values of all uses of variables together. */
+const maxExpandedCharacters = 1_000_000;
 const variablePattern = /\$\$(?=\{)|\$\{(?!secret:\w+\})(?:(\w+)(?::-([^{}]*))?\})?/g;
 const secretNamePattern = /(?:TOKEN|SECRET|PASSWORD|PASSWD|PASS|KEY|CREDENTIALS?)$/i;
 const Envelope = z.looseObject(
@@ -35,7 +37,7 @@ export function parseManifest(source: string, file: string, environment: Variabl
   if (!envelope.success) throw reject(envelope.error.issues);
   const { variables: defaults, ...body } = envelope.data;
   const problems: Problem[] = [];
-  const expanded = expandValue(body, [], { environment, defaults, problems });
+  const expanded = expandValue(body, [], { environment, defaults, problems, characters: 0 });
   if (problems.length > 0) throw reject(problems);
   const manifest = ServiceManifest.safeParse(expanded);
   if (!manifest.success) throw reject(manifest.error.issues.flatMap(toProblems));
@@ -90,6 +92,8 @@ interface Expansion {
   environment: Variables;
   defaults: Record<string, string | number>;
   problems: Problem[];
+  /** The length of all values that were inserted so far. */
+  characters: number;
 }
 
 /** Expands parsed values instead of the source, so that a variable cannot change the structure. */
@@ -106,18 +110,26 @@ function expandValue(value: unknown, path: Path, expansion: Expansion): unknown 
   );
 }
 
-function expandText(text: string, path: Path, { environment, defaults, problems }: Expansion): string {
+function expandText(text: string, path: Path, expansion: Expansion): string {
+  const { environment, defaults, problems } = expansion;
   const report = (message: string) => {
     problems.push({ path, message });
     return '';
   };
-  return text.replace(variablePattern, (match, name: string | undefined, fallback: string | undefined) => {
+  const resolve = (match: string, name: string | undefined, fallback: string | undefined) => {
     if (match === '$$') return '$';
     if (name === undefined) return report(`a variable must be written \${NAME} or \${NAME:-default}`);
     const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
     if (value) return isSecret(name, path) ? `\${secret:${name}}` : value;
     if (Object.hasOwn(defaults, name)) return String(defaults[name]);
     return fallback ?? report(`the variable ${name} is not set. Export it, or give it a default under "variables".`);
+  };
+  return text.replace(variablePattern, (match, name: string | undefined, fallback: string | undefined) => {
+    if (expansion.characters > maxExpandedCharacters) return '';
+    const value = resolve(match, name, fallback);
+    expansion.characters += value.length;
+    if (expansion.characters <= maxExpandedCharacters) return value;
+    return report(`the variables expand to more than ${maxExpandedCharacters} characters`);
   });
 }
 
