@@ -24,6 +24,7 @@ import {
 } from './listener.ts';
 import { type MetricsEndpoint, serveMetrics } from './metrics.ts';
 import { assertAllowedHost } from './origin.ts';
+import { createRequestTurns } from './turns.ts';
 import { isWebSocketUpgrade, serveEventStream } from './websocket.ts';
 
 /** A listening HTTP server. */
@@ -70,8 +71,14 @@ export async function startHttpServer(
   };
   const authenticate = createAuthMiddleware(ports);
   const openBody = createBodyBudget();
+  const waitForTurn = createRequestTurns();
   for (const route of routes) {
-    const handle = findHandler(route);
+    const handler = findHandler(route);
+    const handle: typeof handler = async (_, request) => {
+      // A webhook's sender is not known yet, and one queue for all would let any sender delay the others.
+      if (route.auth !== 'webhook') await waitForTurn(`${route.id} ${request.user?.tenant} ${request.user?.id}`);
+      return handler(ports, request);
+    };
     app.on(route.method, route.path, (context) =>
       serve(context, route, () => {
         const body = openBody(context.env.incoming, route);
