@@ -27,7 +27,7 @@ describe('a scheduled plan', () => {
     const { server, request } = await startScheduled();
     expect((await server.cancel(request)).body).toMatchObject({ status: 'ended', outcome: 'rejected' });
     await server.pass(600);
-    expect([server.appliedCount(), (await server.incident()).status]).toEqual([0, 'closed']);
+    expect([server.appliedCount(), (await server.incident()).status]).toEqual([0, 'escalated']);
   });
 
   test('does not run late after downtime', async () => {

@@ -34,8 +34,20 @@ test('the fix for the leak is rolled back and its alerts keep firing', async () 
   expect(await runOutage(await startTestServer(), 'leak')).toEqual({ outcome: 'rolled_back', isFiring: true });
 });
 
-test.for(['image', 'leak'] as const)('the %s outage can be repeated', async (scenario) => {
+test('an outage can be repeated', async () => {
   const server = await startTestServer();
-  const first = await runOutage(server, scenario);
-  expect(await runOutage(server, scenario)).toEqual(first);
+  const first = await runOutage(server, 'image');
+  expect(await runOutage(server, 'image')).toEqual(first);
+});
+
+test('a repeated leak is escalated without the limits that have failed', async () => {
+  const server = await startTestServer();
+  await runOutage(server, 'leak');
+  await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario: 'leak' } });
+  const { reason } = await server.until('a second escalation', async () => {
+    const incidents = await server.incidents();
+    return incidents.length === 2 ? incidents.find(({ status }) => status === 'escalated') : undefined;
+  });
+  expect(reason).toContain('256Mi, 512Mi and 1Gi all failed');
+  expect(await findPendingApproval(server)).toBeUndefined();
 });

@@ -8,6 +8,7 @@ import { cart, startLifecycleServer, unexplained } from './support/lifecycle.ts'
 const autoApprove = (config: DefaultConfig): DefaultConfig => ({
   ...config,
   policy: { ...config.policy, conditions: [], order: [], defaultBand: 'AUTO' },
+  autonomy: { ...config.autonomy, minConfidence: 0.5 },
 });
 
 test('investigates new alerts of an escalated incident, notifies only of news and closes with its alerts', async () => {

@@ -84,7 +84,17 @@ test('every route returns its declared response, and every change is audited', a
     await call(id);
 
   validate('receive-webhook', await server.deliver(server.alertPayload()), 202);
-  const original = await server.openApprovalRequest();
+  const first = await server.openApprovalRequest();
+  const select = async (request: typeof first, action: string) => {
+    await call(
+      'select-alternative',
+      { approvalRequest: formatApprovalName(request) },
+      { body: { action, planHash: request.planHash } },
+    );
+    server.advance(1);
+    return server.until('the alternative plan', () => findPendingApproval(server));
+  };
+  const original = await select(await select(first, 'workload.roll-back'), 'workload.set-image');
   const edit = { planHash: original.planHash, params: { pullPolicy: 'Always' } };
   for (const id of ['check-edit', 'edit-plan'] as const)
     await call(id, { approvalRequest: formatApprovalName(original) }, { body: edit });
@@ -97,13 +107,10 @@ test('every route returns its declared response, and every change is audited', a
     body: { name: 'review_resolution', approvalRequest: scope.approvalRequest, decision },
   });
   await call('cancel-execution', scope, { body: {} });
+  await server.drain();
   await call('run-incident-command', scope, { body: { command: 'investigate' } });
   server.advance(1);
-  const first = await server.until('a new plan', () => findPendingApproval(server));
-  const alternative = { action: 'workload.roll-back', planHash: first.planHash };
-  await call('select-alternative', { approvalRequest: formatApprovalName(first) }, { body: alternative });
-  server.advance(1);
-  const approvalRequest = await server.until('the alternative plan', () => findPendingApproval(server));
+  const approvalRequest = await server.until('a new plan', () => findPendingApproval(server));
   const { incident } = approvalRequest;
   const name = `${incident}.${approvalRequest.id}`;
   const readIncident = async () => {

@@ -45,7 +45,7 @@ describe('a plan that requires two approvals', () => {
     await server.decide(approvalRequest, { as: 'ada', body: approval(approvalRequest) });
     const rejection = { verdict: 'rejected', planHash: approvalRequest.planHash };
     expect((await server.decide(approvalRequest, { as: 'bob', body: rejection })).body.status).toBe('rejected');
-    expect((await server.until('the incident to end', () => findEndedIncident(server))).status).toBe('closed');
+    expect((await server.until('the incident to end', () => findEndedIncident(server))).status).toBe('escalated');
     expect(server.appliedCount()).toBe(0);
   });
 
@@ -65,7 +65,7 @@ describe('a plan that requires two approvals', () => {
       status: 200,
       body: { status: 'rejected' },
     });
-    expect((await server.until('the incident to end', () => findEndedIncident(server))).status).toBe('closed');
+    expect((await server.until('the incident to end', () => findEndedIncident(server))).status).toBe('escalated');
     expect(server.appliedCount()).toBe(0);
   });
 

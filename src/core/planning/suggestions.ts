@@ -40,7 +40,7 @@ export function suggestRemediations(
   // An incomplete or refused fix takes the place of the analyzer's advice for the same action.
   const others = derived
     .filter(({ id }) => !complete.some((item) => item.id === id))
-    .filter(({ refusal }, index, all) => !refusal || all.findIndex((item) => item.refusal === refusal) === index);
+    .filter((fix, _, all) => !fix.refusal || [...manual, ...all].find((item) => item.refusal === fix.refusal) === fix);
   const suggestions = new Set([
     ...complete,
     ...manual.map((advice) => others.find(({ id }) => id === advice.id) ?? advice),

@@ -207,7 +207,9 @@ const guardLlm: Guard<Ports['llm']> = (llm, { call }) => ({
 });
 
 const guardEmbedder: Guard<Ports['embedder']> = (embedder, { call }) => ({
-  model: embedder.model,
+  get model() {
+    return embedder.model;
+  },
   embed: (texts, options) =>
     call(
       { name: `model ${embedder.model}`, part: options.purpose, threshold: 1 },

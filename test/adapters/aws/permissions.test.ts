@@ -65,6 +65,7 @@ test('every port that calls AWS has permissions, and none has a wildcard', () =>
     'clock',
     'timer',
     'ids',
+    'parser',
     'clusters',
     'inventory',
     'aws',

@@ -25,5 +25,8 @@ test('lists every cause once with its resource kinds, evidence and actions', asy
   const { items } = Causes.parse(JSON.parse(stdout));
   expect(items.map((item) => item.id)).toEqual([...causes, ...awsCauses].map((item) => item.id).sort());
   const memory = items.find((item) => item.id === 'pod.memory-limit-exceeded');
-  expect(memory?.actions[0]).toMatchObject({ id: 'workload.set-resources', executable: true, risk: 'medium' });
+  expect(memory?.actions.find(({ id }) => id === 'workload.set-resources')).toMatchObject({
+    executable: true,
+    risk: 'medium',
+  });
 });

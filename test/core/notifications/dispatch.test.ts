@@ -400,16 +400,18 @@ describe('outcome emails', () => {
     });
     expect(emails).toEqual(['ada@example.com']);
     await advanceMinutes(pending, 3);
-    expect(listRecipients(pending.server.mailbox)).toEqual(['ada@example.com']);
-    expect(pending.server.mailbox[0]?.text).toContain('bob rejected it');
+    expect(filterRequestEmails(pending.server.mailbox)).toEqual([]);
+    const outcomes = filterOutcomeEmails(pending.server.mailbox);
+    expect(listRecipients(outcomes)).toEqual(['ada@example.com']);
+    expect(outcomes[0]?.text).toContain('bob rejected it');
   });
 
   test('stops retrying if the mail server stays down', async () => {
     let tries = 0;
     let isDown = false;
-    const fixture = await setup(async () => {
+    const fixture = await setup(async (email) => {
       if (!isDown) return 'sent';
-      tries += 1;
+      tries += filterOutcomeEmails([email]).length;
       return failToSend({} as EmailMessage);
     });
     isDown = true;

@@ -53,13 +53,18 @@ async function collectStoredItems(): Promise<Item[]> {
     await server.send('PUT', '/api/v1/kill-switch', { as: 'owner', body: { stopped } });
   await server.send('POST', '/api/v1/users/ada/sign-in-link', { as: 'owner', headers: { 'idempotency-key': 'one' } });
   await inviteAndSignIn(server.ports);
-  // Normally written only by retention and by a restore.
+  // Normally written only by retention, by a restore and during an outage.
   const cursor = { tenant: 'default', cursor: 'cursor-1' };
   await server.ports.store.write([
     createItem(schemas.retentionCursor, keys.retentionCursor('default'), cursor),
     createItem(schemas.retentionDeferral, keys.retentionDeferral('default', server.now(), 'i'), {
       incident: 'i',
       cutoff: server.now(),
+    }),
+    createItem(schemas.circuit, keys.circuit('default', 'c'), {
+      target: 'cluster c',
+      since: server.now(),
+      triedAt: server.now(),
     }),
     createItem(schemas.restore, keys.restore('default'), {
       tenant: 'default',
@@ -113,6 +118,7 @@ async function useOptionalFeatures(server: HttpTestServer): Promise<void> {
   };
   await send('PUT', 'credentials/api', { type: 'token', value: 'planted' });
   await send('PUT', 'connections/api', { type: 'http', url: 'http://127.0.0.1:1' });
+  await server.send('POST', '/api/v1/knowledge/uploads', { as: 'owner', body: 'Restart the pod.' });
   await send('POST', 'runbooks', { source: manualRunbook });
   await send('POST', 'service-manifests', { source: '{ name: shop, services: [{ name: web, container: web }] }' });
   const run = await send('POST', 'service-manifests/shop/runs');

@@ -112,7 +112,13 @@ export const unusedPorts = Object.fromEntries(
     'probeJobs',
   ].map((name) => [
     name,
-    new Proxy({}, { get: (_, property) => expect.fail(`unexpected use of ${name}.${String(property)}`) }),
+    new Proxy(
+      {},
+      {
+        get: (_, method) =>
+          method === 'forCaller' ? undefined : expect.fail(`unexpected use of ${name}.${String(method)}`),
+      },
+    ),
   ]),
 ) as unknown as Pick<
   Ports,
