@@ -32,6 +32,7 @@ import { loadItem } from '../../core/store/read.ts';
 import { schemas } from '../../core/store/schemas.ts';
 import { loadStoredSetting } from '../../core/store/settings.ts';
 import { openParser } from '../parser/open.ts';
+import { disableWebAssemblyOptimization } from '../parser/webassembly.ts';
 import type { Log } from '../telemetry/logger.ts';
 import { type AwsOptions, createLocalAws } from './aws.ts';
 import {
@@ -144,6 +145,7 @@ export async function checkServerOptions(options: StartOptions): Promise<Pick<Se
  * @throws MendgateError `InvalidInput` for invalid options, or `Conflict` if the port is in use.
  */
 export async function startServer(options: StartOptions): Promise<ServerHandle> {
+  disableWebAssemblyOptimization();
   const { config, defaulted, aws, createMailer, sso, url, network, metricsToken, searchModels } =
     await resolveOptions(options);
   const directory = openDataDirectory(options.data);

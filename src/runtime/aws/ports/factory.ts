@@ -3,6 +3,7 @@ import { Environment, type EnvironmentName } from '../../../contracts/deployment
 import type { PortName } from '../../../contracts/deployment/wiring.ts';
 import type { Ports } from '../../../core/ports.ts';
 import { withBulkheads } from '../../bulkheads/ports.ts';
+import { disableWebAssemblyOptimization } from '../../parser/webassembly.ts';
 import { instrumentPorts } from '../../telemetry/ports.ts';
 import { telemetry } from '../telemetry.ts';
 
@@ -44,6 +45,7 @@ export function createLazyRuntime<N extends PortName>(
   let runtime: { ports: Pick<Ports, N>; environment: EnvironmentReader } | undefined;
   return () => {
     if (runtime !== undefined) return runtime;
+    disableWebAssemblyOptimization();
     const environment = createEnvironmentReader(env);
     const names = Object.keys(factories) as N[];
     const ports = Object.fromEntries(names.map((name) => [name, factories[name](environment)])) as Pick<Ports, N>;
