@@ -216,9 +216,6 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const submitDecision = async () => {
     const [approvalRequest] = await listPendingApprovals(store, defaultTenant);
     if (approvalRequest === undefined || config.decision === 'none') return;
-    // A rejection closes the incident at once. An alert that a crash has left in the queue was not investigated, so it
-    // would correctly open a second incident, which this simulation does not model.
-    if (config.decision === 'rejected' && ((await getCurrentIncident())?.alerts ?? 0) < alertCount) return;
     // Asked whether the last step took effect, the approver checks the cluster.
     const isMissing =
       approvalRequest.kind === 'confirmation' && !listAppliedWrites(demo).some(({ ref }) => ref.kind === 'Deployment');
@@ -308,7 +305,9 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     if (stray !== undefined) options.push(() => server.ports.workflows.succeed(stray, { verdict: 'approved' }));
     if (options.length === 0) {
       const wake = server.worker.nextWake();
-      const seconds = wake === undefined ? 0 : secondsBetween(clock.now(), wake);
+      // A fix that was not verified is checked for six more hours, which need not be simulated minute by minute.
+      const minSeconds = disturbances && incident?.status === 'escalated' ? 1800 : 0;
+      const seconds = Math.max(minSeconds, wake === undefined ? 0 : secondsBetween(clock.now(), wake));
       // The server's clock can run slower than the true one.
       if (wake === undefined || seconds <= 0 || disturbances) now = addSeconds(now, Math.max(1, seconds));
       else now = toInstant(toMillis(wake));
@@ -502,8 +501,7 @@ function getExpectedResult(
 ): { writes: string[]; status: Incident['status'] } {
   // Recovery was not verified, so the incident is only closed.
   if (config.fixedExternally) return { writes: [], status: 'closed' };
-  if (config.decision === 'rejected') return { writes: [], status: 'closed' };
-  if (config.decision === 'none') return { writes: [], status: 'escalated' };
+  if (config.decision === 'rejected' || config.decision === 'none') return { writes: [], status: 'escalated' };
   if (config.decision === 'team') {
     const { status } = checkTeamLog(log);
     if (status !== 'recovered') return { writes: [], status };

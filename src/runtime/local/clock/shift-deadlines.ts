@@ -31,7 +31,10 @@ const pendingRecords: { [Name in keyof typeof schemas]?: string } = {
 const instant = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z`;
 /** Times that a user or an alert source chose are dates, not deadlines. */
 const fixedFields = ['runAt', 'runBefore', 'changedAt', 'startsAt', 'endsAt'];
-const fieldValues = new RegExp(`(?<=":")(?<!"(?:${fixedFields.join('|')})":")${instant}(?=")`, 'g');
+/** A workflow's data is JSON inside a JSON string, so its quotes are escaped. */
+const quote = String.raw`\\?"`;
+const colon = `${quote}:${quote}`;
+const fieldValues = new RegExp(`(?<=${colon})(?<!"(?:${fixedFields.join('|')})${colon})${instant}(?=${quote})`, 'g');
 const anyInstant = new RegExp(instant, 'g');
 
 /**
