@@ -14,7 +14,7 @@ const visit = (node: SyntaxNode): void => forEachChild(node, visit);
 /** Compares the command guard with only parsing the same commands. */
 export async function benchmarkGuard(): Promise<Measurement[]> {
   const load = await sampleSystemLoad();
-  const guard = await loadCommandGuard(emptyGuardSettings);
+  const guard = await loadCommandGuard(emptyGuardSettings, Number.POSITIVE_INFINITY);
   const lines = readFileSync(new URL('../test/fixtures/guard/allow.txt', import.meta.url), 'utf8')
     .trim()
     .split('\n');

@@ -76,6 +76,15 @@ describe('a runbook that a caller selects', () => {
     },
   );
 
+  test.for([
+    "target.?cluster.orValue('demo') in ['demo', '']",
+    "!has(incident.severity) || incident.severity != 'critical'",
+  ])('is not auto-approved by %s, which also holds without the fact', async (when) => {
+    const { server, waitForVerdict } = await startPauseServer(toConditions([when, 'AUTO']));
+    await requests['a borrowed incident'](server);
+    expect(await waitForVerdict()).toBe('asked');
+  });
+
   test('does not avoid a freeze of another namespace', async () => {
     const freezes = [{ name: 'Sale', timeZone: 'UTC', end: '2099-01-01T00:00', when: "target.namespace == 'prod'" }];
     const { server, waitForVerdict } = await startPauseServer({ ...toConditions(['true', 'AUTO']), freezes });

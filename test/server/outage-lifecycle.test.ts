@@ -53,6 +53,15 @@ const listLimits = (plans: ApprovalDetails['plan'][]) => plans.map(({ action }) 
 describe('a rejection', () => {
   test('leads to the next kind of fix, then to manual work that lasts until the alert resolves', async () => {
     const server = await start({ scenario: 'demo-variable' });
+    // With a second change in the release, a rollback differs from restoring the variable.
+    await server.demo
+      .cluster('executor')
+      .patch(
+        { kind: 'Deployment', namespace: 'shop', name: 'checkout' },
+        [{ op: 'add', path: '/spec/template/spec/terminationGracePeriodSeconds', value: 45 }],
+        { dryRun: false, manager: 'kubectl' },
+      );
+    server.advance(300);
     const alert = { ...cart, deployment: 'checkout' };
     await server.fire(alert);
     const actions = (await server.decideAll('rejected')).map(({ action }) => action.id);
@@ -70,7 +79,13 @@ describe('a rejection', () => {
     expect((await server.decideAll('rejected')).map(({ action }) => action.id).sort()).toEqual(actions);
     await server.resolve(alert);
     expect(await server.incident()).toMatchObject({ status: 'closed', closedAs: 'resolved' });
-    expect(server.appliedCount()).toBe(0);
+    expect(server.appliedCount(), 'only the test has written').toBe(1);
+  });
+
+  test('rules out another action that makes the same change', async () => {
+    const server = await start({ scenario: 'demo-image' });
+    await server.fire({ ...cart, deployment: 'checkout' });
+    expect((await server.decideAll('rejected')).map(({ action }) => action.id)).toEqual(['workload.set-image']);
   });
 
   test('of a runbook leads to the fix that the runbook took precedence over', async () => {

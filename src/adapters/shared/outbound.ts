@@ -36,10 +36,12 @@ const metadataNetworks = [
   '192.0.0.192/32',
 ].map((network) => ipaddr.parseCIDR(network));
 
-/** Parses an address, and unwraps IPv4-mapped and NAT64 addresses. */
+/** Parses an address, and unwraps IPv4-mapped, IPv4-compatible and NAT64 addresses. */
 function parseAddress(text: string) {
   const address = ipaddr.process(text);
-  return address.range() === 'rfc6052' ? ipaddr.fromByteArray(address.toByteArray().slice(12)) : address;
+  const bytes = address.toByteArray();
+  const isCompatible = address.range() === 'unicast' && bytes.length === 16 && !bytes.slice(0, 12).some(Boolean);
+  return isCompatible || address.range() === 'rfc6052' ? ipaddr.fromByteArray(bytes.slice(12)) : address;
 }
 
 /** Whoever controls any other name could point it at a service that listens only on this machine. */

@@ -86,7 +86,7 @@ export function openDatabaseReadOnly(path: string): Database {
       throw new MendgateError(
         'Unavailable',
         `${path} was written by an older Mendgate (schema ${version}, expected ${migrations.length})`,
-        'Use that version, or start this version on a copy of the data directory to migrate it.',
+        'Use that version, or start this version on a copy of the data directory. It migrates the data or says why it cannot.',
       );
     }
     return database;

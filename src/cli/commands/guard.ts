@@ -31,7 +31,7 @@ export const guardCommand = defineCommand({
   ) {
     if (stdin === (text !== undefined))
       throw new MendgateError('InvalidInput', 'give either a command or --stdin', "Example: guard 'df -h'");
-    const guard = await loadCommandGuard(readGuardSettings(rules));
+    const guard = await loadCommandGuard(readGuardSettings(rules), Number.POSITIVE_INFINITY);
     if (text === undefined) {
       for await (const line of createInterface({ input: process.stdin, crlfDelay: Number.POSITIVE_INFINITY }))
         if (line.trim() !== '') printJson(classifyLine(guard, line, shell), 0);

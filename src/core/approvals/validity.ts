@@ -37,7 +37,7 @@ export async function countVotes(store: Store, request: ApprovalRequest): Promis
   for (const id of verdict === 'approved' ? request.approvals : votes.map(({ by }) => by)) {
     const user = await loadItem(store, schemas.user, keys.user(request.tenant, id));
     const own = votes.filter(({ by }) => by === id);
-    const lapse = user ? await findVoterLapse(store, request, user.value, own, count) : `${id} was removed`;
+    const lapse = user ? await findVoterLapse(store, request, user.value, own, count.voters) : `${id} was removed`;
     if (user && lapse === undefined) count.voters.push(user);
     count.lapse ??= lapse;
   }
@@ -49,12 +49,13 @@ async function findVoterLapse(
   request: ApprovalRequest,
   user: User,
   votes: readonly Decision[],
-  { voters }: VoteCount,
+  voters: readonly Stored<User>[],
 ): Promise<string | undefined> {
   if (!canApprove(user)) return `${user.id} is no longer an approver`;
   if (!(await coversPlan(store, user, request))) return `the plan is now outside the projects of ${user.id}`;
   const twin = user.email && voters.find(({ value }) => value.email?.toLowerCase() === user.email?.toLowerCase());
   if (twin) return `${user.id} and ${twin.value.id} now have the same email address`;
+  if (votes.length === 0) return `the decision of ${user.id} is missing`;
   // A user whose approval has lapsed can approve again.
   const lapses = await Promise.all(votes.map((vote) => findDecisionLapse(store, user, vote)));
   return lapses.includes(undefined) ? undefined : lapses[0];

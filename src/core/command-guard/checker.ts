@@ -2,7 +2,7 @@ import type { GuardRequest, GuardResult, GuardSettings } from '../../contracts/c
 import { createProgramChecker, type Language, type NestedChecks } from './programs.ts';
 import { checkAwk, checkMongo, checkSed } from './scripts.ts';
 import { checkShell } from './shell.ts';
-import { checkSql, loadSqlParser } from './sql.ts';
+import { checkSql, loadSqlParser, type SqlBudget } from './sql.ts';
 import { pickStrictest, refuse, review } from './verdict.ts';
 import { unknownText } from './words.ts';
 
@@ -28,7 +28,10 @@ const sqlStart =
 const hiddenCharacter = /[^\P{Cc}\t\n\r]|\r(?!\n)|\p{Cf}/u;
 
 /** Implements `loadCommandGuard`. */
-export async function createChecker(settings: GuardSettings): Promise<(request: GuardRequest) => GuardResult> {
+export async function createChecker(
+  settings: GuardSettings,
+  sqlBudget: SqlBudget,
+): Promise<(request: GuardRequest) => GuardResult> {
   await loadSqlParser();
   const checkProgram = createProgramChecker(settings);
 
@@ -36,7 +39,7 @@ export async function createChecker(settings: GuardSettings): Promise<(request: 
     if (command.length > maxLength) return tooComplex;
     if (command.trim() === '') return review('syntax', 'The command is empty.');
     if (hiddenCharacter.test(command)) return refuse('hidden-code', 'The command contains invisible characters.');
-    const nested = createNestedChecks(checkProgram, settings);
+    const nested = createNestedChecks(checkProgram, settings, sqlBudget);
     const language = languages.get(shell?.toLowerCase() ?? (sqlStart.test(command) ? 'sql' : 'shell'));
     if (language) return nested.code(language, command);
     return pickStrictest([
@@ -49,6 +52,7 @@ export async function createChecker(settings: GuardSettings): Promise<(request: 
 function createNestedChecks(
   checkProgram: ReturnType<typeof createProgramChecker>,
   settings: GuardSettings,
+  sqlBudget: SqlBudget,
 ): NestedChecks {
   let remaining = budget;
   const nested: NestedChecks = {
@@ -58,13 +62,19 @@ function createNestedChecks(
     },
     code(language, source) {
       remaining -= source.length + (language === 'mysql' || language === 'sql' ? slowGrammarCost : 0);
-      return remaining < 0 ? tooComplex : checkCode(language, source, nested, settings);
+      return remaining < 0 ? tooComplex : checkCode(language, source, nested, settings, sqlBudget);
     },
   };
   return nested;
 }
 
-function checkCode(language: Language, source: string, nested: NestedChecks, settings: GuardSettings): GuardResult {
+function checkCode(
+  language: Language,
+  source: string,
+  nested: NestedChecks,
+  settings: GuardSettings,
+  sqlBudget: SqlBudget,
+): GuardResult {
   if (source.length > maxLength) return tooComplex;
   if (source.includes(unknownText)) {
     const reason = 'The code is produced at run time, so it cannot be checked.';
@@ -80,6 +90,6 @@ function checkCode(language: Language, source: string, nested: NestedChecks, set
     case 'mongodb':
       return checkMongo(source);
     default:
-      return checkSql(source, language, settings);
+      return checkSql(source, language, settings, sqlBudget);
   }
 }

@@ -6,8 +6,12 @@ import type { GuardRequest, GuardResult, GuardSettings } from '../../contracts/c
  */
 export type CommandGuard = (request: GuardRequest) => GuardResult;
 
-/** Returns the command guard for a tenant's settings. The grammars and rules are loaded on first use. */
-export async function loadCommandGuard(settings: GuardSettings): Promise<CommandGuard> {
+/**
+ * Returns the command guard for a tenant's settings. The grammars and rules are loaded on first use.
+ *
+ * @param sqlBudget - Shared by all checks of this guard, so load one for each document. The default takes under a second.
+ */
+export async function loadCommandGuard(settings: GuardSettings, sqlBudget = 3_000_000): Promise<CommandGuard> {
   const { createChecker } = await import('./checker.ts');
-  return createChecker(settings);
+  return createChecker(settings, { remaining: sqlBudget });
 }

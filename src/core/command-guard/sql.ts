@@ -9,6 +9,11 @@ import { allowed, checkDenylist, pickStrictest, refuse, review } from './verdict
 /** `sql` means that the database product is unknown. */
 export type SqlDialect = 'postgres' | 'mysql' | 'sql';
 
+/** What the slow grammars may still spend on unusual statements, in characters read. Checks can share it. */
+export interface SqlBudget {
+  remaining: number;
+}
+
 /** Loads the PostgreSQL parser, which is WebAssembly. It must finish before `checkSql` is called. */
 export const loadSqlParser = (): Promise<void> => loadModule();
 
@@ -22,24 +27,25 @@ const unparsable = review('syntax', 'The SQL statement could not be parsed.');
 const dialectSpecificQuoting = /\\['"]|[#`[]|\/\*|--\S|\$\w*\$|\r(?!\n)/;
 
 /** Parses SQL and classifies every statement and function call in it. */
-export function checkSql(source: string, dialect: SqlDialect, settings: GuardSettings): GuardResult {
+export function checkSql(source: string, dialect: SqlDialect, settings: GuardSettings, budget: SqlBudget): GuardResult {
   const code = stripLiterals(source);
   const results = [
     checkDenylist([code], settings.denylist),
     checkKeywords(code),
-    checkDialect(source, dialect, settings),
+    checkDialect(source, dialect, settings, budget),
   ];
   return pickStrictest(results);
 }
 
-function checkDialect(source: string, dialect: SqlDialect, settings: GuardSettings): GuardResult {
+function checkDialect(source: string, dialect: SqlDialect, settings: GuardSettings, budget: SqlBudget): GuardResult {
   if (dialect === 'postgres') return checkPostgres(unwrapReadOnlyTransaction(source), settings) ?? unparsable;
-  if (dialect === 'mysql') return checkMysql(source, settings) ?? unparsable;
+  if (dialect === 'mysql') return checkMysql(source, settings, budget) ?? unparsable;
   // SQL Server needs no semicolon before these statements. Other grammars read them as a column alias.
   if (/\b(shutdown|reconfigure|checkpoint|exec|execute)\b/i.test(stripLiterals(source))) return notReadOnly;
   const postgres = checkPostgres(source, settings);
   if (postgres && !dialectSpecificQuoting.test(source)) return postgres;
-  const other = checkMysql(source, settings) ?? checkWithGrammar(transactSql, source, settings) ?? unparsable;
+  const other =
+    checkMysql(source, settings, budget) ?? checkWithGrammar(transactSql, source, settings, budget) ?? unparsable;
   return pickStrictest([postgres ?? allowed, other]);
 }
 
@@ -163,7 +169,7 @@ const updateWithoutWhere = refuse('update without where', 'The UPDATE statement 
 const mysqlShowStatement =
   /^\s*(?:show\s(?!\s*create\s+user)(?:[\w\s.,=<>@]|'[\w %.-]*'|"[\w %.-]*"|`[\w -]*`|\bin ?\([\w\s',]*\))*|(?:desc|describe|use)\s+(?:[\w.]|`\w+`)+\s*)?$/i;
 
-function checkMysql(source: string, settings: GuardSettings): GuardResult | undefined {
+function checkMysql(source: string, settings: GuardSettings, budget: SqlBudget): GuardResult | undefined {
   const text = source.replaceAll('\\G', ';');
   // The server or the mysql client would run text that the grammar reads as a comment or a string.
   if (/\/\*(M?!|\+)|--\S|\\[^_%]|\r(?!\n)|^\s*(system|source|tee|pager|delimiter)\b/im.test(text))
@@ -175,19 +181,25 @@ function checkMysql(source: string, settings: GuardSettings): GuardResult | unde
     .slice(firstQuery)
     .join(';')
     .replace(/^\s*explain(\s+analyze|\s+format\s*=\s*\w+)*\s/i, '');
-  return checkWithGrammar(mysql, queries, settings);
+  return checkWithGrammar(mysql, queries, settings, budget);
 }
 
 const maxParserReads = 500_000;
+/** An ordinary statement needs about 30 reads per character, which cost no budget. */
+const freeReadsPerCharacter = 100;
+/** Building a syntax error takes as long as this many reads. */
+const syntaxErrorCost = 100_000;
+const overBudget = review('too-complex', 'Too many SQL statements before this one were invalid or deeply nested.');
 
 /**
  * These grammars backtrack, so their run time grows exponentially with nesting. They have no limit of their own, so
  * they get a stand-in for the string that throws after too many reads.
  */
-function limitReads(text: string): string {
+function limitReads(text: string, budget: SqlBudget): string {
   let reads = 0;
   function count<T>(value: T): T {
     if (++reads > maxParserReads) throw new RangeError('the statement is too complex');
+    if (reads > freeReadsPerCharacter * text.length) budget.remaining -= 1;
     return value;
   }
   const limited = {
@@ -201,10 +213,19 @@ function limitReads(text: string): string {
   return limited as unknown as string;
 }
 
-function checkWithGrammar({ Parser }: typeof mysql, source: string, settings: GuardSettings): GuardResult | undefined {
+function checkWithGrammar(
+  { Parser }: typeof mysql,
+  source: string,
+  settings: GuardSettings,
+  budget: SqlBudget,
+): GuardResult | undefined {
+  if (budget.remaining < 0) return overBudget;
   const [root, ...nodes] =
-    tryParse(() => ({ statements: [new Parser().astify(limitReads(source.trim()))].flat() })) ?? [];
-  if (root === undefined) return undefined;
+    tryParse(() => ({ statements: [new Parser().astify(limitReads(source.trim(), budget))].flat() })) ?? [];
+  if (root === undefined) {
+    budget.remaining -= syntaxErrorCost;
+    return undefined;
+  }
   const statements = (root.statements as TreeNode[]).map(({ type, where }) => {
     if (type === 'update' && !where) return updateWithoutWhere;
     return type === 'select' ? allowed : notReadOnly;

@@ -64,6 +64,8 @@ export interface Predicate {
   patterns: string[];
   /** The string literals that it compares fields such as `plan.risk` with. */
   comparisons: { field: string; value: string }[];
+  /** Whether it uses `has` or optional selection, so that a missing field is not an error. */
+  testsPresence: boolean;
 }
 
 /**
@@ -83,6 +85,9 @@ export function compilePredicate(source: string, variables: Record<string, Recor
       test: (values) => translateErrors(() => run(values) === true),
       patterns,
       comparisons: listNodes(ast).flatMap(listComparisons),
+      testsPresence: listNodes(ast).some(
+        (node) => node.op === '.?' || node.op === '[?]' || (node.op === 'call' && node.args[0] === 'has'),
+      ),
     };
   });
 }

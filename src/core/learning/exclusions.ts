@@ -13,8 +13,9 @@ export function findExclusion(plan: Plan, history: History): string | undefined 
   const exhausted = findExhaustedField(insufficient);
   if (exhausted && amounts.some(({ path }) => path === exhausted.path)) return describeExhaustion(exhausted);
 
-  // An approver who wants other values edits the plan, so a rejection is about the kind of fix.
-  if (earlier.some(({ decision, strategy }) => decision === 'rejected' && strategy === getStrategyName(plan)))
+  // An approver who wants other values edits the plan, so a rejection covers the action as well as the change.
+  const rejected = earlier.filter(({ decision }) => decision === 'rejected');
+  if (rejected.some(({ strategy, fix }) => strategy === getStrategyName(plan) || fix.hash === hash))
     return 'every available fix has been rejected or has failed';
 
   const inThread = strategies

@@ -56,7 +56,9 @@ export function matchesWithoutChosenFacts(source: string, facts: PolicyFacts): b
   const variables = toVariables(facts);
   const { chosen, demo } = facts;
   try {
-    return compileCondition(source).test({
+    const condition = compileCondition(source);
+    if (chosen && condition.testsPresence) return undefined;
+    return condition.test({
       ...variables,
       ...(chosen && { incident: {} }),
       ...(chosen?.hasChosenTarget && { target: { demo } }),

@@ -49,8 +49,10 @@ export function listStoredProblems(items: Iterable<Item>): MendgateError[] {
   const problems: MendgateError[] = [];
   const settings = new Map<string, Item>();
   for (const item of items) {
-    if (item.type !== schemas.setting.type) problems.push(...[findProblem(item) ?? []].flat());
-    else if (item.sk > (settings.get(item.pk)?.sk ?? '')) settings.set(item.pk, item);
+    const isSetting = item.type === schemas.setting.type;
+    if (isSetting && item.sk > (settings.get(item.pk)?.sk ?? '')) settings.set(item.pk, item);
+    const problem = isSetting ? undefined : findProblem(item);
+    if (problem) problems.push(problem);
   }
   for (const item of settings.values()) {
     const name = SettingName.safeParse(item.body.name).data;

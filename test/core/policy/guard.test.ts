@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { emptyGuardSettings } from '../../../src/contracts/config/guard.ts';
 import { loadCommandGuard } from '../../../src/core/command-guard/guard.ts';
 
-const guard = await loadCommandGuard(emptyGuardSettings);
+const guard = await loadCommandGuard(emptyGuardSettings, Number.POSITIVE_INFINITY);
 const readLines = (file: string) =>
   readFileSync(new URL(`../../fixtures/guard/${file}`, import.meta.url), 'utf8')
     .trim()
@@ -74,4 +74,13 @@ test('a destructive first line is refused whatever follows it', () => {
   fc.assert(
     fc.property(fc.array(word), (words) => guard({ command: `reboot\n${words.join(' ')}` }).verdict === 'refuse'),
   );
+});
+
+test('stops parsing SQL after many invalid statements, but not after many valid ones', async () => {
+  const bounded = await loadCommandGuard(emptyGuardSettings);
+  const check = (command: string) => bounded({ command, shell: 'mysql' });
+  for (let id = 0; id < 100; id++) expect(check(`select count(*) from orders where id = ${id}`).verdict).toBe('allow');
+  const rules = Array.from({ length: 40 }, () => check('select 1 +').rule);
+  expect([rules[0], rules.at(-1)]).toEqual(['syntax', 'too-complex']);
+  expect(check('drop table orders').verdict).toBe('refuse');
 });
