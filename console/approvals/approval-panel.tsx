@@ -4,6 +4,7 @@ import Box from '@cloudscape-design/components/box';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useEffect, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { describeSources } from '../../src/contracts/remediation/value-source.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { Diff } from '../components/diff.tsx';
 import { LlmLabel, RiskLabel } from '../components/labels.tsx';
@@ -15,12 +16,13 @@ import { AnswerQuestion } from '../plan/answer-question.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
 import { ConfirmationAlert } from '../plan/steps.tsx';
 import { RequestNotes } from '../review/request-notes.tsx';
-import { formatBlastRadius, formatTarget } from '../view-models/format.ts';
+import { formatBlastRadius, formatPercent, formatTarget } from '../view-models/format.ts';
 
 /** Shows a pending approval request with its risk, diff, open question, expiry and decision buttons. */
 export function ApprovalPanel({ approvalRequest }: { approvalRequest: ApprovalDetails }): ReactNode {
   const me = useCurrentUser();
   const { plan } = approvalRequest;
+  const sources = describeSources(plan.sources);
   const isSubmitter = approvalRequest.submittedBy === me.id;
   const hasApproved = approvalRequest.approvals.includes(me.id);
   return (
@@ -47,6 +49,15 @@ export function ApprovalPanel({ approvalRequest }: { approvalRequest: ApprovalDe
           <dd>{formatTarget(plan.target)}</dd>
           <dt>Impact</dt>
           <dd>{formatBlastRadius(plan.blastRadius)}</dd>
+          {sources !== undefined && (
+            <>
+              <dt>Values</dt>
+              <dd>
+                <InlineText text={sources} />
+                {plan.runbook === undefined && ` · ${formatPercent(plan.confidence)} confidence in the fix`}
+              </dd>
+            </>
+          )}
         </dl>
         <PlanChangedAlert planHash={approvalRequest.planHash} />
         <RequestNotes approvalRequest={approvalRequest} />
