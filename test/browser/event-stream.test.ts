@@ -87,7 +87,7 @@ test('reconnects and shows missed entries without duplicates', async () => {
   await page.unroute('**/api/**');
   await connectionIndicator(view, 'Live').waitFor({ timeout: 60_000 });
   await page.getByText('reason: in the gap').waitFor();
-  await page.getByText('Incident closed', { exact: true }).waitFor();
+  await page.getByText('Incident escalated', { exact: true }).waitFor();
   const { items } = await server.get<{ items: { seq: number }[] }>(
     `/api/v1/incidents/${approvalRequest.incident}/log?limit=200`,
   );

@@ -78,7 +78,7 @@ describe('concurrent decisions', () => {
     const ended = await deployment.waitForIncidentEnd(namespace, ada);
     const { remediation } = await getRemediation(namespace);
     expect(remediation.outcome).toBe(wasApproved ? 'recovered' : 'rejected');
-    expect(ended.status).toBe(wasApproved ? 'recovered' : 'closed');
+    expect(ended.status).toBe(wasApproved ? 'recovered' : 'escalated');
     expect(listWrites(namespace)).toHaveLength(wasApproved ? 1 : 0);
   });
 

@@ -99,7 +99,15 @@ describe('end to end on the deployed stack', () => {
     );
 
     // How often a state repeats depends on timing. Each check enters three states, but the last one does not wait.
-    const checkStates = new Set(['Verify recovery', 'Recovered?', 'Wait for next check']);
+    // The same holds for the watch, after which the final state follows.
+    const checkStates = new Set([
+      'Verify recovery',
+      'Recovered?',
+      'Wait for next check',
+      'Recheck recovery',
+      'Check again?',
+      'Wait for recheck',
+    ]);
     const otherStates = new Set(
       (await listTransitions(deployment, incident.id)).filter((name) => !checkStates.has(name)),
     );

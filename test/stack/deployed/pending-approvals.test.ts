@@ -87,7 +87,7 @@ test('an unanswered request goes to the next level and can still be decided', as
   );
   await waitForLink('pending-manager', namespace);
   expect(await post(request, 'decision', { verdict: 'rejected' })).toMatchObject({ status: 200 });
-  expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ status: 'closed' });
+  expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ status: 'escalated' });
 });
 
 /** Deploys again with a changed default setting, which updates and restarts every function. */
