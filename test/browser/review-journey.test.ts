@@ -62,7 +62,8 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await button('Approve and generate plan').click();
   await triage.waitFor({ state: 'hidden' });
   await page.getByText('according to a user: The cache grew').first().waitFor();
-  await page.getByText('PROPOSE').first().waitFor();
+  // A severity that a user lowered does not relax the band.
+  await page.getByText('REVIEW', { exact: true }).first().waitFor();
 
   await button('Edit').click();
   await page.getByLabel('memoryLimit').fill('lots');
@@ -91,7 +92,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await button('Cancel execution').click();
   await confirm('Cancel execution');
 
-  await page.getByText('None: closed').waitFor();
+  await page.getByText('Manual intervention required').waitFor();
   await page.goto(`${restarted.address}/settings/policy`);
   await button('Edit').click();
   const policy = page.getByLabel('Document (JSON)');

@@ -44,7 +44,7 @@ test('a manifest added in the console shows its status, history, screenshots and
   const files = `${server.address}/api/v1/service-manifests/shop/runs/${ProbeReport.parse(JSON.parse(stdout)).id}/files`;
   expect((await fetch(`${files}/web-2.png`)).status).toBe(401);
   const dom = await page.request.get(`${files}/redirect-1.dom.txt`, { headers: { 'x-mendgate': 'console' } });
-  expect(await dom.text()).toContain('which a server does not probe');
+  expect(await dom.text()).toContain('which a server does not connect to');
 
   await page.goto(`${server.address}/services/shop`);
   const incident = page.getByRole('row', { name: /^db/ }).getByRole('link', { name: 'View incident' });

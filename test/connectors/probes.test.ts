@@ -103,7 +103,7 @@ test('a remote browser shows nothing from a forbidden address', async () => {
   await expect(open('/redirect')).rejects.toThrow('ERR_BLOCKED_BY_CLIENT');
   expect((await open('/embed')).text).toContain('Shop');
   expect(seen).toEqual([]);
-  await expect(open('/rebound')).rejects.toThrow('a server does not probe');
+  await expect(open('/rebound')).rejects.toThrow('belongs to the Lambda runtime');
 });
 
 test('an SSH key with a forced command runs nothing else', async () => {
