@@ -9,13 +9,17 @@ import type { SimulationOptions, SimulationResult, simulate } from './simulate.t
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const defaultConfig = join(root, 'layers', 'default-config');
 
-/** A deliberate bug that the simulation must detect. */
-interface Mutant {
-  name: string;
+interface Edit {
   file: string;
   /** The source text to replace. */
   from: string;
   to: string;
+}
+/** A deliberate bug that the simulation must detect. */
+interface Mutant extends Edit {
+  name: string;
+  /** Removes the check before execution that would otherwise make the bug harmless. */
+  also?: Edit;
   simulation: Omit<SimulationOptions, 'defaultConfig'>;
 }
 const successfulFix = { scenario: 'demo-memory', decision: 'approved', crashes: 8 } as const;
@@ -96,6 +100,7 @@ const mutants: Mutant[] = [
     file: 'src/core/approvals/decisions.ts',
     from: 'approvals >= approvalRequest.requiredApprovals',
     to: 'approvals >= 1',
+    also: { file: 'src/core/execution/authorization.ts', from: 'voters.length < required', to: 'false' },
     simulation: { ...successfulFix, decision: 'team' },
   },
   {
@@ -103,6 +108,7 @@ const mutants: Mutant[] = [
     file: 'src/core/steps/read-decision.ts',
     from: 'request.value.schedule?.runAt',
     to: 'now',
+    also: { file: 'src/core/steps/revalidate-preconditions.ts', from: 'now < schedule.runAt', to: 'false' },
     simulation: { ...successfulFix, decision: 'team' },
   },
   {
@@ -155,19 +161,21 @@ test('the bundled simulation finds no violations without a mutation', async () =
 });
 
 /** Bundles the simulation with the mutation applied. */
-async function bundleWith({ file, from, to, name }: Mutant): Promise<typeof simulate> {
-  const target = join(root, file);
-  const source = readFileSync(target, 'utf8');
-  // Fail if a refactoring has changed the text that the mutant replaces.
-  expect(source.split(from).length - 1, `${file} contains the text that "${name}" replaces exactly once`).toBe(1);
+async function bundleWith({ name, also, ...edit }: Mutant): Promise<typeof simulate> {
+  const mutated = new Map<string, string>();
+  for (const { file, from, to } of also ? [edit, also] : [edit]) {
+    const source = readFileSync(join(root, file), 'utf8');
+    // Fail if a refactoring has changed the text that the mutant replaces.
+    expect(source.split(from).length - 1, `${file} contains the text that "${name}" replaces exactly once`).toBe(1);
+    mutated.set(join(root, file), source.replace(from, to));
+  }
   const plugin: Plugin = {
     name: 'mutate',
     setup(builder) {
-      builder.onLoad({ filter: /\.(ts|json)$/ }, ({ path }) =>
-        path === target
-          ? { contents: source.replace(from, to), loader: path.endsWith('.ts') ? 'ts' : 'json' }
-          : undefined,
-      );
+      builder.onLoad({ filter: /\.(ts|json)$/ }, ({ path }) => {
+        const contents = mutated.get(path);
+        return contents === undefined ? undefined : { contents, loader: path.endsWith('.ts') ? 'ts' : 'json' };
+      });
     },
   };
   const directory = mkdtempSync(join(tmpdir(), 'mendgate-mutant-'));
