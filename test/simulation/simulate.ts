@@ -436,8 +436,11 @@ async function checkAtEnd(
   if (!chain.ok) violations.add(`the chain is broken at ${chain.at}: ${chain.message}`);
   const rows = await loadItems(store, schemas.outbox, incidentPartition(defaultTenant, incident.id), prefixes.outbox);
   if (rows.length > 0) violations.add('an outbox row was never delivered');
-  const closings = log.filter((entry) => entry.event === 'remediation_closed').length;
-  if (closings !== 1) violations.add(`the remediation was closed ${closings} times`);
+  const count = (name: AuditEntry['event']) => log.filter(({ event }) => event === name).length;
+  // An unverified fix that fails later restarts the investigation, which opens another remediation.
+  const [opened, closed] = [count('remediation_opened'), count('remediation_closed')];
+  if (closed !== opened || opened < 1 || opened > 1 + count('investigation_restarted'))
+    violations.add(`${opened} remediations were opened, and ${closed} closed`);
   if (config.disturbances) return;
   const writes = listAppliedWrites(demo).map(formatWrite).join();
   if (config.decision === 'team') for (const message of checkTeamLog(log).violations) violations.add(message);
