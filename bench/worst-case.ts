@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { SettingName } from '../src/contracts/config/settings.ts';
 import {
   createWorstCases,
   createWorstFiles,
@@ -59,8 +60,8 @@ async function measure(server: BenchServer) {
   const secrets = new Map<string | undefined, string>();
   const send = async (method: string, path: string, { body, headers, params }: Omit<WorstCase, 'name'>) => {
     const token = secrets.get(params?.webhook) ?? ownerToken;
-    const version =
-      path.includes('/settings/') && method === 'PUT' ? await server.get<{ version: number }>(path) : undefined;
+    const isSetting = method === 'PUT' && SettingName.safeParse(/\/settings\/([^/]+)$/.exec(path)?.[1]).success;
+    const version = isSetting ? await server.get<{ version: number }>(path) : undefined;
     const all = {
       authorization: `Bearer ${token}`,
       'content-type': 'application/json',
