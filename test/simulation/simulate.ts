@@ -436,11 +436,14 @@ async function checkAtEnd(
   if (!chain.ok) violations.add(`the chain is broken at ${chain.at}: ${chain.message}`);
   const rows = await loadItems(store, schemas.outbox, incidentPartition(defaultTenant, incident.id), prefixes.outbox);
   if (rows.length > 0) violations.add('an outbox row was never delivered');
-  const count = (name: AuditEntry['event']) => log.filter(({ event }) => event === name).length;
-  // An unverified fix that fails later restarts the investigation, which opens another remediation.
-  const [opened, closed] = [count('remediation_opened'), count('remediation_closed')];
-  if (closed !== opened || opened < 1 || opened > 1 + count('investigation_restarted'))
-    violations.add(`${opened} remediations were opened, and ${closed} closed`);
+  const listSubjects = (name: AuditEntry['event']) =>
+    log.filter(({ event }) => event === name).map(({ subject }) => subject);
+  const closed = listSubjects('remediation_closed');
+  // An unverified fix that fails later restarts the investigation, which leads to another remediation.
+  const maxClosed = Math.min(new Set(closed).size, 1 + listSubjects('investigation_restarted').length);
+  if (closed.length < 1 || closed.length > maxClosed) violations.add(`remediations were closed ${closed.length} times`);
+  if (listSubjects('remediation_opened').some((id) => !closed.includes(id)))
+    violations.add('a remediation was never closed');
   if (config.disturbances) return;
   const writes = listAppliedWrites(demo).map(formatWrite).join();
   if (config.decision === 'team') for (const message of checkTeamLog(log).violations) violations.add(message);
