@@ -1,9 +1,10 @@
 import * as z from 'zod';
 import { AwsEvidence } from '../aws/evidence.ts';
+import { Change } from '../changes/change.ts';
 import { Instant } from '../common/time.ts';
 import { Kind, KubeObject } from '../kubernetes/core.ts';
 import { ProbeEvidence } from '../probes/evidence.ts';
-import { ExternalCheck, MetricSeries, ObservedChange, SignalType, TraceEdge } from './signals.ts';
+import { ExternalCheck, MetricSeries, SignalType, TraceEdge } from './signals.ts';
 import { UserRule } from './user-rules.ts';
 
 /** A read request against a cluster: a list, a single object, container logs, custom resources or signals. */
@@ -37,7 +38,7 @@ export const QueryResult = z.discriminatedUnion('is', [
   z.strictObject({ is: z.literal('checks'), items: z.array(ExternalCheck) }),
   z.strictObject({
     is: z.literal('changes'),
-    items: z.array(ObservedChange),
+    items: z.array(Change),
     /** Why some changes may be missing. */
     incomplete: z.string().optional(),
   }),

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { Instant } from '../common/time.ts';
+import { Change } from '../changes/change.ts';
 
 /**
  * Signals are evidence other than objects and logs: metrics, trace edges, external checks and changes. A snapshot
@@ -50,22 +50,12 @@ export const ExternalCheck = z.looseObject({
 });
 export type ExternalCheck = z.infer<typeof ExternalCheck>;
 
-/** A change to an object. `fields` lists the changed paths if the source reports them. */
-export const ObservedChange = z.looseObject({
-  at: Instant,
-  by: text.optional(),
-  object: z.looseObject({ kind: text, namespace: text.optional(), name: text }),
-  message: text,
-  fields: z.array(text).optional(),
-});
-export type ObservedChange = z.infer<typeof ObservedChange>;
-
 /** The item schema for each signal type. */
 export const signalSchemas = {
   metrics: MetricSeries,
   calls: TraceEdge,
   checks: ExternalCheck,
-  changes: ObservedChange,
+  changes: Change,
 } as const;
 /** The types of signal that can be queried. */
 export const SignalType = z.enum(['metrics', 'calls', 'checks', 'changes']);

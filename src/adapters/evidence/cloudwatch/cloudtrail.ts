@@ -1,9 +1,9 @@
 import type { Event, LookupAttribute, LookupEventsRequest, LookupEventsResponse } from '@aws-sdk/client-cloudtrail';
 import * as z from 'zod';
+import type { Change } from '../../../contracts/changes/change.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { tryParseJson } from '../../../contracts/common/json.ts';
 import { toInstant } from '../../../contracts/common/time.ts';
-import type { ObservedChange } from '../../../contracts/diagnosis/signals.ts';
 
 const lookbackHours = 24;
 /** CloudTrail allows an account two lookups per second. */
@@ -49,7 +49,7 @@ const EventRecord = z.object({
 export async function* listCloudTrailChanges(
   lookupEvents: (input: LookupEventsRequest) => Promise<LookupEventsResponse>,
   { cluster, end, wait }: { cluster: string; end: Date; wait(milliseconds: number): Promise<void> },
-): AsyncGenerator<ObservedChange> {
+): AsyncGenerator<Change> {
   const range = { StartTime: new Date(end.getTime() - lookbackHours * 3_600_000), EndTime: end };
   const lookUp = (attribute: LookupAttribute) => lookupEvents({ LookupAttributes: [attribute], ...range });
   const { Events: latest = [], NextToken } = await lookUp({
@@ -76,10 +76,7 @@ export async function* listCloudTrailChanges(
 }
 
 /** Returns undefined unless the event is a successful write to the cluster. */
-function toChange(
-  { EventName, EventTime, Username, CloudTrailEvent }: Event,
-  cluster: string,
-): ObservedChange | undefined {
+function toChange({ EventName, EventTime, Username, CloudTrailEvent }: Event, cluster: string): Change | undefined {
   const record = EventRecord.safeParse(tryParseJson(CloudTrailEvent ?? '')).data;
   if (EventName === undefined || EventTime === undefined || record === undefined || record.errorCode) return undefined;
   // `readOnly` is an optional field of the record.

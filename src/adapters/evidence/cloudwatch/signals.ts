@@ -1,14 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CloudTrailClient, LookupEventsCommand } from '@aws-sdk/client-cloudtrail';
 import { CloudWatchClient, GetMetricDataCommand } from '@aws-sdk/client-cloudwatch';
+import type { Change } from '../../../contracts/changes/change.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { toMillis } from '../../../contracts/common/time.ts';
-import {
-  isInNamespace,
-  type MetricSeries,
-  type ObservedChange,
-  type SignalItem,
-} from '../../../contracts/diagnosis/signals.ts';
+import { isInNamespace, type MetricSeries, type SignalItem } from '../../../contracts/diagnosis/signals.ts';
 import type { SignalSource } from '../../../core/ports.ts';
 import type { Credentials } from '../../aws/assume-role.ts';
 import { mapClusterAccessError } from '../../aws/errors.ts';
@@ -64,7 +60,7 @@ export function createCloudWatchSignals(options: {
         signal === 'metrics'
           ? listCloudWatchMetrics((input) => cloudWatch.send(new GetMetricDataCommand(input), reserveCall()), query)
           : listCloudTrailChanges((input) => cloudTrail.send(new LookupEventsCommand(input), reserveCall()), query);
-      const items: (MetricSeries | ObservedChange)[] = [];
+      const items: (MetricSeries | Change)[] = [];
       try {
         for await (const item of source) items.push(item);
       } catch (error) {

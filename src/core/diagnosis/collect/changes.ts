@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import type { Change } from '../../../contracts/changes/change.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
-import type { ObservedChange } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 
 /** Source: Kubernetes API, ManagedFieldsEntry v1 of meta/v1. */
@@ -52,11 +52,11 @@ const configurationFields = new Set([
  * Extracts the past day's changes from an object's `managedFields`: one per field manager, at the time of its last
  * write.
  */
-export function extractChanges(object: KubeObject, now: Instant): ObservedChange[] {
+export function extractChanges(object: KubeObject, now: Instant): Change[] {
   const { managedFields, namespace, name, creationTimestamp } = object.metadata;
   if (!Array.isArray(managedFields) || controllerManagedKinds.has(object.kind)) return [];
   const createdAt = parseInstant(creationTimestamp);
-  return managedFields.flatMap((entry): ObservedChange[] => {
+  return managedFields.flatMap((entry): Change[] => {
     const parsed = ManagedFieldsEntry.safeParse(entry);
     const at = parseInstant(parsed.data?.time);
     if (!parsed.success || at === undefined || parsed.data.subresource === 'status') return [];
@@ -108,7 +108,7 @@ const maxChanges = 500;
 /** Merges changes extracted from objects with those from a signal source, keeping the newest. */
 export function mergeChanges(
   reads: readonly RecordedQuery[],
-  extracted: readonly ObservedChange[],
+  extracted: readonly Change[],
   namespace: string | undefined,
 ): RecordedQuery[] {
   if (extracted.length === 0) return [...reads];

@@ -1,10 +1,11 @@
+import type { Change } from '../../../contracts/changes/change.ts';
 import {
   type ClusterStateRecord,
   type EvidenceQuery,
   formatQuery,
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
-import { type ObservedChange, SignalType } from '../../../contracts/diagnosis/signals.ts';
+import { SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { UserRule } from '../../../contracts/diagnosis/user-rules.ts';
 import { type Kind, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
 import { causes } from '../../causes/registry.ts';
@@ -70,7 +71,7 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
   ];
   if (options.cluster.listCustomResources)
     queries.push({ verb: 'custom-resources', ...(namespace !== undefined && { namespace }) });
-  const changes: ObservedChange[] = [];
+  const changes: Change[] = [];
   const redactor = createEvidenceRedactor(await options.cluster.getRedactionKey?.());
   const results = await runQueries({ ...options, redactor, onChange: (change) => changes.push(change) }, queries, {
     priority: largestFirst,

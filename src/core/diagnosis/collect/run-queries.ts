@@ -1,4 +1,5 @@
 import pMap from 'p-map';
+import type { Change } from '../../../contracts/changes/change.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { DiagnosisSettings } from '../../../contracts/config/settings.ts';
@@ -9,7 +10,6 @@ import {
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
-import type { ObservedChange } from '../../../contracts/diagnosis/signals.ts';
 import { highVolumeKinds, type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import { redactText } from '../../common/redaction.ts';
@@ -58,7 +58,7 @@ export interface QueryContext {
   /** Limits the logs that are read. */
   logPeriod?: LogPeriod;
   /** Called for each recent change found in the managed fields of listed objects. */
-  onChange?: (change: ObservedChange) => void;
+  onChange?: (change: Change) => void;
 }
 
 interface RunQueriesOptions {

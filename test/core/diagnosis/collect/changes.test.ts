@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ObservedChange } from '../../../../src/contracts/diagnosis/signals.ts';
+import { Change } from '../../../../src/contracts/changes/change.ts';
+import {} from '../../../../src/contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { extractChanges } from '../../../../src/core/diagnosis/collect/changes.ts';
 import { ago, collectedAt } from '../builders/objects.ts';
@@ -61,7 +62,7 @@ describe('extractChanges', () => {
     fc.assert(
       fc.property(arbitraryEntries, (fields) => {
         const found = extractChanges(deployment(fields), collectedAt);
-        expect(ObservedChange.array().parse(found)).toEqual(found);
+        expect(Change.array().parse(found)).toEqual(found);
       }),
     );
   });

@@ -1,0 +1,85 @@
+import * as z from 'zod';
+import { Json } from '../common/json.ts';
+import { nameSchema } from '../common/schema-names.ts';
+import { Instant } from '../common/time.ts';
+import { KubeObject } from '../kubernetes/core.ts';
+
+const text = z.string();
+
+/** Selects the list element whose field `key` has `value`. Unlike an index, it survives edits of other elements. */
+const ElementKey = z.strictObject({ key: text, value: z.union([text, z.number()]) });
+
+/** The way from the root of an object to a field. */
+export const FieldPath = z
+  .array(z.union([text, ElementKey]))
+  .min(1)
+  .max(32);
+export type FieldPath = z.infer<typeof FieldPath>;
+
+/** One difference between two versions of an object. An omitted value means that the field does not exist. */
+export const FieldDiff = z.strictObject({
+  path: FieldPath,
+  before: Json.optional(),
+  after: Json.optional(),
+  /** The position that a removed list element had. */
+  index: z.int().min(0).optional(),
+  /**
+   * Set if the field is a text of several lines. `before` and `after` are then only the lines that differ, with their
+   * line breaks, and these are the unchanged lines around them. They are empty at the start and end of the text.
+   */
+  context: z.strictObject({ above: text, below: text }).optional(),
+});
+export type FieldDiff = z.infer<typeof FieldDiff>;
+nameSchema({ FieldDiff }, 'A field, or some lines of a text, before and after a change. Secret values are redacted.');
+
+/** A change to a resource's desired state. Only `diff` and `manifest` can supply a value for a plan. */
+export const Change = z.looseObject({
+  /** When it was made or, if `notBefore` is set, when it was noticed. */
+  at: Instant,
+  /** Set if the exact time is unknown: the last time that the resource was seen without the change. */
+  notBefore: Instant.optional(),
+  /** The field manager, user or pipeline. */
+  by: text.optional(),
+  object: z.looseObject({ kind: text, namespace: text.optional(), name: text }),
+  message: text,
+  /** The changed paths, if the source reports them without values. */
+  fields: z.array(text).optional(),
+  /** Absent if the source does not compare objects. */
+  type: z.enum(['created', 'updated', 'deleted']).optional(),
+  /** What an update changed. */
+  diff: z.array(FieldDiff).optional(),
+  /** The last desired state of a deleted object, unless it was too large to keep. */
+  manifest: KubeObject.optional(),
+  /** The Helm, Argo CD or Flux revision that made the change, such as `Helm release shop, revision 12`. */
+  revision: text.optional(),
+  /** Whether the workload, or the workloads that use the object, were healthy before. Absent if that is unknown. */
+  wasHealthy: z.boolean().optional(),
+});
+export type Change = z.infer<typeof Change>;
+
+/** Formats a path for users, such as `spec.template.spec.containers[app].image`. */
+export const formatFieldPath = (path: FieldPath): string =>
+  path
+    .map((part, index) => (typeof part === 'string' ? `${index === 0 ? '' : '.'}${part}` : `[${part.value}]`))
+    .join('');
+
+const maxValueLength = 120;
+function formatValue(value: Json): string {
+  const line = (typeof value === 'string' ? value : JSON.stringify(value)).replace(/\s+/g, ' ').trim();
+  const short = line.length > maxValueLength ? `${line.slice(0, maxValueLength)}…` : line;
+  return typeof value === 'string' ? `"${short}"` : short;
+}
+
+/** Names a field briefly, without the way to the pod's spec: `containers[app].image`. */
+export const formatFieldName = (path: FieldPath): string =>
+  formatFieldPath(path).replace(/^spec\.(?:jobTemplate\.spec\.)?template\.spec\./, '');
+
+/** Describes a difference in one line, such as `spec.replicas changed from 3 to 0`. Long values are cut. */
+export function describeFieldDiff({ path, before, after, context }: FieldDiff): string {
+  const name = formatFieldName(path);
+  if (context && !after) return `${formatValue(before ?? '')} was removed from ${name}`;
+  if (context && !before) return `${formatValue(after ?? '')} was added to ${name}`;
+  if (after === undefined) return `${name} was removed (it was ${formatValue(before ?? null)})`;
+  if (before === undefined) return `${name} was added as ${formatValue(after)}`;
+  return `${name} changed from ${formatValue(before)} to ${formatValue(after)}`;
+}

@@ -1,0 +1,107 @@
+import { diffArrays } from 'diff';
+import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
+import type { Json } from '../../../contracts/common/json.ts';
+import { isJsonEqual } from '../../common/json.ts';
+import { asRecord } from '../cluster-state/parse.ts';
+
+/** The fields that identify list elements, most specific first. Source: the patch merge keys of the Kubernetes API. */
+const elementKeys = ['mountPath', 'name', 'containerPort', 'port', 'host', 'path', 'key', 'ip', 'topologyKey', 'type'];
+/** Deeper values are compared as a whole. */
+const maxDepth = 24;
+/** A text with more edited lines is compared as a whole, which bounds the time that it takes. */
+const maxEditedLines = 200;
+
+const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/**
+ * Lists the smallest differences between two versions of an object, so that each can be undone without the others.
+ * Lists are compared by element where a key identifies the elements, and texts line by line.
+ */
+export function diffObjects(before: unknown, after: unknown, path: FieldPath = []): FieldDiff[] {
+  if (before === after) return [];
+  if (path.length < maxDepth) {
+    if (isObject(before) && isObject(after))
+      return Object.keys({ ...before, ...after }).flatMap((key) =>
+        diffObjects(getOwn(before, key), getOwn(after, key), [...path, key]),
+      );
+    const parts =
+      typeof before === 'string' && typeof after === 'string'
+        ? diffLines(before, after, path)
+        : diffElements(before ?? [], after ?? [], path);
+    if (parts !== undefined) return parts;
+    // Kubernetes drops a map with its last entry, but one entry is all that changed.
+    if (stringMaps.has(String(path.at(-1))) && isObject(before ?? {}) && isObject(after ?? {}))
+      return diffObjects(before ?? {}, after ?? {}, path);
+  }
+  return isJsonEqual(before, after) ? [] : [toDiff(path, before, after)];
+}
+
+const stringMaps = new Set(['annotations', 'labels', 'data', 'limits', 'requests', 'resources', 'nodeSelector']);
+const getOwn = (object: Record<string, unknown>, key: string): unknown =>
+  Object.hasOwn(object, key) ? (object[key] ?? undefined) : undefined;
+
+const toDiff = (path: FieldPath, before: unknown, after: unknown): FieldDiff => ({
+  path,
+  ...(before !== undefined && { before: before as Json }),
+  ...(after !== undefined && { after: after as Json }),
+});
+
+function diffElements(before: unknown, after: unknown, path: FieldPath): FieldDiff[] | undefined {
+  if (!Array.isArray(before) || !Array.isArray(after)) return undefined;
+  const key = elementKeys.find((name) => identifies(name, before) && identifies(name, after));
+  if (key === undefined) return undefined;
+  const getId = (element: unknown) => asRecord(element)[key] as string | number;
+  const toPath = (element: unknown): FieldPath => [...path, { key, value: getId(element) }];
+  const older = new Map(before.map((element) => [getId(element), element]));
+  const newer = new Set(after.map(getId));
+  const removed = new Map([...before.entries()].filter(([, element]) => !newer.has(getId(element))));
+  const kept = after.flatMap((element, index) => {
+    const previous = older.get(getId(element));
+    if (previous !== undefined) return diffObjects(previous, element, toPath(element));
+    // An element that took the place of another and shares a value with it was renamed.
+    const replaced = removed.get(index);
+    if (replaced === undefined || !sharesValue(replaced, element)) return [toDiff(toPath(element), undefined, element)];
+    removed.delete(index);
+    return [toDiff(toPath(element), replaced, element)];
+  });
+  return [
+    ...kept,
+    ...[...removed].map(([index, element]) => ({ ...toDiff(toPath(element), element, undefined), index })),
+  ];
+}
+
+function identifies(key: string, list: readonly unknown[]): boolean {
+  const ids = list.map((element) => asRecord(element)[key]);
+  return ids.every((id) => typeof id === 'string' || typeof id === 'number') && new Set(ids).size === ids.length;
+}
+
+const sharesValue = (a: unknown, b: unknown): boolean =>
+  Object.entries(asRecord(a)).some(([key, value]) => isJsonEqual(value, asRecord(b)[key]));
+
+/** Splits a text into lines that keep their line breaks. */
+export const splitLines = (text: string): string[] => text.match(/[^\n]*\n|[^\n]+/g) ?? [];
+
+function diffLines(before: string, after: string, path: FieldPath): FieldDiff[] | undefined {
+  const [older, newer] = [splitLines(before), splitLines(after)];
+  if (older.length < 2 && newer.length < 2) return undefined;
+  const parts = diffArrays(older, newer, { maxEditLength: maxEditedLines });
+  if (parts === undefined) return undefined;
+  const hunks: { before: string; after: string; context: { above: string; below: string } }[] = [];
+  let open: (typeof hunks)[number] | undefined;
+  let above = '';
+  for (const { added, removed, value } of parts) {
+    if (added || removed) {
+      if (open === undefined) {
+        open = { before: '', after: '', context: { above, below: '' } };
+        hunks.push(open);
+      }
+      open[added ? 'after' : 'before'] += value.join('');
+    } else {
+      if (open !== undefined) open.context.below = value[0] ?? '';
+      open = undefined;
+      above = value.at(-1) ?? '';
+    }
+  }
+  return hunks.map((hunk) => ({ path, ...hunk }));
+}
