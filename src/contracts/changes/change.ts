@@ -25,9 +25,16 @@ export const FieldDiff = z.strictObject({
   index: z.int().min(0).optional(),
   /**
    * Set if the field is a text of several lines. `before` and `after` are then only the lines that differ, with their
-   * line breaks, and these are the unchanged lines around them. They are empty at the start and end of the text.
+   * line breaks, and these are the lines around `after`. They are empty at the start and end of the text.
    */
-  context: z.strictObject({ above: text, below: text }).optional(),
+  context: z
+    .strictObject({
+      above: text,
+      below: text,
+      /** Set if `after` also fits elsewhere in the text: the most lines of this context that such a place has. */
+      sharedLines: z.int().min(0).optional(),
+    })
+    .optional(),
 });
 export type FieldDiff = z.infer<typeof FieldDiff>;
 nameSchema({ FieldDiff }, 'A field, or some lines of a text, before and after a change. Secret values are redacted.');

@@ -1,17 +1,15 @@
-import { diffArrays } from 'diff';
 import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { asRecord } from '../cluster-state/parse.ts';
+import { diffLines } from './lines.ts';
 
 /** The fields that identify list elements, most specific first. Source: the patch merge keys of the Kubernetes API. */
 const elementKeys = ['mountPath', 'name', 'containerPort', 'port', 'host', 'path', 'key', 'ip', 'topologyKey', 'type'];
 /** Deeper values are compared as a whole. */
 const maxDepth = 24;
-/** A text with more edited lines is compared as a whole, which bounds the time that it takes. */
-const maxEditedLines = 200;
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
+export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /**
@@ -27,18 +25,27 @@ export function diffObjects(before: unknown, after: unknown, path: FieldPath = [
       );
     const parts =
       typeof before === 'string' && typeof after === 'string'
-        ? diffLines(before, after, path)
+        ? diffLines(before, after)?.map((hunk) => ({ path, ...hunk }))
         : diffElements(before ?? [], after ?? [], path);
     if (parts !== undefined) return parts;
     // Kubernetes drops a map with its last entry, but one entry is all that changed.
-    if (stringMaps.has(String(path.at(-1))) && isObject(before ?? {}) && isObject(after ?? {}))
+    if (optionalMaps.has(String(path.at(-1))) && isObject(before ?? {}) && isObject(after ?? {}))
       return diffObjects(before ?? {}, after ?? {}, path);
   }
   return isJsonEqual(before, after) ? [] : [toDiff(path, before, after)];
 }
 
-const stringMaps = new Set(['annotations', 'labels', 'data', 'limits', 'requests', 'resources', 'nodeSelector']);
-const getOwn = (object: Record<string, unknown>, key: string): unknown =>
+/** The maps for which being empty and being absent mean the same. That is not so for `emptyDir` or a selector. */
+export const optionalMaps = new Set([
+  'annotations',
+  'labels',
+  'data',
+  'limits',
+  'requests',
+  'resources',
+  'nodeSelector',
+]);
+export const getOwn = (object: Record<string, unknown>, key: string): unknown =>
   Object.hasOwn(object, key) ? (object[key] ?? undefined) : undefined;
 
 const toDiff = (path: FieldPath, before: unknown, after: unknown): FieldDiff => ({
@@ -53,22 +60,30 @@ function diffElements(before: unknown, after: unknown, path: FieldPath): FieldDi
   if (key === undefined) return undefined;
   const getId = (element: unknown) => asRecord(element)[key] as string | number;
   const toPath = (element: unknown): FieldPath => [...path, { key, value: getId(element) }];
-  const older = new Map(before.map((element) => [getId(element), element]));
+  const older = new Map(before.map((element, index) => [getId(element), index]));
   const newer = new Set(after.map(getId));
   const removed = new Map([...before.entries()].filter(([, element]) => !newer.has(getId(element))));
-  const kept = after.flatMap((element, index) => {
-    const previous = older.get(getId(element));
-    if (previous !== undefined) return diffObjects(previous, element, toPath(element));
+  let next = 0;
+  let isReordered = false;
+  const kept = after.flatMap((element) => {
+    const position = older.get(getId(element));
+    if (position !== undefined) {
+      isReordered ||= position < next;
+      next = position + 1;
+      return diffObjects(before[position], element, toPath(element));
+    }
     // An element that took the place of another and shares a value with it was renamed.
-    const replaced = removed.get(index);
+    const replaced = removed.get(next);
     if (replaced === undefined || !sharesValue(replaced, element)) return [toDiff(toPath(element), undefined, element)];
-    removed.delete(index);
+    removed.delete(next++);
     return [toDiff(toPath(element), replaced, element)];
   });
-  return [
+  const fields = [
     ...kept,
     ...[...removed].map(([index, element]) => ({ ...toDiff(toPath(element), element, undefined), index })),
   ];
+  // Only the whole list can show a new order. That would hide the edits in it, which matter more in most lists.
+  return isReordered && (fields.length === 0 || path.at(-1) === 'initContainers') ? undefined : fields;
 }
 
 function identifies(key: string, list: readonly unknown[]): boolean {
@@ -78,30 +93,3 @@ function identifies(key: string, list: readonly unknown[]): boolean {
 
 const sharesValue = (a: unknown, b: unknown): boolean =>
   Object.entries(asRecord(a)).some(([key, value]) => isJsonEqual(value, asRecord(b)[key]));
-
-/** Splits a text into lines that keep their line breaks. */
-export const splitLines = (text: string): string[] => text.match(/[^\n]*\n|[^\n]+/g) ?? [];
-
-function diffLines(before: string, after: string, path: FieldPath): FieldDiff[] | undefined {
-  const [older, newer] = [splitLines(before), splitLines(after)];
-  if (older.length < 2 && newer.length < 2) return undefined;
-  const parts = diffArrays(older, newer, { maxEditLength: maxEditedLines });
-  if (parts === undefined) return undefined;
-  const hunks: { before: string; after: string; context: { above: string; below: string } }[] = [];
-  let open: (typeof hunks)[number] | undefined;
-  let above = '';
-  for (const { added, removed, value } of parts) {
-    if (added || removed) {
-      if (open === undefined) {
-        open = { before: '', after: '', context: { above, below: '' } };
-        hunks.push(open);
-      }
-      open[added ? 'after' : 'before'] += value.join('');
-    } else {
-      if (open !== undefined) open.context.below = value[0] ?? '';
-      open = undefined;
-      above = value.at(-1) ?? '';
-    }
-  }
-  return hunks.map((hunk) => ({ path, ...hunk }));
-}
