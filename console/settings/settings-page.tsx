@@ -23,6 +23,7 @@ const descriptions: Readonly<Record<SettingName, string>> = {
   prompts: 'The system prompt of each LLM task.',
   knowledge: 'Chunk sizes, search weights and relevance thresholds.',
   drafting: 'When runbooks are drafted, and when a similar one is updated instead.',
+  history: 'What the change history records, how often and for how long.',
   suppression: 'Alert filters, maintenance windows, heartbeats and flap detection.',
   emails: 'Email notifications for approval requests and incidents.',
   triage: 'Category keywords and alerts to ignore.',

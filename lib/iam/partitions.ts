@@ -11,6 +11,7 @@ const partitions = {
   correlationKeys: keys.correlationKey,
   deadLetters: keys.deadLetter,
   sharedReads: keys.sharedRead,
+  history: keys.recording,
   circuits: keys.circuit,
   runbooks: keys.runbook,
   silences: keys.silence,

@@ -19,6 +19,7 @@ const coreFeatures = [
   'diagnosis',
   'planning',
   'gitops',
+  'history',
   'runbooks',
   'llm',
   'probes',

@@ -267,6 +267,7 @@ test('every route returns its declared response, and every change is audited', a
     'rules',
     'guardrails',
     'triage',
+    'history',
     'suppression',
     'drafting',
     'emails',

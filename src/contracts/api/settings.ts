@@ -30,6 +30,7 @@ const ValidSetting = z.discriminatedUnion('name', [
   effectiveSetting('prompts', settingSchemas.prompts),
   effectiveSetting('triage', settingSchemas.triage),
   effectiveSetting('drafting', settingSchemas.drafting),
+  effectiveSetting('history', settingSchemas.history),
   effectiveSetting('suppression', settingSchemas.suppression),
   effectiveSetting('emails', settingSchemas.emails),
 ]);
@@ -62,6 +63,7 @@ const SettingDocument = z.union([
   settingSchemas.prompts,
   settingSchemas.triage,
   settingSchemas.drafting,
+  settingSchemas.history,
   settingSchemas.suppression,
   settingSchemas.emails,
 ]);

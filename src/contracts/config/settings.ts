@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { SuppressionSettings } from '../alerts/suppression.ts';
+import { HistorySettings } from '../changes/history.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { WeeklyWindow } from '../common/time.ts';
 import { RuleSettings } from '../diagnosis/user-rules.ts';
@@ -141,6 +142,7 @@ export const settingSchemas = {
   autonomy: AutonomySettings,
   recovery: RecoverySettings,
   diagnosis: DiagnosisSettings,
+  history: HistorySettings,
   rules: RuleSettings,
   guardrails: Guardrails,
   guard: GuardSettings,

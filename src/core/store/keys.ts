@@ -81,6 +81,15 @@ export const keys = {
   sharedRead: (tenant: string, scope: string) => buildKey(`${tenant}#READ#${scope}`, 'READ'),
   readSlot: (tenant: string, cluster: string, slot: number) =>
     buildKey(readSlotPartition(tenant, cluster), `${prefixes.readSlot}${slot}`),
+  recording: (tenant: string, cluster: string) => buildKey(historyPartition(tenant, cluster), 'RECORDING'),
+  objectVersions: (tenant: string, cluster: string, namespace: string, type: string) =>
+    buildKey(historyPartition(tenant, cluster), `${prefixes.objectVersions(namespace)}${type}`),
+  baseline: (tenant: string, cluster: string, namespace: string, type: string, name: string) =>
+    buildKey(historyPartition(tenant, cluster), `BASELINE#${namespace}#${type}#${name}`),
+  change: (tenant: string, cluster: string, namespace: string, at: string, id: string) =>
+    buildKey(historyPartition(tenant, cluster), `${prefixes.change(namespace)}${at}#${id}`),
+  gap: (tenant: string, cluster: string, namespace: string, to: string, id: string) =>
+    buildKey(historyPartition(tenant, cluster), `${prefixes.gap(namespace)}${to}#${id}`),
   circuit: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `${prefixes.circuit}${id}`),
   setting: (tenant: string, name: string, version: number) =>
     buildKey(`${tenant}#SETTING#${name}`, `V#${padSequence(version)}`),
@@ -182,6 +191,9 @@ export const prefixes = {
   channelThread: 'THREAD#',
   circuit: 'CIRCUIT#',
   readSlot: 'SLOT#',
+  objectVersions: (namespace?: string) => (namespace === undefined ? 'VERSIONS#' : `VERSIONS#${namespace}#`),
+  change: (namespace: string) => `CHANGE#${namespace}#`,
+  gap: (namespace: string) => `GAP#${namespace}#`,
   slackAccount: 'ACCOUNT#',
   credential: 'CREDENTIAL#',
 } as const;
@@ -208,6 +220,9 @@ export const indexes = {
   users: (tenant: string) => `${tenant}#USERS`,
   webhooks: (tenant: string) => `${tenant}#WEBHOOKS`,
   reports: (tenant: string) => `${tenant}#REPORTS`,
+  recordings: (tenant: string) => `${tenant}#RECORDINGS`,
+  changes: (tenant: string, cluster: string) => `${tenant}#CHANGES#${cluster}`,
+  gaps: (tenant: string, cluster: string) => `${tenant}#GAPS#${cluster}`,
 } as const;
 
 /** Returns the start of an open approval request's index key. The highest risk sorts first. */
@@ -242,3 +257,6 @@ export const circuitPartition = (tenant: string): string => `${tenant}#CIRCUITS`
 
 /** The partition of the leases that limit the concurrent reads of a cluster. */
 export const readSlotPartition = (tenant: string, cluster: string): string => `${tenant}#READ#${cluster}`;
+
+/** The partition of a cluster's change history. */
+export const historyPartition = (tenant: string, cluster: string): string => `${tenant}#HISTORY#${cluster}`;

@@ -3,6 +3,7 @@ import { Silence, SuppressedAlert } from '../../contracts/alerts/suppression.ts'
 import { Webhook } from '../../contracts/alerts/webhook.ts';
 import { Ticket, Token } from '../../contracts/auth/token.ts';
 import { Invitation, OidcIdentity, Owners, User, UserEmail } from '../../contracts/auth/user.ts';
+import { Baseline, ObjectVersions, Recording, StoredChange, StoredGap } from '../../contracts/changes/history.ts';
 import { Channel, ChannelHealth } from '../../contracts/channels/channel.ts';
 import { ChannelThread } from '../../contracts/channels/delivery.ts';
 import { SlackAccount } from '../../contracts/channels/slack.ts';
@@ -117,6 +118,20 @@ export const schemas = {
   tenants: defineSchema('TENANTS', Tenants),
   projects: defineSchema('PROJECTS', Projects),
   sharedRead: defineSchema('READ', SharedRead),
+  recording: defineSchema('RECORDING', Recording, (value) => ({
+    list: indexes.recordings(value.tenant),
+    order: value.cluster,
+  })),
+  objectVersions: defineSchema('VERSIONS', ObjectVersions),
+  baseline: defineSchema('BASELINE', Baseline),
+  change: defineSchema('CHANGE', StoredChange, ({ tenant, cluster, id, change }) => ({
+    list: indexes.changes(tenant, cluster),
+    order: `${change.at}#${id}`,
+  })),
+  gap: defineSchema('GAP', StoredGap, ({ tenant, cluster, id, gap }) => ({
+    list: indexes.gaps(tenant, cluster),
+    order: `${gap.to}#${id}`,
+  })),
   circuit: defineSchema('CIRCUIT', OpenCircuit),
   evidence: defineSchema('EVIDENCE', EvidenceRecord),
   finding: defineSchema('FINDING', FindingRecord, undefined, 3),

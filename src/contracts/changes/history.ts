@@ -1,0 +1,93 @@
+import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
+import { Instant } from '../common/time.ts';
+import { KubeObject } from '../kubernetes/core.ts';
+import { Change } from './change.ts';
+
+const text = z.string();
+
+export const HistorySettings = z.strictObject({
+  /** If false, nothing new is recorded. */
+  enabled: z.boolean(),
+  /** The time between scheduled reads. On AWS it is rounded to whole minutes, and is at least one. */
+  intervalSeconds: z.int().min(5).max(3600),
+  retentionDays: z.int().min(1).max(365),
+  /** Recorded besides the built-in kinds, as `PLURAL.GROUP`. The reader identity needs `list` on them. */
+  customResources: z
+    .array(text.regex(/^[a-z0-9]{1,63}(\.[a-z0-9][a-z0-9-]{0,62}){2,8}$/, 'must be like certificates.cert-manager.io'))
+    .max(50),
+});
+export type HistorySettings = z.infer<typeof HistorySettings>;
+nameSchema({ HistorySettings }, 'What the change history records, how often and for how long.');
+
+/** A period in which changes may be missing. Omitted fields do not limit it: without `kind`, it covers all kinds. */
+export const HistoryGap = z.strictObject({
+  from: Instant,
+  to: Instant,
+  namespace: text.optional(),
+  kind: text.optional(),
+  name: text.optional(),
+  reason: text,
+});
+export type HistoryGap = z.infer<typeof HistoryGap>;
+nameSchema({ HistoryGap }, 'A period in which changes may be missing from the history.');
+
+/** Describes a gap in one line, such as `Role in shop from … to …: forbidden`. */
+export function describeGap({ from, to, namespace, kind, name, reason }: HistoryGap): string {
+  const subject = [kind ?? 'All kinds', name, namespace && `in ${namespace}`].filter(Boolean).join(' ');
+  return `${subject} from ${from} to ${to}: ${reason}`;
+}
+
+/** A change in the store. `cluster` is the cluster's ID. */
+export const StoredChange = z.strictObject({ tenant: text, cluster: text, id: text, change: Change });
+/** A gap that has ended, or whose end is known. */
+export const StoredGap = z.strictObject({ tenant: text, cluster: text, id: text, gap: HistoryGap });
+
+/** How far a cluster has been recorded. Read times are when the read began. */
+export const Recording = z.strictObject({
+  tenant: text,
+  cluster: text,
+  intervalSeconds: z.int(),
+  /** The connected namespaces, if not all. */
+  namespaces: z.array(text).optional(),
+  /** The first and the latest read of the whole cluster. */
+  since: Instant.optional(),
+  readAt: Instant.optional(),
+  /** Later reads of single namespaces. The empty name stands for the cluster-scoped kinds. */
+  partialReads: z.array(z.strictObject({ namespace: text, at: Instant })),
+  openGaps: z.array(HistoryGap.omit({ to: true })),
+  /** Set while a read is in progress. */
+  leaseUntil: Instant.optional(),
+});
+export type Recording = z.infer<typeof Recording>;
+
+/** `updating` means that enough replicas are ready, but a rollout has not finished. */
+export const WorkloadHealth = z.enum(['healthy', 'updating', 'unhealthy']);
+export type WorkloadHealth = z.infer<typeof WorkloadHealth>;
+
+/** The number of changes in the hour that ends at `until`. */
+const ChangeCount = z.strictObject({ until: Instant, count: z.int() });
+export type ChangeCount = z.infer<typeof ChangeCount>;
+
+/** The objects of one kind in one namespace at the latest read. An object is fetched only if its version differs. */
+export const ObjectVersions = z.strictObject({
+  namespace: text,
+  /** The kind, followed by the API group for a custom resource. */
+  type: text,
+  objects: z.array(
+    z.strictObject({ name: text, version: text, health: WorkloadHealth.optional(), changes: ChangeCount.optional() }),
+  ),
+  changes: ChangeCount.optional(),
+});
+export type ObjectVersions = z.infer<typeof ObjectVersions>;
+
+/** The latest desired state of an object, redacted. The next version is compared with it. */
+export const Baseline = z.strictObject({
+  uid: text.optional(),
+  /** Identifies the key of the pseudonyms. */
+  keyId: text,
+  state: KubeObject,
+  /** Parts that `state` lacks because they are binary or too large, with a keyed hash of each. */
+  omitted: z.array(z.strictObject({ path: z.array(text), hash: text })),
+});
+export type Baseline = z.infer<typeof Baseline>;
