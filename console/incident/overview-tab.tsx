@@ -15,6 +15,7 @@ import { CitedTextView, LlmSetupHint } from '../llm/reasoning.tsx';
 import { IncidentDraftSection } from '../runbooks/incident-draft.tsx';
 import { groupEvidence } from '../view-models/evidence.ts';
 import { formatPercent, formatTarget } from '../view-models/format.ts';
+import { ChangesSection } from './changes-section.tsx';
 import { FindingFigures } from './finding-figures.tsx';
 import { ProgressSteps } from './progress-steps.tsx';
 
@@ -50,6 +51,7 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
         <Section title="Findings">
           <Findings details={details} />
         </Section>
+        {details.changes && <ChangesSection report={details.changes} />}
         <Section title="Status">
           <SpaceBetween size="s">
             <Box>

@@ -63,14 +63,14 @@ const tools: Record<string, Tool> = {
     },
   }),
   get_incident: defineTool({
-    description: `Read an incident's triage, diagnosis, plans, decisions and first ${maxAlerts} alerts.`,
+    description: `Read an incident's triage, diagnosis, preceding changes, plans, decisions and first ${maxAlerts} alerts.`,
     input: z.strictObject({ incident: Id }),
     async run(input, { client }) {
-      const { incident, alerts, decisions } = await client.call('get-incident', {
+      const { incident, alerts, changes, decisions } = await client.call('get-incident', {
         params: { incident: input.incident },
       });
       const { proposals } = await waitForSubmission(client, incident.id, { seconds: 0 });
-      return { incident, alerts: alerts.slice(0, maxAlerts).map(({ alert }) => alert), proposals, decisions };
+      return { incident, alerts: alerts.slice(0, maxAlerts).map(({ alert }) => alert), changes, proposals, decisions };
     },
   }),
   list_approvals: defineTool({

@@ -1,4 +1,5 @@
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import { summarizeChanges } from '../../contracts/changes/report.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { findMatchingPage } from '../../contracts/incidents/matching-page.ts';
@@ -11,7 +12,7 @@ import { formatTimestamp } from './time.ts';
 
 /** Formats an incident with its alerts, findings, plans and outcomes. */
 export function formatIncident(details: IncidentDetails, commandPrefix: string): string {
-  const { incident, alerts, draft } = details;
+  const { incident, alerts, draft, changes } = details;
   const page = findMatchingPage(incident, details.reasoning)?.document;
   const { triage, diagnosis, status } = incident;
   const options = { at: new Date().toISOString(), width: getTerminalWidth(), verbose: false };
@@ -39,6 +40,7 @@ export function formatIncident(details: IncidentDetails, commandPrefix: string):
       : []),
     ...(triage === undefined ? [] : section('Triage', `${triage.severity}, ${triage.category}: ${triage.summary}`)),
     ...section('Alerts', summarizeAlerts(alerts, incident.alerts)),
+    ...(changes ? formatSection('Changes', summarizeChanges(changes).map(sanitizeLine), options) : []),
   ];
   // Skip findings that have a plan, because the plan output includes the cause.
   const planned = new Set(

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
+import { ChangeReport } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { AuditEntry } from '../incidents/audit-log.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
@@ -73,6 +74,8 @@ export const IncidentDetails = z.strictObject({
   alerts: z.array(AlertView),
   evidence: z.array(EvidenceRecord),
   findings: z.array(FindingRecord),
+  /** What changed before the last diagnosis. Absent if changes were not read, which does not mean that there were none. */
+  changes: ChangeReport.optional(),
   remediations: z.array(RemediationView),
   proposals: z.array(Proposal),
   approvalRequests: z.array(ApprovalRequestView),

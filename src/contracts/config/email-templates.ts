@@ -3,7 +3,7 @@ import { nameSchema } from '../common/schema-names.ts';
 
 /** The `{variables}` available in each template. Values are sanitized when the email is rendered. */
 const templateVariables = {
-  /** The approval request email. `{evidence}`, `{steps}`, `{diff}` and `{link}` must be separate paragraphs. */
+  /** The approval request email. `{evidence}`, `{changes}`, `{steps}`, `{diff}` and `{link}` must be separate paragraphs. */
   request: [
     'name',
     'cluster',
@@ -18,6 +18,7 @@ const templateVariables = {
     'code',
     'incident',
     'evidence',
+    'changes',
     'steps',
     'diff',
     'link',
@@ -44,7 +45,7 @@ const templateVariables = {
   ended: ['name', 'cluster', 'namespace', 'object', 'plan', 'risk', 'code', 'incident', 'outcome'],
   outcome: ['by', 'at'],
   /** The email about a change to an incident. `{event}` comes from `incident.events`. */
-  incident: ['name', 'event', 'alert', 'location', 'severity', 'reason', 'incident', 'evidence', 'link'],
+  incident: ['name', 'event', 'alert', 'location', 'severity', 'reason', 'incident', 'evidence', 'changes', 'link'],
 } as const;
 
 /** The changes to an incident that users are notified of. */
@@ -63,7 +64,7 @@ export const IncidentEmailEvent = z.enum([
 export type IncidentEmailEvent = z.infer<typeof IncidentEmailEvent>;
 
 /** Placeholders that must be a paragraph by themselves. */
-const blockPlaceholders: readonly string[] = ['{evidence}', '{steps}', '{diff}', '{link}'];
+const blockPlaceholders: readonly string[] = ['{evidence}', '{changes}', '{steps}', '{diff}', '{link}'];
 
 const template = (variables: readonly string[], maxLength: number) =>
   z

@@ -7,6 +7,7 @@ import type { Store } from '../ports.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { listItems, loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
+import { loadIncidentChanges } from './changes.ts';
 
 /** Keeps the response of a very large incident below Lambda's limit of 6 MB. */
 const maxAlerts = 1000;
@@ -40,10 +41,11 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
       listItems(store, schemas.decision, pk, prefixes.decision),
       listItems(store, schemas.operation, pk, prefixes.operation),
     ]);
-  const [reasoning, summary, draft] = await Promise.all([
+  const [reasoning, summary, draft, changes] = await Promise.all([
     loadItem(store, schemas.reasoning, keys.reasoning(incident.tenant, incident.id)),
     loadItem(store, schemas.summary, keys.summary(incident.tenant, incident.id, incident.investigation?.number)),
     loadItem(store, schemas.draftJob, keys.draftJob(incident.tenant, incident.id)),
+    loadIncidentChanges(store, incident),
   ]);
   const values = <T>(stored: { value: T }[]) => stored.map(({ value }) => value);
   // Repeated alerts are stored only as a count on their fingerprint.
@@ -59,6 +61,7 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     alerts: values(alerts).map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
     evidence: values(evidence),
     findings: values(findings),
+    ...(changes && { changes }),
     remediations: values(remediations).map(toRemediationView),
     proposals: values(proposals).map((proposal) => ({
       ...proposal,

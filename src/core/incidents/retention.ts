@@ -28,7 +28,7 @@ export async function getExpiryCutoff(
 }
 
 /**
- * Deletes the evidence, step receipts, LLM calls, questions and summary of incidents past the retention period. Audit
+ * Deletes the evidence, changes, step receipts, LLM calls, questions and summary of incidents past the retention period. Audit
  * logs, alerts, findings, plans, citations, decisions and operations are kept. The next call continues a backlog.
  */
 export async function pruneEndedIncidents(ports: RetentionPorts, tenant: string, now: Instant): Promise<void> {
@@ -101,6 +101,11 @@ async function pruneOrDefer(
     return [upsertItem(schemas.retentionDeferral, key, undefined, { incident: id, cutoff })];
   }
   await deleteEvidence(ports, incident);
+  await deleteItems(store, {
+    pk: incidentPartition(tenant, id),
+    prefix: keys.incidentChanges(tenant, id).sk,
+    limit: 1,
+  });
   await deleteItems(store, { pk: llmPartition(tenant, id), limit: largeItemBatchSize });
   await deleteItems(store, { pk: incidentPartition(tenant, id), prefix: prefixes.receipt, limit: writeBatchSize });
   return [];

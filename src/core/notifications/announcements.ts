@@ -5,6 +5,7 @@ import { canAccessProject } from '../../contracts/tenancy/project.ts';
 import { listApprovers } from '../approvals/approvers.ts';
 import { selectAskedApprovers } from '../approvals/follow-ups.ts';
 import { isOpen } from '../approvals/requests.ts';
+import { loadIncidentChanges } from '../incidents/changes.ts';
 import type { Store } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
@@ -55,11 +56,12 @@ async function sendEmails(ports: EmailPorts, row: Announcement) {
   const key = keys.incident(row.tenant, row.incident);
   const { value: incident } = await requireItem(ports.store, schemas.incident, key, `incident ${row.incident}`);
   const templates = (await ports.settings.read(row.tenant, 'emails')).value;
+  const changes = await loadIncidentChanges(ports.store, incident);
   const results = { sent: [...row.sent], refused: [...row.refused] };
   const errors: Error[] = [];
   let consecutiveFailures = 0;
   for (const user of await listRecipients(ports.store, row, incident)) {
-    const email = renderIncidentEmail({ templates, user, incident }, row, ports.site.getConfig().url);
+    const email = renderIncidentEmail({ templates, user, incident, changes }, row, ports.site.getConfig().url);
     try {
       const result = await ports.email.send({ to: user.email, ...email, id: deriveId(row.id, user.id) });
       if (result === 'off') break;

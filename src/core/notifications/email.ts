@@ -1,5 +1,6 @@
 import escapeHtml from 'escape-html';
 import type { User } from '../../contracts/auth/user.ts';
+import { type ChangeReport, summarizeChanges } from '../../contracts/changes/report.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { EmailTemplates, IncidentEmailEvent } from '../../contracts/config/email-templates.ts';
@@ -25,12 +26,15 @@ export interface RenderOptions {
   paragraphs: readonly string[];
   variables: Readonly<Record<string, string>>;
   evidence?: readonly string[];
+  changes?: ChangeReport | undefined;
   steps?: readonly string[];
   diff?: readonly string[];
   link?: { url: string; label: string };
 }
 
 const maxSubjectLength = 200;
+/** Precedes the summary of an incident's changes. */
+export const changesLabel = 'What changed';
 
 /** Renders a template as plain text and HTML. Variables and evidence are untrusted and are sanitized here. */
 function renderEmail(options: RenderOptions): RenderedEmail {
@@ -46,18 +50,22 @@ function renderEmail(options: RenderOptions): RenderedEmail {
   const diff = (options.diff ?? [])
     .map((line) => line.replace(/^([-+]? *)(.*)/s, (_, indent, rest) => indent + sanitize(rest)))
     .join('\n');
-  const paragraphs = options.paragraphs.filter((paragraph) => paragraph !== '{diff}' || diff !== '');
+  const changes = options.changes ? summarizeChanges(options.changes).map(sanitize) : [];
+  const paragraphs = options.paragraphs
+    .filter((paragraph) => paragraph !== '{diff}' || diff !== '')
+    .filter((paragraph) => paragraph !== '{changes}' || changes.length > 0);
   const text = paragraphs.map((paragraph) => {
     if (paragraph === '{diff}') return diff;
-    if (paragraph === '{evidence}') return evidence.map((line) => `- ${line}`).join('\n');
+    if (paragraph === '{evidence}') return formatTextList(evidence);
+    if (paragraph === '{changes}') return `${changesLabel}:\n${formatTextList(changes)}`;
     if (paragraph === '{steps}') return steps.join('\n');
     if (paragraph === '{link}') return link?.url ?? '';
     return fill(paragraph, identity);
   });
   const html = paragraphs.map((paragraph) => {
     if (paragraph === '{diff}') return `<pre style="overflow-x:auto">${escapeHtml(diff)}</pre>`;
-    if (paragraph === '{evidence}')
-      return `<ul>${evidence.map((line) => `<li>${escapeHtml(line)}</li>`).join('')}</ul>`;
+    if (paragraph === '{evidence}') return formatHtmlList(evidence);
+    if (paragraph === '{changes}') return `<p>${changesLabel}:</p>${formatHtmlList(changes)}`;
     if (paragraph === '{steps}') return `<p>${steps.map((line) => escapeHtml(line)).join('<br>')}</p>`;
     if (paragraph === '{link}')
       return link
@@ -80,6 +88,10 @@ export function sanitize(text: string): string {
     .replace(/\b(www)\./gi, '$1[.]');
 }
 
+const formatTextList = (lines: readonly string[]): string => lines.map((line) => `- ${line}`).join('\n');
+const formatHtmlList = (lines: readonly string[]): string =>
+  `<ul>${lines.map((line) => `<li>${escapeHtml(line)}</li>`).join('')}</ul>`;
+
 const identity = (text: string): string => text;
 
 /** Sized for touch screens and legible in light and dark mode. */
@@ -101,6 +113,7 @@ export interface ApprovalEmailContext {
   incident: Pick<Incident, 'id' | 'title' | 'cluster'>;
   approvalRequest: Pick<ApprovalRequest, 'code' | 'expiresAt' | 'confirmation' | 'keepsChanges'>;
   proposal: Pick<Proposal, 'plan' | 'cluster' | 'citations' | 'policy'>;
+  changes?: ChangeReport | undefined;
 }
 
 /** Keeps the email readable on a phone. The decision page shows all evidence. */
@@ -137,6 +150,7 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
       ...(proposal.citations ?? []).map(formatCitation),
     ],
     steps: [...describeSteps(proposal.plan), ...(sources === undefined ? [] : [`Values: ${sources}.`])],
+    changes: context.changes,
     diff: excerptSourceDiff(proposal.plan),
     link: { url, label: template.link },
   });
@@ -168,7 +182,12 @@ export function renderOutcomeEmail(
 
 /** Renders the email about a change to an incident. It has no link if the server's URL is unknown. */
 export function renderIncidentEmail(
-  { templates, user, incident }: { templates: EmailTemplates; user: Pick<User, 'name'>; incident: Incident },
+  {
+    templates,
+    user,
+    incident,
+    changes,
+  }: Pick<ApprovalEmailContext, 'templates' | 'user' | 'changes'> & { incident: Incident },
   { event, message, pullRequest }: { event: IncidentEmailEvent; message: string; pullRequest?: string | undefined },
   siteUrl: string | undefined,
 ): RenderedEmail {
@@ -192,6 +211,7 @@ export function renderIncidentEmail(
       incident: incident.id,
     },
     evidence: findings.map(({ object, cause }) => `${object.kind} ${object.name}: ${cause.title}`),
+    changes,
     ...(siteUrl && { link: { url: `${siteUrl.replace(/\/$/, '')}/incidents/${incident.id}`, label: link } }),
     ...(pullRequest && { link: { url: pullRequest, label: templates.incident.pullRequestLink } }),
   });

@@ -7,6 +7,7 @@ import {
   getNotificationKey,
   recordNotification,
 } from '../approvals/notification-records.ts';
+import { loadIncidentChanges } from '../incidents/changes.ts';
 import type { Ports } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
@@ -55,6 +56,7 @@ export async function sendApprovalEmail(
     incident: storedIncident.value,
     approvalRequest,
     proposal: proposal.value,
+    changes: content.kind === 'request' ? await loadIncidentChanges(store, storedIncident.value) : undefined,
   };
   const email =
     content.kind === 'request'

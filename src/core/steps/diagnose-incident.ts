@@ -4,6 +4,7 @@ import type { HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { describeImpact } from '../diagnosis/impact.ts';
+import { buildChangeReportWrites } from '../incidents/changes.ts';
 import { findRootCauseOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
@@ -73,6 +74,7 @@ async function prepareDiagnosis(
       updateItem(schemas.incident, stored, next),
       ...writes,
       ...buildFindingWrites(input, selected, state.record),
+      ...(await buildChangeReportWrites(store, next, state.record)),
     ],
     log: [
       buildSystemEntry('diagnose-incident', now, 'incident_diagnosed', incident, {

@@ -37,6 +37,7 @@ export const keys = {
   alert: (tenant: string, incident: string, alert: string) => incidentKey(tenant, incident, `ALERT#${alert}`),
   evidence: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `EVIDENCE#${id}`),
   finding: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `FINDING#${id}`),
+  incidentChanges: (tenant: string, incident: string) => incidentKey(tenant, incident, 'CHANGES'),
   reasoning: (tenant: string, incident: string) => incidentKey(tenant, incident, 'REASONING'),
   draftJob: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'DRAFT'),
   draftOutbox: (tenant: string, incident: string) =>

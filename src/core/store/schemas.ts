@@ -4,6 +4,7 @@ import { Webhook } from '../../contracts/alerts/webhook.ts';
 import { Ticket, Token } from '../../contracts/auth/token.ts';
 import { Invitation, OidcIdentity, Owners, User, UserEmail } from '../../contracts/auth/user.ts';
 import { Baseline, ObjectVersions, Recording, StoredChange, StoredGap } from '../../contracts/changes/history.ts';
+import { ChangeReport } from '../../contracts/changes/report.ts';
 import { Channel, ChannelHealth } from '../../contracts/channels/channel.ts';
 import { ChannelThread } from '../../contracts/channels/delivery.ts';
 import { SlackAccount } from '../../contracts/channels/slack.ts';
@@ -134,6 +135,7 @@ export const schemas = {
   })),
   circuit: defineSchema('CIRCUIT', OpenCircuit),
   evidence: defineSchema('EVIDENCE', EvidenceRecord),
+  incidentChanges: defineSchema('INCCHANGES', ChangeReport),
   finding: defineSchema('FINDING', FindingRecord, undefined, 3),
   remediation: defineSchema(
     'REMEDIATION',

@@ -14,8 +14,8 @@ const templates = EmailTemplates.parse(
   JSON.parse(readFileSync(join(root, 'layers/default-config/emails.json'), 'utf8')),
 );
 const url = 'https://mendgate.test/decide#1.AbC_-9';
-/** A plan without a change in Git has no diff paragraph. */
-const paragraphCount = templates.request.paragraphs.length - 1;
+/** A plan without a change in Git has no diff paragraph, and an incident without a report of changes none for it. */
+const paragraphCount = templates.request.paragraphs.filter((text) => !/^\{(diff|changes)\}$/.test(text)).length;
 
 const buildContext = (
   overrides: { plan?: object; alert?: string; name?: string; templates?: EmailTemplates } = {},

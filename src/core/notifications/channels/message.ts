@@ -1,3 +1,4 @@
+import { summarizeChanges } from '../../../contracts/changes/report.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
 import { formatAwsLocation } from '../../../contracts/common/resource.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
@@ -10,19 +11,20 @@ import { describeSources } from '../../../contracts/remediation/value-source.ts'
 import { listApprovers, listPlanApprovers } from '../../approvals/approvers.ts';
 import { formatApprovalName, isOpen, requireProposal } from '../../approvals/requests.ts';
 import { redactText } from '../../common/redaction.ts';
+import { loadIncidentChanges } from '../../incidents/changes.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { incidentPartition, keys, prefixes } from '../../store/keys.ts';
 import { loadItems, requireItem } from '../../store/read.ts';
 import { schemas } from '../../store/schemas.ts';
-import { formatUtcMinute, sanitize } from '../email.ts';
+import { changesLabel, formatUtcMinute, sanitize } from '../email.ts';
 
 /** An incident and its approval requests, as they are now. */
 export interface IncidentSnapshot {
   incident: Incident;
   requests: ApprovalRequest[];
 }
-/** Values by label. Empty values are not shown. */
-type Facts = Record<string, string | undefined>;
+/** Values by label, as one line or several. Empty values are not shown. */
+type Facts = Record<string, string | readonly string[] | undefined>;
 
 /** Slack allows 3,000 characters in a block. */
 const maxChangeLength = 2800;
@@ -89,19 +91,26 @@ export async function buildMessage(
   const common = { id, event, at, isFollowUp, links, incident };
   const context = { Where: incident.location, Severity: incident.severity };
   const request = snapshot.requests.find((item) => item.id === notification.approvalRequest);
-  if (request !== undefined)
-    return { ...common, ...(await describeRequest(ports.store, request, { Details: text, Alert: title, ...context })) };
+  // A follow-up without a request continues a thread that has already listed the changes.
+  const report = isFollowUp && !request ? undefined : await loadIncidentChanges(ports.store, snapshot.incident);
+  const changes = { [changesLabel]: report && summarizeChanges(report) };
+  if (request !== undefined) {
+    const facts = { Details: text, Alert: title, ...context, ...changes };
+    return { ...common, ...(await describeRequest(ports.store, request, facts)) };
+  }
 
-  const headings: Facts = (await ports.settings.read(tenant, 'emails')).value.incident.events;
+  const headings: Record<string, string> = (await ports.settings.read(tenant, 'emails')).value.incident.events;
   return {
     ...common,
     title: sanitize(`${headings[event] ?? 'Updated'}: ${title}`),
-    facts: toFacts({ Details: text ?? reason, ...context, Cause: diagnosis?.findings[0]?.cause.title }),
+    facts: toFacts({ Details: text ?? reason, ...context, Cause: diagnosis?.findings[0]?.cause.title, ...changes }),
   };
 }
 
 const toFacts = (facts: Facts): ChannelMessage['facts'] =>
-  Object.entries(facts).flatMap(([label, value]) => (value ? [{ label, value: sanitize(value) }] : []));
+  Object.entries(facts).flatMap(([label, value]) =>
+    value ? [{ label, value: [value].flat().map(sanitize).join('\n') }] : [],
+  );
 
 function formatChange({ confirmation }: ApprovalRequest, plan: Plan): string {
   const steps = describeSteps(plan).map(sanitizeLine).join('\n');

@@ -1,0 +1,84 @@
+import Box from '@cloudscape-design/components/box';
+import Button from '@cloudscape-design/components/button';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import StatusIndicator from '@cloudscape-design/components/status-indicator';
+import { type ReactNode, useState } from 'react';
+import {
+  type ChangedField,
+  type ChangeReport,
+  type ChangeView,
+  formatChangeTime,
+  listChangeFacts,
+  noChangesMessage,
+} from '../../src/contracts/changes/report.ts';
+import { formatResource } from '../../src/contracts/common/resource.ts';
+import { Section } from '../components/section.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
+import { formatTimestamp, pluralize } from '../view-models/format.ts';
+import { toDisplayText } from '../view-models/text.ts';
+
+const initialCount = 3;
+
+/** Shows what changed before an incident was diagnosed, and the gaps in that history. */
+export function ChangesSection({ report: { until, items, omitted, gaps } }: { report: ChangeReport }): ReactNode {
+  const [isExpanded, setExpanded] = useState(false);
+  const shown = isExpanded ? items : items.slice(0, initialCount);
+  return (
+    <Section title="What changed" description={`Until the evidence was collected at ${formatTimestamp(until)}.`}>
+      <SpaceBetween size="m">
+        {gaps.map((gap) => (
+          <StatusIndicator key={gap} type="warning">
+            Changes may be missing: <InlineText text={gap} maxLength={500} />
+          </StatusIndicator>
+        ))}
+        {items.length + gaps.length === 0 && <Box color="text-body-secondary">{noChangesMessage}</Box>}
+        {shown.map((change, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: changes have no ID and no state
+          <ChangeItem key={index} change={change} />
+        ))}
+        {shown.length < items.length && (
+          <Button variant="inline-link" onClick={() => setExpanded(true)}>
+            {`Show ${pluralize(items.length - shown.length, 'more change')}`}
+          </Button>
+        )}
+        {shown.length === items.length && omitted > 0 && (
+          <Box color="text-body-secondary">
+            {pluralize(omitted, 'more change')} can be listed with <code>mendgate changes</code>.
+          </Box>
+        )}
+      </SpaceBetween>
+    </Section>
+  );
+}
+
+function ChangeItem({ change }: { change: ChangeView }): ReactNode {
+  const { object, message, fields, omittedFields, isInFinding } = change;
+  const facts = [formatChangeTime(change), ...listChangeFacts(change), ...(isInFinding ? ['named in a finding'] : [])];
+  return (
+    <div className="mg-evidence mg-change">
+      <div>
+        <Box variant="strong" display="block">
+          <InlineText text={formatResource(object)} />
+        </Box>
+        <Box color="text-body-secondary">
+          <InlineText text={facts.join(' · ')} maxLength={600} />
+        </Box>
+      </div>
+      {fields.length === 0 && <InlineText text={message} maxLength={500} />}
+      {fields.map(renderField)}
+      {omittedFields && <Box color="text-body-secondary">{pluralize(omittedFields, 'more field')}</Box>}
+    </div>
+  );
+}
+
+const renderField = ({ name, before, after }: ChangedField, index: number): ReactNode => (
+  <div key={index}>
+    <code>
+      <InlineText text={name} />
+    </code>
+    {before !== undefined && <del className="mg-diff-removed">{markLines('−', before)}</del>}
+    {after !== undefined && <ins className="mg-diff-added">{markLines('+', after)}</ins>}
+  </div>
+);
+
+const markLines = (sign: string, text: string): string => toDisplayText(text, 500).text.replace(/^/gm, `${sign} `);

@@ -1,0 +1,160 @@
+import * as z from 'zod';
+import type { Json } from '../common/json.ts';
+import { formatResource } from '../common/resource.ts';
+import { nameSchema } from '../common/schema-names.ts';
+import { truncateText } from '../common/text.ts';
+import { Instant } from '../common/time.ts';
+import { type Change, type FieldDiff, formatFieldName } from './change.ts';
+
+/** A field's values as text. One is absent if the field did not exist, and both if the source reports no values. */
+const ChangedField = z.strictObject({ name: z.string(), before: z.string().optional(), after: z.string().optional() });
+export type ChangedField = z.infer<typeof ChangedField>;
+
+/** A change as users see it. Long values are cut, so it is never the source of a value in a plan. */
+export const ChangeView = z.strictObject({
+  /** When it was made or, if `notBefore` is set, when it was noticed. */
+  at: Instant,
+  notBefore: Instant.optional(),
+  object: z.strictObject({ kind: z.string(), namespace: z.string().optional(), name: z.string() }),
+  message: z.string(),
+  fields: z.array(ChangedField),
+  omittedFields: z.int().optional(),
+  by: z.string().optional(),
+  revision: z.string().optional(),
+  wasHealthy: z.boolean().optional(),
+  /** Set if a finding of the incident names the object. */
+  isInFinding: z.literal(true).optional(),
+});
+export type ChangeView = z.infer<typeof ChangeView>;
+nameSchema({ ChangeView }, 'A change with its fields before and after. Secrets are redacted and long values are cut.');
+
+/** The answer to "What changed?". Nothing changed only if `items` and `gaps` are empty and `omitted` is 0. */
+export const ChangeReport = z.strictObject({
+  /** The end of the period that was read. */
+  until: Instant,
+  items: z.array(ChangeView),
+  /** How many more changes were found. */
+  omitted: z.int(),
+  /** Why changes may be missing. */
+  gaps: z.array(z.string()),
+});
+export type ChangeReport = z.infer<typeof ChangeReport>;
+nameSchema({ ChangeReport }, 'Changes and the gaps in their history. With a gap, other changes may have been made.');
+
+const maxFields = 20;
+const maxGaps = 10;
+const maxTextLength = 500;
+const cut = (text: string): string => truncateText(text, maxTextLength);
+
+/** Converts a change for display. */
+export function toChangeView(change: Change): ChangeView {
+  const { at, notBefore, object, message, by, revision, wasHealthy } = change;
+  const fields = change.diff?.map(toChangedField) ?? change.fields?.map((name) => ({ name: cut(name) })) ?? [];
+  const { kind, namespace, name } = object;
+  return {
+    at,
+    ...(notBefore !== undefined && { notBefore }),
+    object: { kind: cut(kind), ...(namespace !== undefined && { namespace: cut(namespace) }), name: cut(name) },
+    message: cut(message),
+    fields: fields.slice(0, maxFields),
+    ...(fields.length > maxFields && { omittedFields: fields.length - maxFields }),
+    ...(by !== undefined && { by: cut(by) }),
+    ...(revision !== undefined && { revision: cut(revision) }),
+    ...(wasHealthy !== undefined && { wasHealthy }),
+  };
+}
+
+function toChangedField({ path, before, after, context }: FieldDiff): ChangedField {
+  const format = (value: Json | undefined) => {
+    // In a text, an empty side means that lines were only added or only removed.
+    if (value === undefined || (context && value === '')) return undefined;
+    if (typeof value !== 'string') return JSON.stringify(value);
+    return (context ? value.replace(/\n$/, '') : value) || '""';
+  };
+  const [older, newer] = [format(before), format(after)];
+  const start = findExcerptStart(older ?? '', newer ?? '');
+  const excerpt = (text: string) => cut(start === 0 ? text : `…${text.slice(start)}`);
+  return {
+    name: cut(formatFieldName(path)),
+    ...(older !== undefined && { before: excerpt(older) }),
+    ...(newer !== undefined && { after: excerpt(newer) }),
+  };
+}
+
+/** Two long values that are cut before their first difference would look the same. */
+function findExcerptStart(a: string, b: string, visibleLength = maxTextLength): number {
+  if (Math.max(a.length, b.length) <= visibleLength) return 0;
+  let common = 0;
+  while (common < a.length && a[common] === b[common]) common += 1;
+  return common < visibleLength / 2 ? 0 : common - Math.floor(visibleLength / 4);
+}
+
+/**
+ * Builds a report with the changes that findings name first, and otherwise the newest first.
+ *
+ * @param limits - `length` is the number of characters of JSON that the changes may take.
+ */
+export function buildChangeReport(
+  { until, changes, gaps }: { until: Instant; changes: readonly ChangeView[]; gaps: readonly string[] },
+  limits: { items: number; length: number },
+): ChangeReport {
+  const sorted = changes.toSorted(
+    (a, b) => Number(b.isInFinding ?? false) - Number(a.isInFinding ?? false) || b.at.localeCompare(a.at),
+  );
+  const items: ChangeView[] = [];
+  let length = 0;
+  for (const change of sorted.slice(0, limits.items)) {
+    length += JSON.stringify(change).length;
+    if (length > limits.length && items.length > 0) break;
+    items.push(change);
+  }
+  return { until, items, omitted: changes.length - items.length, gaps: [...new Set(gaps)].slice(0, maxGaps).map(cut) };
+}
+
+/** Formats the time of a change in UTC, as a range if it is known only that far. */
+export function formatChangeTime({ at, notBefore }: ChangeView): string {
+  const format = (instant: Instant) => `${instant.slice(0, 10)} ${instant.slice(11, 19)}`;
+  if (notBefore === undefined) return `${format(at)} UTC`;
+  const isSameDay = notBefore.slice(0, 10) === at.slice(0, 10);
+  return `between ${format(notBefore)} and ${isSameDay ? at.slice(11, 19) : format(at)} UTC`;
+}
+
+/** Lists what is known about a change's circumstances: its author, its revision and the health before it. */
+export const listChangeFacts = ({ by, revision, wasHealthy }: ChangeView): string[] => [
+  ...(by === undefined ? [] : [`by ${by}`]),
+  ...(revision === undefined ? [] : [revision]),
+  ...(wasHealthy === undefined ? [] : [wasHealthy ? 'healthy before' : 'already unhealthy before']),
+];
+
+const maxSummaryChanges = 3;
+const maxSummaryValueLength = 60;
+
+function describeField({ name, before, after }: ChangedField): string {
+  const start = findExcerptStart(before ?? '', after ?? '', maxSummaryValueLength);
+  const format = (text: string) =>
+    truncateText(`${start === 0 ? '' : '…'}${text.slice(start)}`.replace(/\s+/g, ' ').trim(), maxSummaryValueLength);
+  if (before === undefined) return after === undefined ? name : `${name}: added ${format(after)}`;
+  return after === undefined ? `${name}: removed ${format(before)}` : `${name}: ${format(before)} → ${format(after)}`;
+}
+
+function describeChange(change: ChangeView): string {
+  const { object, message, fields, omittedFields = 0 } = change;
+  const others = fields.length - 1 + omittedFields;
+  const what = fields[0] ? `${describeField(fields[0])}${others > 0 ? ` and ${others} more` : ''}` : message;
+  return `${formatResource(object)}: ${what} (${[formatChangeTime(change), ...listChangeFacts(change)].join(', ')})`;
+}
+
+/** Says that nothing changed. Use it only for a report without changes and gaps. */
+export const noChangesMessage = 'No changes were recorded.';
+
+/** Summarizes a report in at most four lines. */
+export function summarizeChanges({ items, omitted, gaps }: ChangeReport): string[] {
+  const lines = items.slice(0, maxSummaryChanges).map(describeChange);
+  const others = items.length - lines.length + omitted;
+  const note = [
+    ...(others > 0 ? [`${others} more change${others === 1 ? '' : 's'}.`] : []),
+    ...(gaps[0] === undefined ? [] : [`Changes may be missing: ${gaps[0]}`]),
+  ].join(' ');
+  if (note !== '') return [...lines, note];
+  return lines.length > 0 ? lines : [noChangesMessage];
+}

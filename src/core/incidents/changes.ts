@@ -1,0 +1,94 @@
+import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
+import type { Change } from '../../contracts/changes/change.ts';
+import { buildChangeReport, type ChangeReport, toChangeView } from '../../contracts/changes/report.ts';
+import type { ClusterStateRecord, RecordedQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { findOwningProject, type Project } from '../../contracts/tenancy/project.ts';
+import { listProjects } from '../access/tenancy/projects.ts';
+import { formatObjectRef } from '../model/finding.ts';
+import type { Store, Write } from '../ports.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem, skipUnreadable } from '../store/read.ts';
+import { deleteItem, schemas, upsertItem } from '../store/schemas.ts';
+
+/** The report is read with the incident and for each notification. */
+const limits = { items: 50, length: 40_000 };
+
+type Found = { changes: Change[]; gaps: string[] };
+
+/** Loads what changed before an incident's last diagnosis. Undefined if it has none, or its evidence has expired. */
+export async function loadIncidentChanges(
+  store: Pick<Store, 'get'>,
+  { tenant, id }: Pick<Incident, 'tenant' | 'id'>,
+): Promise<ChangeReport | undefined> {
+  return (await loadItem(store, schemas.incidentChanges, keys.incidentChanges(tenant, id)).catch(skipUnreadable))
+    ?.value;
+}
+
+/** Builds the write that keeps the changes in the evidence of a diagnosed incident. */
+export async function buildChangeReportWrites(
+  store: Store,
+  incident: Incident,
+  record: ClusterStateRecord,
+): Promise<Write[]> {
+  const key = keys.incidentChanges(incident.tenant, incident.id);
+  const stored = await loadItem(store, schemas.incidentChanges, key);
+  if (record.probes !== undefined || record.notExamined !== undefined) return stored ? [deleteItem(stored)] : [];
+  const projects = incident.project === undefined ? [] : await listProjects(store, incident.tenant);
+  return [upsertItem(schemas.incidentChanges, key, stored, reportChanges(incident, record, projects))];
+}
+
+function reportChanges(incident: Incident, record: ClusterStateRecord, projects: readonly Project[]): ChangeReport {
+  const { changes, gaps } = record.aws ? findAwsChanges(record.aws) : findClusterChanges(record.reads);
+  const toRef = ({ kind, ...metadata }: Change['object']) => formatObjectRef({ kind, metadata });
+  const named = new Set(
+    (incident.diagnosis?.findings ?? []).flatMap(({ object, evidence }) => [
+      toRef(object),
+      // CI reports a deployment without the kind of its workload.
+      toRef({ ...object, kind: 'Workload' }),
+      ...evidence.map(({ from }) => from),
+    ]),
+  );
+  // Evidence can cover other projects' namespaces, of which members see only what the findings say.
+  const isVisible = ({ object: { namespace } }: Change) =>
+    incident.project === undefined ||
+    record.aws !== undefined ||
+    [undefined, incident.namespace].includes(namespace) ||
+    findOwningProject(projects, { cluster: incident.cluster, namespace }) === incident.project;
+  const visible = changes.filter(isVisible);
+  if (visible.length < changes.length) gaps.push(`namespaces outside of project ${incident.project} are not shown`);
+  const views = visible.map((change) => ({
+    ...toChangeView(change),
+    ...(named.has(toRef(change.object)) && { isInFinding: true as const }),
+  }));
+  return buildChangeReport({ until: record.at, changes: views, gaps }, limits);
+}
+
+function findClusterChanges(reads: readonly RecordedQuery[]): Found {
+  const results = reads.flatMap(({ query, result }) =>
+    query.verb === 'signals' && query.of === 'changes' && result.is !== 'absent' ? [result] : [],
+  );
+  if (results.length === 0) return { changes: [], gaps: ['there is no change history for this cluster'] };
+  const changes = results.flatMap((result) => (result.is === 'changes' ? result.items : []));
+  return {
+    // The read of each namespace also has the changes to cluster-scoped objects.
+    changes: [...new Map(changes.map((change) => [JSON.stringify(change), change])).values()],
+    gaps: results
+      .flatMap((result) =>
+        result.is === 'unknown' ? result.reason : (result.is === 'changes' && result.incomplete) || [],
+      )
+      .map((reason) => (parseGapReason(reason).is === 'other' ? reason : `a source could not be read (${reason})`)),
+  };
+}
+
+function findAwsChanges({ resources, gaps }: AwsEvidence): Found {
+  if (resources.length === 0) return { changes: [], gaps: ['the resource could not be read'] };
+  return {
+    changes: resources.flatMap(({ ref, changes }) => changes.map((event) => ({ ...event, object: ref }))),
+    gaps: [
+      ...gaps.filter(({ source }) => source.startsWith('changes of ')).map((gap) => `${gap.source}: ${gap.reason}`),
+      ...(resources.length > 1 ? ['CloudTrail is not searched for changes to related resources'] : []),
+    ],
+  };
+}
