@@ -327,6 +327,8 @@ export interface Cluster {
     previous: boolean;
     lines: number;
     period?: LogPeriod | undefined;
+    /** Starts each line with the kubelet's timestamp, where that is known. */
+    timestamps?: true;
   }): Promise<string | undefined>;
   patch(
     ref: ObjectRef,

@@ -18,6 +18,7 @@ interface LogRequest {
   previous: boolean;
   lines: number;
   period?: LogPeriod | undefined;
+  timestamps?: true;
 }
 
 /** Returns the last lines of a container log, up to about 1 MB, or undefined if the log does not exist. */
@@ -33,6 +34,7 @@ export async function readLogs(
       ? { tailLines: String(Math.max(0, Math.trunc(request.lines))), limitBytes: String(requestLimitBytes) }
       : { timestamps: 'true', limitBytes: String(pastLimitBytes) }),
     ...(sinceSeconds !== undefined && { sinceSeconds: String(sinceSeconds) }),
+    ...(request.timestamps && { timestamps: 'true' }),
     ...(request.previous && { previous: 'true' }),
   });
   const path = `${getApiPath('Pod', request.namespace, request.pod, 'log')}?${query}`;

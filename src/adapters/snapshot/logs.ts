@@ -55,6 +55,8 @@ export interface LogRequest {
   container: string;
   previous: boolean;
   lines: number;
+  /** Keeps the kubelet's timestamps, if the file has them. */
+  timestamps?: true;
 }
 /** An index of log files. Files are read on demand, because a diagnosis needs few of them. */
 export interface LogIndex {
@@ -167,19 +169,10 @@ async function readTail(file: SnapshotFile, { from, to }: ByteRange = { from: 0,
     // Start at an even offset in case the log is UTF-16.
     const start = end - length + ((end - length - from) % 2);
     const text = decodeText(await file.read(start, end), await file.read(from, from + headBytes));
-    return stripTimestamps(start > from ? text.slice(text.indexOf('\n') + 1) : text);
+    return start > from ? text.slice(text.indexOf('\n') + 1) : text;
   } catch (error) {
     return throwReadError(file, error);
   }
-}
-
-const timestampPrefix = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}\.\d{9}(?:Z|[+-]\d{2}:\d{2}) /;
-/** Removes the kubelet timestamps added by must-gather and `--timestamps`, which log analysis does not expect. */
-function stripTimestamps(text: string): string {
-  if (!timestampPrefix.test(text)) return text;
-  const lines = text.split('\n');
-  const hasTimestamps = lines.every((line) => line === '' || timestampPrefix.test(line));
-  return hasTimestamps ? lines.map((line) => line.replace(timestampPrefix, '')).join('\n') : text;
 }
 
 function lastLines(text: string, lines: number): string {

@@ -3,6 +3,7 @@ import { type Instant, toInstant } from '../../contracts/common/time.ts';
 import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatObjectRef, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
+import { splitKubeletTimestamps } from '../../core/model/logs/timestamps.ts';
 import type { Cluster } from '../../core/ports.ts';
 import { expandArchives } from './archives.ts';
 import { createCoverage, parseCollectionErrors } from './coverage.ts';
@@ -181,7 +182,7 @@ export async function loadSnapshot(source: string): Promise<Snapshot> {
 
   async function readLogs(request: LogRequest): Promise<string | undefined> {
     const log = await logs.read(request);
-    if (log !== 'unknown') return log;
+    if (log !== 'unknown') return log === undefined || request.timestamps ? log : splitKubeletTimestamps(log).text;
     const { namespace, pod, container, previous } = request;
     if (noLogs.has(`${namespace}/${pod}/${container}${previous ? '.previous' : ''}`)) return undefined;
     const found = objects.get(toObjectKey('Pod', namespace, pod));

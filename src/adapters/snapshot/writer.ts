@@ -7,6 +7,7 @@ import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
 import { highVolumeKinds, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
+import { splitKubeletTimestamps } from '../../core/model/logs/timestamps.ts';
 import type { Cluster, EvidenceRedactor } from '../../core/ports.ts';
 import { getApiVersion, getListFileName } from './kinds.ts';
 import { beginSnapshot, finishSnapshot, manifestFile, type SnapshotManifest } from './manifest.ts';
@@ -199,7 +200,7 @@ export async function writeSnapshot(
 
   /** Caches the logs that `selectLogs` reads, to avoid fetching them twice. */
   async function fetchAndCacheLog(request: LogRef): Promise<string | undefined> {
-    const text = await cluster.logs({ ...request, lines: logLines });
+    const text = await cluster.logs({ ...request, lines: logLines, timestamps: true });
     logCache.set(formatQuery({ verb: 'logs', ...request }), text);
     return text;
   }
@@ -211,11 +212,21 @@ export async function writeSnapshot(
     const source = formatQuery({ verb: 'logs', ...request });
     const found = logCache.has(source)
       ? { text: logCache.get(source) }
-      : await attempt(source, async () => ({ text: await cluster.logs({ ...request, lines: logLines }) }));
+      : await attempt(source, async () => ({
+          text: await cluster.logs({ ...request, lines: logLines, timestamps: true }),
+        }));
     if (found === undefined) return false;
     if (found.text === undefined) manifest.noLogs.push(`${request.namespace}/${request.pod}/${name}`);
-    else await writeAtomically(path, redactor.text(found.text));
+    else await writeAtomically(path, redactLog(found.text));
     return found.text !== undefined;
+  }
+
+  /** The timestamps are set aside, because they would hide a secret that spans lines. */
+  function redactLog(log: string): string {
+    const { text, timestamps } = splitKubeletTimestamps(log, (lines) => redactor.text(lines));
+    if (timestamps === undefined) return text;
+    const lines = text.split('\n');
+    return timestamps.map((timestamp, index) => `${timestamp} ${lines[index]}\n`).join('');
   }
 
   /** Includes all namespaces, because calls cross namespace boundaries. */

@@ -32,7 +32,12 @@ export const QueryResult = z.discriminatedUnion('is', [
     unreadable: z.array(z.strictObject({ source: z.string(), reason: z.string() })).optional(),
   }),
   z.strictObject({ is: z.literal('object'), object: KubeObject }),
-  z.strictObject({ is: z.literal('text'), text: z.string() }),
+  z.strictObject({
+    is: z.literal('text'),
+    text: z.string(),
+    /** For each line, how many seconds before the collection the kubelet received it. */
+    ages: z.array(z.number()).optional(),
+  }),
   z.strictObject({ is: z.literal('metrics'), items: z.array(MetricSeries) }),
   z.strictObject({ is: z.literal('calls'), items: z.array(TraceEdge) }),
   z.strictObject({ is: z.literal('checks'), items: z.array(ExternalCheck) }),

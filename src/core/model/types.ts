@@ -23,6 +23,8 @@ export interface ClusterState {
   /** Gets one object. `fetchedDirectly` is set if it came from a separate request made after the lists. */
   get(ref: ObjectRef): { is: 'found'; object: KubeObject; fetchedDirectly?: true } | { is: 'absent' } | UnknownResult;
   logs(query: LogQuery): { is: 'found'; text: string } | { is: 'absent' } | UnknownResult;
+  /** Returns a log if it was collected, with the age of each line if known. A missing log is not an evidence gap. */
+  peekLog(query: LogQuery): { text: string; ages?: readonly number[] | undefined } | undefined;
   /** Whether any log of this pod was requested. A cheap way to skip most pods in a large cluster. */
   hasLogQuery(pod: Pick<KubeObject['metadata'], 'namespace' | 'name'>): boolean;
   /** Returns `absent` if no source is configured for this signal type, which is not an evidence gap. */

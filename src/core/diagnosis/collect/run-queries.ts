@@ -14,7 +14,8 @@ import { highVolumeKinds, type KubeObject } from '../../../contracts/kubernetes/
 import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import { redactText } from '../../common/redaction.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
-import { listContainers } from '../../model/pods/pod-state.ts';
+import { splitKubeletTimestamps } from '../../model/logs/timestamps.ts';
+import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
 import type { Cluster, EvidenceRedactor, LogPeriod } from '../../ports.ts';
 import { extractChanges } from './changes.ts';
 import { correctPodTimes } from './pod-times.ts';
@@ -140,17 +141,20 @@ async function runQuery(
       }
       case 'logs': {
         const { namespace, pod, container, previous } = query;
-        const text = await cluster.logs({
+        const log = await cluster.logs({
           namespace,
           pod,
           container,
           previous,
           lines: settings.logLines,
-          ...(logPeriod && { period: logPeriod }),
+          ...(logPeriod ? { period: logPeriod } : { timestamps: true }),
         });
-        return text === undefined
-          ? { is: 'absent' }
-          : { is: 'text', text: sanitizeLog(text, settings.logLines, redactor) };
+        if (log === undefined) return { is: 'absent' };
+        const { text, timestamps } = splitKubeletTimestamps(log, (raw) =>
+          sanitizeLog(raw, settings.logLines, redactor),
+        );
+        const ages = timestamps?.map((time) => Math.round(10 * (ageSeconds(time, at) ?? 0)) / 10);
+        return { is: 'text', text, ...(ages && { ages }) };
       }
       case 'signals': {
         const { of, namespace } = query;

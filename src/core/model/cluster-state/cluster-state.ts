@@ -139,6 +139,10 @@ export function createClusterState(
     list: (kind, namespace) => trackGap(list(kind, namespace), kind),
     get: (ref) => trackGap(get(ref), ref.kind),
     logs: (query) => trackGap(logs(query)),
+    peekLog(query) {
+      const result = results.get(formatQuery({ verb: 'logs', ...query }));
+      return result?.is === 'text' ? result : undefined;
+    },
     hasLogQuery: ({ namespace, name }) => podsWithLogQueries.get(namespace ?? '')?.has(name) === true,
     // The result was looked up by signal type, so the cast is safe.
     signals: <S extends SignalType>(type: S, namespace: string | undefined) =>

@@ -1,5 +1,5 @@
 import { sanitizeText } from '../../../contracts/common/text.ts';
-import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
+import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import { parseJsonLogLine } from './json-line.ts';
 import { detectLogLevel, type LogLevel } from './level.ts';
 import { parseLogTimestamp } from './timestamps.ts';
@@ -51,11 +51,12 @@ const absoluteUrl = /^(https?):\/\/([\w.-]{1,253})(?::(\d{1,5}))?(?:[/?#]|$)/;
  * Splits a container log into entries and parses the level, timestamp and request of each.
  *
  * @param collectedAt - When the log was collected. Supplies the date for timestamps that omit it.
+ * @param ages - Each line's age in seconds, from the kubelet. Preferred, because applications may log local time.
  */
-export function parseLogEntries(log: string, collectedAt: Instant): LogEntry[] {
+export function parseLogEntries(log: string, collectedAt: Instant, ages?: readonly number[]): LogEntry[] {
   const entries: LogEntry[] = [];
   let current: LogEntry | undefined;
-  for (const raw of splitLines(log)) {
+  for (const [index, raw] of splitLines(log).entries()) {
     const line = raw.replace(criPrefix, '').trimEnd();
     if (line.trim() === '') continue;
     if (
@@ -67,7 +68,9 @@ export function parseLogEntries(log: string, collectedAt: Instant): LogEntry[] {
       continue;
     }
     current = parseEntry(line, collectedAt);
-    entries.push(current);
+    const age = ages?.[index];
+    // The copy leaves `current` undated: only the application's own timestamps show where an entry ends.
+    entries.push(age === undefined ? current : { ...current, at: addSeconds(collectedAt, -age) });
   }
   return entries;
 }
