@@ -67,6 +67,7 @@ const specs = {
       'learning',
       'runbooks',
       'silences',
+      'history',
       'deadLetters',
       'tokens',
       'tickets',

@@ -4,6 +4,7 @@ import type { CallToolResult } from '@modelcontextprotocol/sdk/types.js';
 import * as z from 'zod';
 import manifest from '../../package.json' with { type: 'json' };
 import { AnswerRequest, type ApprovalList } from '../contracts/api/approvals.ts';
+import { ChangeListQuery, toChangeReport } from '../contracts/api/changes.ts';
 import { IncidentQuery } from '../contracts/api/lifecycle.ts';
 import { SubmissionRequest } from '../contracts/api/submissions.ts';
 import { MendgateError, toMendgateError } from '../contracts/common/errors.ts';
@@ -36,6 +37,7 @@ const Id = z.string().regex(/^\w[\w.-]{0,199}$/, 'must be a full ID');
 const Limit = z.int().min(1).max(50).default(10);
 const pageFields = { limit: Limit, cursor: z.string().max(2048).optional() };
 const maxAlerts = 10;
+const maxChangesLength = 40_000;
 
 /** Each tool calls fixed API routes, and none of those records a decision. */
 const tools: Record<string, Tool> = {
@@ -72,6 +74,11 @@ const tools: Record<string, Tool> = {
       const { proposals } = await waitForSubmission(client, incident.id, { seconds: 0 });
       return { incident, alerts: alerts.slice(0, maxAlerts).map(({ alert }) => alert), changes, proposals, decisions };
     },
+  }),
+  list_changes: defineTool({
+    description: 'List what changed in a cluster or namespace, newest first. If there are gaps, more may have changed.',
+    input: ChangeListQuery.extend({ limit: Limit }),
+    run: async (query, { client }) => toChangeReport(await client.call('list-changes', { query }), maxChangesLength),
   }),
   list_approvals: defineTool({
     description: 'List the plans that are waiting for a human, highest risk first. Check it to avoid duplicates.',

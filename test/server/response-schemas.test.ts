@@ -224,6 +224,8 @@ test('every route returns its declared response, and every change is audited', a
   await call('process-error', {}, { body: failingPod, status: 202 });
   await call('get-strategy', { strategy: sampleStrategy?.id ?? '' });
   await call('list-silences');
+  await call('report-deployment', {}, { body: { namespace: 'shop', workload: 'cart', version: 'v2' }, status: 201 });
+  await call('list-changes');
   await call('save-manifest', {}, { body: { source: '{ name: shop, services: [{ name: web, container: web }] }' } });
   const { body: queued } = await call('start-probe-run', { manifest: 'shop' }, { status: 202 });
   const probeRun = { manifest: 'shop', run: String(queued.id), file: 'report.html' };

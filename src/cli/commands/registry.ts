@@ -43,6 +43,11 @@ export const topLevelCommands: readonly [usage: string, summary: string, load: (
     async () => (await import('./incidents.ts')).incidentsCommand,
   ],
   [
+    'changes [options] [incident]',
+    'Show what changed before an incident, or in a cluster or snapshot',
+    async () => (await import('./changes.ts')).changesCommand,
+  ],
+  [
     'strategies',
     'Inspect what Mendgate has learned about each fix',
     async () => (await import('./strategies.ts')).strategiesCommand,

@@ -3,10 +3,9 @@ import { formatMatcher, parseMatcher } from '../../contracts/alerts/suppression.
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { fetchMatches } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
+import { parseDuration } from '../options.ts';
 import { printLine, printTable } from '../output/terminal.ts';
 import { formatTimestamp } from '../output/time.ts';
-
-const unitSeconds: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86_400 };
 
 /** The `silences` commands. */
 export const silencesCommand = defineCommand({
@@ -51,10 +50,8 @@ export const silencesCommand = defineCommand({
             `cannot parse the matchers: ${pairs.join(' ')}`,
             'Write NAME=VALUE once per name. Use * for any text.',
           );
-        const durationSeconds = Math.round(
-          Number(options.duration.slice(0, -1)) * (unitSeconds[options.duration.slice(-1)] ?? 0),
-        );
-        if (!(durationSeconds > 0))
+        const durationSeconds = parseDuration(options.duration);
+        if (durationSeconds === undefined)
           throw new MendgateError(
             'InvalidInput',
             `--duration ${options.duration} is not a duration`,

@@ -10,6 +10,7 @@ export const TokenScope = z.enum([
   'executions',
   'services',
   'settings',
+  'deployments',
 ]);
 export type TokenScope = z.infer<typeof TokenScope>;
 
@@ -23,4 +24,5 @@ export const scopeDescriptions: Readonly<Record<TokenScope, string>> = {
   executions: 'Start active runbooks, subject to the approval policy',
   services: 'Manage service manifests and start probe runs',
   settings: 'Replace settings, including the approval policy',
+  deployments: 'Report deployments, which are shown in the change history',
 };

@@ -91,3 +91,7 @@ export const Baseline = z.strictObject({
   omitted: z.array(z.strictObject({ path: z.array(text), hash: text })),
 });
 export type Baseline = z.infer<typeof Baseline>;
+
+/** How many deployments were reported for each namespace of a project on one UTC day (`YYYY-MM-DD`). */
+export const DeploymentUsage = z.strictObject({ day: text, counts: z.record(text, z.int()) });
+export type DeploymentUsage = z.infer<typeof DeploymentUsage>;

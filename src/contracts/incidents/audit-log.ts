@@ -107,6 +107,7 @@ export const EventName = z.enum([
   'embedding_requested',
   'question_asked',
   'diagnosis_created',
+  'deployment_reported',
   'draft_requested',
   'probe_run_requested',
   'enhancement_requested',

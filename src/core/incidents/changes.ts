@@ -6,6 +6,7 @@ import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { findOwningProject, type Project } from '../../contracts/tenancy/project.ts';
 import { listProjects } from '../access/tenancy/projects.ts';
+import { limitChanges } from '../history/visibility.ts';
 import { formatObjectRef } from '../model/finding.ts';
 import type { Store, Write } from '../ports.ts';
 import { keys } from '../store/keys.ts';
@@ -50,14 +51,13 @@ function reportChanges(incident: Incident, record: ClusterStateRecord, projects:
       ...evidence.map(({ from }) => from),
     ]),
   );
+  const { project, cluster } = incident;
   // Evidence can cover other projects' namespaces, of which members see only what the findings say.
-  const isVisible = ({ object: { namespace } }: Change) =>
-    incident.project === undefined ||
-    record.aws !== undefined ||
-    [undefined, incident.namespace].includes(namespace) ||
-    findOwningProject(projects, { cluster: incident.cluster, namespace }) === incident.project;
-  const visible = changes.filter(isVisible);
-  if (visible.length < changes.length) gaps.push(`namespaces outside of project ${incident.project} are not shown`);
+  const isOwned = (namespace: string | undefined) =>
+    (namespace !== undefined && namespace === incident.namespace) ||
+    findOwningProject(projects, { cluster, namespace }) === project;
+  const visible = project === undefined || record.aws ? changes : limitChanges(changes, isOwned);
+  if (visible.length < changes.length) gaps.push(`namespaces outside of project ${project} are not shown`);
   const views = visible.map((change) => ({
     ...toChangeView(change),
     ...(named.has(toRef(change.object)) && { isInFinding: true as const }),

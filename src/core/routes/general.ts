@@ -1,6 +1,7 @@
 import { analyticsHandlers } from './analytics.ts';
 import { approvalHandlers, decisionHandlers, feedbackHandlers } from './approvals.ts';
 import { backlogHandlers } from './backlog.ts';
+import { changeHandlers } from './changes.ts';
 import { deadLetterHandlers } from './dead-letters.ts';
 import { executionHandlers } from './executions.ts';
 import { incidentHandlers } from './incidents.ts';
@@ -26,6 +27,7 @@ import { webSocketTicketHandlers } from './websocket-tickets.ts';
  */
 export const generalHandlers = [
   incidentHandlers,
+  changeHandlers,
   approvalHandlers,
   decisionHandlers,
   feedbackHandlers,

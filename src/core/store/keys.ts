@@ -91,6 +91,8 @@ export const keys = {
     buildKey(historyPartition(tenant, cluster), `${prefixes.change(namespace)}${at}#${id}`),
   gap: (tenant: string, cluster: string, namespace: string, to: string, id: string) =>
     buildKey(historyPartition(tenant, cluster), `${prefixes.gap(namespace)}${to}#${id}`),
+  deploymentUsage: (tenant: string, cluster: string, project = '') =>
+    buildKey(historyPartition(tenant, cluster), `REPORTED#${project}`),
   circuit: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `${prefixes.circuit}${id}`),
   setting: (tenant: string, name: string, version: number) =>
     buildKey(`${tenant}#SETTING#${name}`, `V#${padSequence(version)}`),

@@ -3,7 +3,14 @@ import { Silence, SuppressedAlert } from '../../contracts/alerts/suppression.ts'
 import { Webhook } from '../../contracts/alerts/webhook.ts';
 import { Ticket, Token } from '../../contracts/auth/token.ts';
 import { Invitation, OidcIdentity, Owners, User, UserEmail } from '../../contracts/auth/user.ts';
-import { Baseline, ObjectVersions, Recording, StoredChange, StoredGap } from '../../contracts/changes/history.ts';
+import {
+  Baseline,
+  DeploymentUsage,
+  ObjectVersions,
+  Recording,
+  StoredChange,
+  StoredGap,
+} from '../../contracts/changes/history.ts';
 import { ChangeReport } from '../../contracts/changes/report.ts';
 import { Channel, ChannelHealth } from '../../contracts/channels/channel.ts';
 import { ChannelThread } from '../../contracts/channels/delivery.ts';
@@ -133,6 +140,7 @@ export const schemas = {
     list: indexes.gaps(tenant, cluster),
     order: `${gap.to}#${id}`,
   })),
+  deploymentUsage: defineSchema('DEPLOYMENTUSAGE', DeploymentUsage),
   circuit: defineSchema('CIRCUIT', OpenCircuit),
   evidence: defineSchema('EVIDENCE', EvidenceRecord),
   incidentChanges: defineSchema('INCCHANGES', ChangeReport),

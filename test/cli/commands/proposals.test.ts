@@ -70,6 +70,11 @@ test("an MCP client can diagnose, search, read and propose, but not approve, eve
   await call('answer_question', { approvalRequest, message: 'No.' });
   expect((await call('list_incidents', { status: 'waiting' })).items).toMatchObject([{ id: incident }]);
   expect((await call('get_incident', { incident })).proposals).toMatchObject([{ status: 'pending', approvedBy: [] }]);
+  const deployment = { namespace: 'shop', workload: 'cart', version: 'v2' };
+  await server.send('POST', '/api/v1/deployments', { as: 'owner', body: deployment });
+  expect((await call('list_changes', { namespace: 'shop', to: server.now() })).items).toContainEqual(
+    expect.objectContaining({ message: 'CI reported the deployment of v2' }),
+  );
   expect([...untested]).toEqual([]);
   expect(server.appliedCount()).toBe(0);
 });

@@ -4,6 +4,7 @@ import { analyticsRoutes } from '../analytics.ts';
 import { approvalRoutes, decisionRoutes, feedbackRoutes, proposalRoutes } from '../approvals.ts';
 import { sessionRoutes, tokenRoutes, webSocketTicketRoutes } from '../auth.ts';
 import { backlogRoutes } from '../backlog.ts';
+import { changeRoutes } from '../changes.ts';
 import { channelRoutes, slackLinkRoutes, slackRoutes } from '../channels.ts';
 import { connectionRoutes } from '../connections.ts';
 import { demoRoutes } from '../demo.ts';
@@ -62,6 +63,7 @@ const groups = [
   clusterRoutes,
   serviceRoutes,
   diagnosisRoutes,
+  changeRoutes,
   killSwitchRoutes,
   backlogRoutes,
   deadLetterRoutes,

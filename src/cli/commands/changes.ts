@@ -1,0 +1,91 @@
+import { Option } from 'commander';
+import { toChangeReport } from '../../contracts/api/changes.ts';
+import type { ChangeReport } from '../../contracts/changes/report.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { addSeconds, type Instant, PlatformTime } from '../../contracts/common/time.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import { findIncident } from '../client/lookup.ts';
+import { defineCommand } from '../define-command.ts';
+import { parseDuration } from '../options.ts';
+import { formatChanges } from '../output/changes.ts';
+import { printLine } from '../output/terminal.ts';
+import { formatTimestamp } from '../output/time.ts';
+
+interface ChangesOptions {
+  cluster?: string;
+  namespace?: string;
+  since?: string;
+  until?: string;
+  limit?: string;
+  snapshot?: string;
+}
+type Result = { heading: string; report: ChangeReport; moreHint: string };
+
+const defaultLimit = 50;
+
+/** The `changes` command. */
+export const changesCommand = defineCommand({
+  usage: 'changes [incident]',
+  arguments: { incident: { description: 'An ID or ID prefix. Shows the changes before its last diagnosis' } },
+  options: [
+    new Option('--cluster <id>', 'Required if there are several').conflicts('snapshot'),
+    new Option('-n, --namespace <name>', 'Only this namespace and cluster-scoped objects'),
+    new Option('--since <time>', 'A duration such as 30m, 2h or 7d, or an RFC 3339 time (default: 24h)'),
+    new Option('--until <time>', 'A duration or an RFC 3339 time (default: now)'),
+    new Option('--limit <n>', `Maximum number of changes (default: ${defaultLimit})`),
+    new Option('--snapshot <path>', 'Read changes.json in a snapshot, without a server'),
+  ],
+  examples: ['changes 01KJM6Q8Z3T4', 'changes --cluster prod -n shop --since 2h', 'changes --snapshot ./dump'],
+  async run({ client, args: { incident } }, options: ChangesOptions): Promise<Result> {
+    if (incident !== undefined) return readIncidentChanges(client, incident, options);
+    const { cluster, namespace, snapshot } = options;
+    const limit = Number(options.limit ?? defaultLimit);
+    if (!(Number.isInteger(limit) && limit > 0))
+      throw new MendgateError('InvalidInput', `--limit ${options.limit} is not valid`, 'Use a positive whole number.');
+    const getPeriod = (now: Instant) => ({
+      from: parseTime('--since', options.since, now),
+      to: parseTime('--until', options.until, now),
+    });
+    const moreHint = 'Raise --limit.';
+    if (snapshot !== undefined) {
+      const { readSnapshotChanges } = await import('../../runtime/local/snapshot-changes.ts');
+      const report = await readSnapshotChanges(snapshot, { namespace, limit }, getPeriod);
+      return { heading: `Changes in snapshot ${snapshot}`, report, moreHint };
+    }
+    const query = { cluster, namespace, limit, ...getPeriod(new Date().toISOString()) };
+    const list = await client.call('list-changes', { query });
+    const location = [list.cluster, namespace].filter(Boolean).join('/');
+    const heading = `Changes in ${location} from ${formatTimestamp(list.from)} to ${formatTimestamp(list.to)}`;
+    return { heading, report: toChangeReport(list), moreHint };
+  },
+  print: ({ heading, report, moreHint }) => printLine(`${heading}\n\n${formatChanges(report, moreHint)}`),
+  toJson: ({ report }) => report,
+});
+
+async function readIncidentChanges(client: ApiClient, prefix: string, options: ChangesOptions): Promise<Result> {
+  const moreHint = `List the history with \`${client.commandPrefix} changes --cluster ID -n NAMESPACE\`.`;
+  const [option] = Object.keys(options);
+  if (option !== undefined)
+    throw new MendgateError('InvalidInput', `--${option} cannot be used with an incident`, moreHint);
+  const { id } = await findIncident(client, prefix);
+  const { changes: report } = await client.call('get-incident', { params: { incident: id } });
+  if (report === undefined)
+    throw new MendgateError(
+      'NotFound',
+      `the changes before incident ${id} are not known: it was not diagnosed in a cluster or AWS, or its evidence has expired`,
+      moreHint,
+    );
+  return { heading: `Changes for incident ${id} until ${formatTimestamp(report.until)}`, report, moreHint };
+}
+
+function parseTime(option: string, text: string | undefined, now: Instant): Instant | undefined {
+  if (text === undefined) return undefined;
+  const seconds = parseDuration(text);
+  const time = seconds === undefined ? PlatformTime.safeParse(text).data : addSeconds(now, -seconds);
+  if (time !== undefined) return time;
+  throw new MendgateError(
+    'InvalidInput',
+    `${option} ${text} is not a time`,
+    'Examples: 30m, 7d, 2026-03-01T12:00:00Z.',
+  );
+}

@@ -1,0 +1,76 @@
+import * as z from 'zod';
+import { Change } from '../changes/change.ts';
+import { describeGap, HistoryGap } from '../changes/history.ts';
+import { buildChangeReport, type ChangeReport, toChangeView } from '../changes/report.ts';
+import { nameSchema } from '../common/schema-names.ts';
+import { Instant, PlatformTime } from '../common/time.ts';
+import { NamespaceName } from '../tenancy/project.ts';
+import { defineRoutes } from './routes/route.ts';
+
+const cluster = z.string().min(1).max(256).optional().describe('Required if you can access several clusters.');
+
+/** Selects recorded changes. */
+export const ChangeListQuery = z.object({
+  cluster,
+  namespace: NamespaceName.optional().describe('Selects this namespace and cluster-scoped objects.'),
+  from: PlatformTime.optional().describe('An RFC 3339 time. The default is 24 hours before `to`.'),
+  to: PlatformTime.optional().describe('An RFC 3339 time. The default is now.'),
+  limit: z.coerce.number().int().min(1).max(500).default(500),
+});
+
+/** Changes, newest first. Those beyond the limit are reported as a gap. */
+export const ChangeList = z.strictObject({
+  cluster: z.string(),
+  from: Instant,
+  to: Instant,
+  items: z.array(Change),
+  gaps: z.array(HistoryGap),
+});
+export type ChangeList = z.infer<typeof ChangeList>;
+nameSchema({ ChangeList }, 'Changes, newest first, and the periods in which some may be missing.');
+
+/** Converts a list for display. `maxLength` limits the characters of JSON that its changes take. */
+export const toChangeReport = ({ to, items, gaps }: ChangeList, maxLength = Infinity): ChangeReport =>
+  buildChangeReport(
+    { until: to, changes: items.map(toChangeView), gaps: gaps.map(describeGap) },
+    { items: items.length, length: maxLength },
+  );
+
+const line = z.string().trim().min(1).max(200);
+
+/** A deployment that a pipeline has made. It has no fields of the workload, so it cannot supply a value for a plan. */
+export const DeploymentReport = z.strictObject({
+  cluster,
+  namespace: NamespaceName,
+  workload: z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'must be a Kubernetes name'),
+  version: line.describe('What was deployed, such as a tag or commit.'),
+  description: line.optional().describe('For example, the title of the commit.'),
+  author: line.optional().describe("Shown beside the caller's own name."),
+});
+export type DeploymentReport = z.infer<typeof DeploymentReport>;
+nameSchema({ DeploymentReport }, 'A deployment that a CI pipeline has made.');
+
+/** Routes for the change history. */
+export const changeRoutes = defineRoutes('changes', ['inventory', 'clock', 'ids', 'store', 'settings'], {
+  'list-changes': {
+    endpoint: 'GET /api/v1/changes',
+    summary: 'List the changes in a cluster or namespace, newest first',
+    description: 'An empty list means that nothing changed only if `gaps` is empty too. For older changes, lower `to`.',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: ChangeListQuery,
+    response: ChangeList,
+    errors: ['NotFound'],
+  },
+  'report-deployment': {
+    endpoint: 'POST /api/v1/deployments',
+    summary: 'Report a deployment from a CI pipeline',
+    description: 'It is added to the change history with the current time, as context only.',
+    access: { role: 'approver', scope: 'deployments', projectMembers: true },
+    body: DeploymentReport,
+    maxBodyBytes: 4 * 1024,
+    idempotency: 'response',
+    response: Change,
+    statuses: [201],
+    errors: ['NotFound'],
+  },
+});
