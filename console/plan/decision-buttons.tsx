@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../src/contracts/changes/revert.ts';
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
@@ -94,7 +95,8 @@ export function DecisionButtons({
       </Suspense>
     );
   const keep = getKeepChoice(approvalRequest.confirmation);
-  const hasParams = isCompletePlan(approvalRequest) && Object.keys(approvalRequest.plan.action.params).length > 0;
+  const { id, params } = approvalRequest.plan.action;
+  const hasParams = isCompletePlan(approvalRequest) && Object.keys(params).length > 0 && !isRevertAction(id);
   return (
     <>
       {approvalRequest.plan.inputs !== undefined && (

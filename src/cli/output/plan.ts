@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
@@ -43,7 +44,8 @@ function describeEdit(
   commandPrefix: string,
 ): string[] {
   const names = Object.keys(plan.action.params).join(', ');
-  const hint = names && !plan.inputs ? [`To change ${names}: ${commandPrefix} approvals edit ${code} NAME=VALUE`] : [];
+  const isEditable = names !== '' && !plan.inputs && !isRevertAction(plan.action.id);
+  const hint = isEditable ? [`To change ${names}: ${commandPrefix} approvals edit ${code} NAME=VALUE`] : [];
   const changes = Object.keys({ ...edit?.before, ...edit?.after }).flatMap((name) => {
     const [before, after] = [edit?.before[name], edit?.after[name]].map((value) => JSON.stringify(value) ?? 'not set');
     return before === after ? [] : `Edited by ${edit?.by}: ${name} ${before} -> ${after}`;

@@ -28,6 +28,9 @@ export const SafetyRuleId = z.enum([
   'revision-not-at-fault',
   'revision-age',
   'migration',
+  'recreation',
+  'restriction',
+  'access',
 ]);
 export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
 

@@ -2,7 +2,7 @@ import { join } from 'shlex';
 import type * as z from 'zod';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
-import type { BlastRadius, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
+import type { BlastRadius, PlanInput, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
 import type { FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
 import type { ClusterState } from '../model/types.ts';
 import type { RollbackOptions } from './kubernetes-steps.ts';
@@ -45,6 +45,16 @@ export interface ActionContext {
   guardrails: Guardrails;
 }
 
+/** Writes to one kind that an action may make. */
+export interface WriteRule {
+  readonly kind: Kind;
+  readonly verbs: readonly Write['verb'][];
+  /** Replaces the action's permission group. */
+  readonly group?: string;
+  /** If set, the rule applies only to plans for this kind of target. */
+  readonly target?: Kind;
+}
+
 /** A typed remediation. It turns validated parameters into writes, whatever the cause, and never runs a command. */
 export interface Action<P = unknown> {
   readonly id: string;
@@ -53,14 +63,20 @@ export interface Action<P = unknown> {
   /** The permission group that a user opts into, such as `workloads`. */
   readonly group: string;
   /** The Kubernetes writes it may make. Guardrails enforce them, and RBAC is generated from them. */
-  readonly rules: readonly { kind: Kind; verbs: readonly Write['verb'][] }[];
+  readonly rules: readonly WriteRule[];
   /** The kinds that `build` reads besides the target's. They are listed in the target's namespace, if it has one. */
-  readonly reads: readonly Kind[];
+  readonly reads: readonly Kind[] | ((targetKind: string) => readonly Kind[]);
   /** Set if it also changes objects other than its target and pods. Guardrails refuse that otherwise. */
   readonly changesRelatedObjects?: true;
   readonly params: z.ZodType<P>;
   build(params: P, context: ActionContext): ActionDraft | ActionRefusal;
+  /** Lists the values that an approver must add to derived parameters. */
+  listInputs?(params: P): PlanInput[] | undefined;
 }
+
+/** Lists the writes that an action may make for a kind of target. */
+export const listRules = ({ rules }: Action, targetKind: string): WriteRule[] =>
+  rules.filter(({ target = targetKind }) => target === targetKind);
 
 /** Builds a kubectl command line that is safe to paste into a shell, quoting arguments where needed. */
 export const formatKubectl = (target: { namespace?: string | undefined }, ...args: string[]): string =>

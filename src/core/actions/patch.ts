@@ -43,7 +43,8 @@ export function buildGuardedPatch(
         uid,
         changes,
         inverse.filter((op) => !isCordon(op)),
-      ),
+        // The patch itself changes the version, so `guardRollback` adds that test.
+      ).filter(({ path }) => path !== versionPath),
       ...inverse,
     ],
   };
@@ -73,7 +74,17 @@ export const changesPodTemplate = ({ changes }: PatchStep): boolean =>
   changes.some(({ path }) => /^\/spec\/(?:jobTemplate\/spec\/)?template(?:\/|$)/.test(path));
 
 /** Whether the patched fields are unchanged since execution, so that a rollback would not overwrite another edit. */
-export const canRollBack = (object: KubeObject, step: PatchStep): boolean => passesPatchTests(object, step.inverse);
+export const canRollBack = (object: KubeObject, step: PatchStep): boolean =>
+  passesPatchTests(object, step.inverse) &&
+  step.inverse.every(({ op, path }) => op !== 'add' || !getValueAt(object, parsePointer(path) ?? []).found);
+
+const versionPath = '/metadata/resourceVersion';
+
+/** Returns the inverse patch for an object that passes `canRollBack`. Only its version proves that some fields are absent. */
+export function guardRollback({ metadata: { resourceVersion } }: KubeObject, { inverse }: PatchStep): PatchOp[] {
+  const needsVersion = inverse.some(({ op, path }) => op === 'add' && /^(?:\/metadata)?\/[^/]*$/.test(path));
+  return needsVersion && resourceVersion ? [{ op: 'test', path: versionPath, value: resourceVersion }, ...inverse] : inverse;
+}
 
 /** Whether the object passes every `test` operation of a JSON Patch. */
 export function passesPatchTests(object: KubeObject, ops: readonly PatchOp[]): boolean {

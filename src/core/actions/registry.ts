@@ -1,6 +1,8 @@
 import type { Action } from './action.ts';
 import { redeployService, rollBackAlias, scaleService, setGroupSize, setNodeGroupSize } from './aws/compute.ts';
 import { growStorage, redriveQueue } from './aws/data.ts';
+import { recreateObject } from './changes/recreate.ts';
+import { revertChange } from './changes/revert.ts';
 import { objectActions } from './objects/registry.ts';
 import { setCommand, setEnv, setImage, setProbe } from './workloads/containers.ts';
 import {
@@ -38,6 +40,8 @@ export const actions: readonly Action[] = [
   scaleWorkload,
   resumeRollout,
   ...objectActions,
+  revertChange,
+  recreateObject,
   redeployService,
   scaleService,
   setGroupSize,

@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { EditIssue, EditRequest } from '../../contracts/api/reviews.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
@@ -63,8 +64,8 @@ async function getValidator(store: Store, proposal: Proposal): Promise<(params: 
     return (params) => checkRunbookParams(active.definition, params);
   }
   const action = findAction(plan.action.id);
-  // The parameters of a repeated change are raw field values, so an edit could write anything.
-  if (action === undefined || action.id === repeatChange.id)
+  // The parameters of a repeated or reverted change are raw field values, so an edit could write anything.
+  if (action === undefined || action.id === repeatChange.id || isRevertAction(action.id))
     throw refuse(`${plan.action.id} has no editable parameters`);
   return (params) =>
     (action.params.safeParse(params).error?.issues ?? []).map(({ path, message }) => ({

@@ -39,11 +39,12 @@ export function deriveActionCalls({ analysis, cluster, guardrails }: FindingCont
       [derive(context)].flat().flatMap((values) => (values ? { id, ...values } : [])),
     )
     .sort((a, b) => Number(a.isLastResort ?? false) - Number(b.isLastResort ?? false))
-    .map(({ isLastResort: _, source = 'state', ...call }) => ({
-      ...call,
-      source,
-      risk: findAction(call.id)?.risk ?? 'critical',
-    }));
+    .map(({ isLastResort: _, source = 'state', ...call }): SourcedCall => {
+      const action = findAction(call.id);
+      const params = action?.listInputs && action.params.safeParse(call.params);
+      const inputs = call.inputs ?? (params?.success ? action?.listInputs?.(params.data) : undefined);
+      return { ...call, ...(inputs && { inputs }), source, risk: action?.risk ?? 'critical' };
+    });
   const keys = calls.map(({ id, params, target }) => JSON.stringify([id, params, target]));
   return calls
     .filter((_, index) => keys.indexOf(keys[index] ?? '') === index)

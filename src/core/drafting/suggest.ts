@@ -1,5 +1,6 @@
 // Runs in the LLM worker, which can read runbooks but writes only to the incident's LLM partition.
 
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { stringify } from 'yaml';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
@@ -172,7 +173,7 @@ function draftFromPlan({ remediations, proposals }: IncidentDetails, cause: stri
     ({ id, plan }) => recovered.includes(id) && (cause === undefined || plan.pattern === cause),
   );
   const action = proposal && findAction(proposal.plan.action.id);
-  if (proposal === undefined || action === undefined) return undefined;
+  if (proposal === undefined || action === undefined || isRevertAction(action.id)) return undefined;
   return {
     title: action.title,
     body: buildFromPlan(proposal, action.title),

@@ -49,7 +49,8 @@ async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepD
   } catch (thrown) {
     const error = toMendgateError(thrown);
     if (isResultUnknown(error)) throw error;
-    const reason = explainDenial(error.message, context.proposal.plan.action.id, step.ref.namespace);
+    const { action, target } = context.proposal.plan;
+    const reason = explainDenial(error.message, action.id, step.ref.namespace, { target: target.kind, step: step.ref.kind });
     return { forward: { ok: false, message: `the dry run was rejected: ${reason}` } };
   }
 }

@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { formatAwsLocation, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -5,6 +6,7 @@ import type { AppliedFix, Dataset, Episode, Problem } from '../../contracts/lear
 import { getOrigin, type Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { type FieldChange, isIrreversible, type PatchStep } from '../../contracts/remediation/step.ts';
+import { redactConfigMap } from '../actions/credentials.ts';
 import { findTarget } from '../actions/edit.ts';
 import { hasFieldValue, repeatChange } from '../actions/workloads/repeat-change.ts';
 import { redactJson, redactText } from '../common/redaction.ts';
@@ -51,12 +53,13 @@ export function getStrategyName(plan: Plan): string {
   return isFromLlm(plan) ? `llm:${plan.action.id}` : plan.action.id;
 }
 
-/** Whether Mendgate selected the plan from its own candidates, no human or LLM supplied a value, and it can be undone. */
+/** Whether Mendgate selected the plan from its own candidates, no human or LLM supplied a value, it can be undone, and it is no revert. */
 export const canEarnAutonomy = ({ plan, hasSuppliedInputs }: Pick<Proposal, 'plan' | 'hasSuppliedInputs'>): boolean =>
   plan.strategy !== undefined &&
   plan.strategy.reason !== 'remembered' &&
   !isFromLlm(plan) &&
   !isFromUserRule(plan) &&
+  !isRevertAction(plan.action.id) &&
   !hasSuppliedInputs &&
   plan.inputs === undefined &&
   !plan.steps.some(isIrreversible);
@@ -101,6 +104,8 @@ export function wasUndone({ fix, resource }: Episode, plan: Plan | undefined, cl
   const manual = repeatChange.params.safeParse(fix.call.params).data?.changes ?? [];
   return (plan ? listPatches(plan) : [{ ref: resource, changes: manual }]).some(({ ref, changes }) => {
     const found = findTarget({ target: ref, cluster });
-    return 'object' in found && changes.some(({ path, after }) => !hasFieldValue(found.object, path, after));
+    if ('refused' in found) return false;
+    const versions = [found.object, redactConfigMap(found.object)];
+    return changes.some(({ path, after }) => !versions.some((object) => hasFieldValue(object, path, after)));
   });
 }

@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import type { FixRecord } from '../../contracts/learning/strategy.ts';
@@ -34,6 +35,8 @@ function recallFixes({ strategies }: History, derived: readonly Plan[], options:
     derived.some((plan) => plan.action.id === call.id && hashFix(plan) === hash);
   return strategies
     .flatMap(({ name, fixes }) => fixes.filter(({ call }) => call.id === name))
+    // Only the change history of this incident can say what to revert.
+    .filter(({ call }) => !isRevertAction(call.id))
     .filter((fix) => fix.last?.worked && fix.weights.good > 0.01 && !isDerived(fix))
     .flatMap(({ call, hash, last }) => {
       const { analysis, affected, otherFaults } = options.finding;

@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { formatIssues } from '../../contracts/common/errors.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
@@ -69,6 +70,8 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   const action = findAction(call.id);
   if (action === undefined)
     return { refused: `unknown action ${call.id}: run "mendgate catalog actions" to list the supported actions` };
+  if (isRevertAction(action.id) && (options.chosenBy !== undefined || getOrigin(analysis) !== 'rules'))
+    return { refused: `only a diagnosis can supply the values of ${action.id}: choose another action` };
   // An LLM's actions are checked against the evidence instead, when its finding is validated.
   if (
     options.chosenBy === undefined &&
@@ -81,7 +84,8 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   if ('refused' in draft) return draft;
   const unsourced = checkSources(draft.writes, call, listSources(options), cluster);
   if (unsourced !== undefined) return { refused: unsourced };
-  const manager = survivesReconciliation(action.id) ? undefined : findManager(draft, context);
+  const isUnmanaged = survivesReconciliation(action.id) || context.target.kind === 'Node';
+  const manager = isUnmanaged ? undefined : findManager(draft, context);
   const { namespace } = context.target;
   if (isProtected(namespace, action.id, guardrails))
     return { refused: `namespace ${namespace} is protected: fix it manually`, draft };
@@ -116,8 +120,9 @@ export const createEmptyAnalysis = (object: Target, cause: AnalysisResult['cause
 });
 
 function draftAction(action: Action, call: ActionCall, context: ActionContext): ActionDraft | ActionRefusal {
-  // Parameters are the only part of a patch that comes from redacted evidence.
-  if (hasPlaceholder(call.params))
+  // Parameters are the only part of a patch that comes from redacted evidence. A revert also has some that it
+  // only compares, so it checks what it writes.
+  if (!isRevertAction(action.id) && hasPlaceholder(call.params))
     return { refused: `a value for ${action.id} was redacted because it looks like a secret: fix it manually` };
   const params = action.params.safeParse(call.params);
   if (!params.success) return { refused: `the parameters for ${action.id} are invalid: ${formatIssues(params.error)}` };

@@ -1,10 +1,11 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { FieldChange, KubernetesStep, PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
-import type { Action } from '../actions/action.ts';
+import { type Action, listRules } from '../actions/action.ts';
 import { describeTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { formatPointer, isJsonEqual } from '../common/json.ts';
@@ -115,7 +116,7 @@ function findPlanViolation(
     if (guarded !== undefined)
       return toViolation(`operations.${index}.ref.namespace`, guarded.namespace, 'only unprotected namespaces');
     if (!changesCluster(step)) continue;
-    const violation = findScopeViolation(step, action, target) ?? findContentViolation(step, guardrails);
+    const violation = findScopeViolation(step, action, target) ?? findContentViolation(step, action, guardrails);
     if (violation !== undefined) return { ...violation, field: `operations.${index}.${violation.field}` };
   }
   return undefined;
@@ -123,7 +124,7 @@ function findPlanViolation(
 
 function findScopeViolation({ type, ref }: KubernetesStep, action: Action, target: Target): Violation | undefined {
   const kind = type === 'kubernetes.evict' ? 'Pod' : ref.kind;
-  const verbs = action.rules.filter((rule) => rule.kind === kind).flatMap((rule) => rule.verbs);
+  const verbs = listRules(action, target.kind).filter((rule) => rule.kind === kind).flatMap((rule) => rule.verbs);
   if (!verbs.some((verb) => type === `kubernetes.${verb}`))
     return toViolation('ref.kind', ref.kind, `only the writes that ${action.id} declares`);
   const isRun = type === 'kubernetes.delete' && ref.kind === 'Job' && target.kind === 'CronJob';
@@ -134,15 +135,18 @@ function findScopeViolation({ type, ref }: KubernetesStep, action: Action, targe
 
 /** No patch may change ownership, finalizers, labels or status. */
 const editableField = /^\/(?:spec|data|metadata\/annotations)(?:\/|$)/;
+/** A revert also restores labels, and the fields of a ServiceAccount, which has no spec. */
+const revertibleField = /^\/(?:metadata\/labels|imagePullSecrets|automountServiceAccountToken)(?:\/|$)/;
 
-function findContentViolation(step: KubernetesStep, guardrails: Guardrails): Violation | undefined {
+function findContentViolation(step: KubernetesStep, { id }: Action, guardrails: Guardrails): Violation | undefined {
   if (step.type === 'kubernetes.create') {
     const manifest = KubeObject.safeParse(step.manifest).data;
     const key = manifest && toObjectKey(manifest);
-    return key === toTargetKey(step.ref) ? undefined : toViolation('manifest', key, 'the object that the step names');
+    if (key !== toTargetKey(step.ref)) return toViolation('manifest', key, 'the object that the step names');
+    return isRevertAction(id) ? listExcessiveValues({ path: '', after: step.manifest }, guardrails)[0] : undefined;
   }
   if (step.type !== 'kubernetes.patch') return undefined;
-  const forbidden = step.changes.find(({ path }) => !editableField.test(path));
+  const forbidden = step.changes.find(({ path }) => !editableField.test(path) && !(isRevertAction(id) && revertibleField.test(path)));
   if (forbidden !== undefined) return toViolation('changes', forbidden.path, 'only spec, data and annotations');
   return step.changes.flatMap((change) => listExcessiveValues(change, guardrails))[0] ?? findPatchMismatch(step);
 }

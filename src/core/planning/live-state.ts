@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import pMap from 'p-map';
 import type { Instant } from '../../contracts/common/time.ts';
 import {
@@ -12,6 +13,7 @@ import { Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
+import { listRules } from '../actions/action.ts';
 import { findAction } from '../actions/registry.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
@@ -44,8 +46,11 @@ export function fetchPlanningState(
 ): Promise<ClusterState> {
   const subjects = findings.flatMap(({ analysis, actions }) =>
     actions.map(({ id, target = analysis.object }) => {
-      const { reads = [], rules = [] } = findAction(id) ?? {};
-      return { target, reads: [...reads, ...rules.flatMap(({ kind }) => listSafetyKinds(kind))] };
+      const action = findAction(id);
+      if (action === undefined) return { target, reads: [] };
+      const reads = typeof action.reads === 'function' ? action.reads(target.kind) : action.reads;
+      const checked = listRules(action, target.kind).flatMap(({ kind }) => listSafetyKinds(kind));
+      return { target, reads: [...reads, ...checked], isRevert: isRevertAction(id) };
     }),
   );
   return fetchState(cluster, subjects, at);
@@ -65,7 +70,7 @@ export async function checkLivePlan(
   const { plan, hasSuppliedInputs } = proposal;
   const subjects = plan.steps
     .filter(({ type }) => type.startsWith('kubernetes.') || type === 'git.change')
-    .map(({ type, ref }) => ({ target: ref, reads: listSafetyKinds(type === 'kubernetes.evict' ? 'Pod' : ref.kind) }));
+    .map(({ type, ref }) => ({ target: ref, reads: listSafetyKinds(type === 'kubernetes.evict' ? 'Pod' : ref.kind), isRevert: isRevertAction(plan.action.id) }));
   if (subjects.length === 0) return { refusals: [], warnings: [] };
   const reader = await clusters.open(requireCluster(proposal), 'reader', { session: incident.id });
   return checkSafety({
@@ -80,6 +85,7 @@ export async function checkLivePlan(
 interface Subject {
   target: Target;
   reads: readonly Kind[];
+  isRevert?: boolean;
 }
 
 async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: Instant): Promise<ClusterState> {
@@ -90,7 +96,8 @@ async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: In
   const record = { schema: 'mendgate.cluster-state/1', source: 'planning', at, reads } as const;
   const listed = createClusterState(record);
   const targets = new Map(subjects.map(({ target }) => [toTargetKey(target), target]));
-  const queries = [...targets.values()].flatMap((target) => listSafetyLogs(listed, target));
+  const reverted = new Set(subjects.filter(({ isRevert }) => isRevert).map(({ target }) => toTargetKey(target)));
+  const queries = [...targets].flatMap(([key, target]) => listSafetyLogs(listed, target, reverted.has(key)));
   const logs = await pMap(queries, (query) => readLog(cluster, query), { concurrency: 8 });
   return logs.length === 0 ? listed : createClusterState({ ...record, reads: [...reads, ...logs] });
 }

@@ -1,16 +1,16 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
-import type { Write } from '../actions/action.ts';
+import { listRules, type Write } from '../actions/action.ts';
 import { actions, findAction } from '../actions/registry.ts';
 
 /** The dry run tests the pod template of these kinds by creating a Pod. */
 const templateKinds: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout', 'CronJob', 'Job'];
 
+const listAllWrites = () => actions.flatMap(({ group, rules }) => rules.map((rule) => ({ group, ...rule })));
+
 /** Lists the groups of Kubernetes actions that can be granted. */
-export const listActionGroups = (): string[] => [
-  ...new Set(actions.filter(({ rules }) => rules.length > 0).map(({ group }) => group)),
-];
+export const listActionGroups = (): string[] => [...new Set(listAllWrites().map(({ group }) => group))];
 
 /**
  * Generates the RBAC rules of action groups from the catalog.
@@ -53,7 +53,7 @@ function parseRequest(request: string): { group: string; namespaces: string[] | 
   return groups.map((group) => ({ group, namespaces }));
 }
 
-const listWrites = (group: string) => actions.filter((action) => action.group === group).flatMap(({ rules }) => rules);
+const listWrites = (group: string) => listAllWrites().filter((rule) => rule.group === group);
 const isNamespaced = (group: string): boolean => listWrites(group).every(({ kind }) => kinds[kind].namespaced);
 
 function buildRules(group: string): RbacRule[] {
@@ -73,9 +73,14 @@ function toRule(kind: Kind, verb: Write['verb']): RbacRule {
   return { apiGroup, resources: [plural], verbs: verb === 'create' ? ['create', 'delete'] : [verb] };
 }
 
-/** Adds the command that grants an action's group to an RBAC denial. Any other message is returned unchanged. */
-export function explainDenial(message: string, actionId: string, namespace: string | undefined): string {
-  const group = findAction(actionId)?.group;
+/**
+ * Adds the command that grants an action's group to an RBAC denial. Any other message is returned unchanged.
+ *
+ * @param kindOf - The kinds of the plan's target and the denied step. They select the group of an action that has several.
+ */
+export function explainDenial(message: string, actionId: string, namespace: string | undefined, kindOf = { target: '', step: '' }): string {
+  const action = findAction(actionId);
+  const group = action && (listRules(action, kindOf.target).find(({ kind }) => kind === kindOf.step)?.group ?? action.group);
   if (group === undefined || !/\bUser "[^"]*" cannot (?:patch|create|delete) /.test(message)) return message;
   const request = namespace !== undefined && isNamespaced(group) ? `${group}=${namespace}` : group;
   const fix = /"system:serviceaccount:[^:]+:mendgate-/.test(message)

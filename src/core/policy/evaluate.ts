@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { Severity } from '../../contracts/alerts/alert.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type {
@@ -138,6 +139,8 @@ function getVerdict(
     return { verdict: 'needs_approval', explanation: 'Approval is required for every LLM-generated plan' };
   if (facts.isFromUserRule)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan from a user-defined rule' };
+  if (isRevertAction(facts.action))
+    return { verdict: 'needs_approval', explanation: 'Approval is required because the change may have been deliberate' };
   if (facts.warnings)
     return { verdict: 'needs_approval', explanation: 'Approval is required because the safety check has a warning' };
   if (policy.resolution_requires_approval)

@@ -2,6 +2,8 @@ import type { SafetyRuleId, SafetyWarning } from '../../contracts/remediation/sa
 import { redactText } from '../common/redaction.ts';
 import { computeEffect, type PlanInIncident } from './effect.ts';
 import type { Objection, SafetyRule } from './rule.ts';
+import { access } from './rules/access.ts';
+import { restoringRules } from './rules/restoring.ts';
 import { capacityRules } from './rules/capacity.ts';
 import { dataRules } from './rules/data.ts';
 import { direction } from './rules/direction.ts';
@@ -25,6 +27,8 @@ export const safetyRules: readonly SafetyRule[] = [
   endpoints,
   ...capacityRules,
   identity,
+  ...restoringRules,
+  access,
 ];
 
 /** A plan to check. */

@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { Container, Deployment, KubeObject, Pod, PodTemplate } from '../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
@@ -28,7 +29,7 @@ export interface KnownFault {
 
 /** A plan and what is known about its incident. */
 export interface PlanInIncident {
-  plan: Pick<Plan, 'steps' | 'target' | 'pattern'>;
+  plan: Pick<Plan, 'steps' | 'target' | 'pattern'> & Partial<Pick<Plan, 'action' | 'sources'>>;
   cluster: ClusterState;
   /** All findings of the incident, including those that the plan is not for. */
   findings?: readonly KnownFault[] | undefined;
@@ -66,6 +67,12 @@ export interface PlanEffect extends PlanInIncident {
   findings: readonly KnownFault[];
   objects: ObjectChange[];
   workloads: WorkloadChange[];
+  /** The manifests that steps create. */
+  created: KubeObject[];
+  /** Whether the plan undoes a change, which can touch any field and may have been deliberate. */
+  isRevert: boolean;
+  /** Whether the object has had the new values, according to its recorded changes. No revision may show that. */
+  hasHadValues: boolean;
   /** The pods that steps evict or delete. */
   removed: Pod[];
   /** Gets an object as it is after the plan. */
@@ -87,12 +94,16 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
       .filter((step) => step.type === 'kubernetes.create')
       .map(({ ref, manifest }) => [toTargetKey(ref), manifest as KubeObject] as const),
   ]);
+  const isRevert = isRevertAction(plan.action?.id ?? '');
   return {
     plan,
     cluster,
     findings,
     objects,
     workloads: objects.flatMap((change) => toWorkloadChange(cluster, change)),
+    created: steps.flatMap((step) => (step.type === 'kubernetes.create' ? [step.manifest as KubeObject] : [])),
+    isRevert,
+    hasHadValues: isRevert && plan.sources?.fields === 'history',
     removed: steps.flatMap((step) => listRemovedPods(cluster, step)),
     getAfter(ref) {
       const object = written.get(toTargetKey(ref));

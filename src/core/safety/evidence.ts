@@ -25,12 +25,15 @@ export function listSafetyKinds(changed: string): Kind[] {
   return templateKinds.some((kind) => kind === changed) ? workloadKinds : [];
 }
 
-/** Lists the logs that the rules read for a change to this object. Only a workload with an earlier image needs any. */
-export function listSafetyLogs(cluster: ClusterState, target: Target): LogQuery[] {
+/**
+ * Lists the logs that the rules read for a change to this object. Only a workload that can go back to an earlier image
+ * needs any. A revert can, even without an earlier revision.
+ */
+export function listSafetyLogs(cluster: ClusterState, target: Target, isRevert: boolean): LogQuery[] {
   const workload = findWorkload({ cluster, target });
   if ('refused' in workload) return [];
   const hasEarlierImage = getRevisions(cluster, workload).earlier.some(({ template }) =>
     diffTemplates(template, workload.template).some(({ field }) => field === 'image'),
   );
-  return hasEarlierImage ? listMigrationLogs(cluster, workload) : [];
+  return hasEarlierImage || isRevert ? listMigrationLogs(cluster, workload) : [];
 }

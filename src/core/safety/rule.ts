@@ -9,7 +9,7 @@ export interface Objection {
   message: string;
 }
 
-/** Checks one kind of harm. It looks at the changed fields, never at the name of the action. */
+/** Checks one kind of harm. It looks at the plan's effect, never at the name of the action. */
 export interface SafetyRule {
   id: SafetyRuleId;
   check(effect: PlanEffect): Objection[];

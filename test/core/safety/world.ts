@@ -1,4 +1,5 @@
 // A small application that each test breaks in its own way.
+import { attributeValues, type ValueSource } from '../../../src/contracts/remediation/value-source.ts';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import { Kind, type KubeObject } from '../../../src/contracts/kubernetes/core.ts';
@@ -141,12 +142,14 @@ export interface Scenario {
   /** Defaults to the first object. */
   target?: Target;
   cause?: string;
+  /** Where the parameters come from. Defaults to `history`. */
+  source?: ValueSource;
   findings?: SafetyInput['findings'];
   /** The log of container `app`, by pod. */
   logs?: Record<string, string>;
 }
 
-function toCluster({ objects, logs = {} }: Pick<Scenario, 'objects' | 'logs'>) {
+export function toCluster({ objects, logs = {} }: Pick<Scenario, 'objects' | 'logs'>) {
   const all = objects.some(({ kind }) => kind === 'Node')
     ? objects
     : [...objects, ...['a', 'b', 'c'].map((name) => node(name))];
@@ -180,5 +183,7 @@ export function toInput(scenario: Scenario): SafetyInput | string {
   const draft = action.build(parsed.data, { target, cluster, guardrails });
   if ('refused' in draft) return draft.refused;
   if (draft.writes.some((write) => write.verb === 'patch' && write.changes.length === 0)) return 'no change';
-  return { plan: { steps: draft.writes.map(toStep), target, pattern: cause }, cluster, findings };
+  const call = { id: action.id, params: params as Record<string, Json>, risk: action.risk };
+  const sources = attributeValues(params, scenario.source ?? 'history');
+  return { plan: { steps: draft.writes.map(toStep), target, pattern: cause, action: call, sources }, cluster, findings };
 }

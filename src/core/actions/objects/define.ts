@@ -128,7 +128,8 @@ export function draftCreation(
 export const splitEviction = (write: Write): Write[] =>
   write.verb === 'evict' && write.pods ? write.pods.map((object) => ({ verb: 'evict', object })) : [write];
 
-function formatWrite(write: Write): string {
+/** Formats a write as a kubectl command. Values that may be secret are left out. */
+export function formatWrite(write: Write): string {
   const { kind, metadata } = write.object;
   const { namespace, name } = metadata;
   const pipe = (body: object, ...args: string[]) =>
@@ -148,7 +149,7 @@ function formatWrite(write: Write): string {
       return formatKubectl(metadata, 'delete', kind.toLowerCase(), name);
     case 'patch':
       // A command with masked values would write them if someone ran it.
-      if (write.changes.some(setsMaskedValue)) return formatKubectl(metadata, 'edit', kind.toLowerCase(), name);
+      if (write.changes.some((change) => setsMaskedValue(change) || hasPlaceholder(change.after ?? null))) return formatKubectl(metadata, 'edit', kind.toLowerCase(), name);
       return formatKubectl(
         metadata,
         'patch',

@@ -76,6 +76,11 @@ export function defineContainerAction<P extends { container: string }>(
   });
 }
 
+/** Refuses a template change of a paused workload. */
+export const refusePaused = (target: Target): ActionRefusal => ({
+  refused: `the rollout of ${describeTarget(target)} is paused, so no pod would get the change: resume it first`,
+});
+
 function buildTemplateDraft(
   context: ActionContext,
   edit: (context: EditContext) => EditDescription | ActionRefusal,
@@ -83,15 +88,12 @@ function buildTemplateDraft(
   const { target, cluster } = context;
   const workload = findWorkload(context);
   if ('refused' in workload) return workload;
-  if (workload.normalized.spec.paused === true)
-    return {
-      refused: `the rollout of ${describeTarget(target)} is paused, so no pod would get the change: resume it first`,
-    };
+  if (workload.normalized.spec.paused === true) return refusePaused(target);
   const template = structuredClone(workload.template);
   const ref = `${target.kind.toLowerCase()}/${target.name}`;
   const description = edit({ ...context, workload, template, ref });
   if ('refused' in description) return description;
-  const blockers = findRolloutBlockers(cluster, workload);
+  const blockers = findRolloutBlockers(cluster, workload.object);
   if ('refused' in blockers) return blockers;
   const changes = diffFields(getTemplatePath(target.kind), workload.template, template);
   // Only `kubectl patch` supports every kind.
@@ -126,7 +128,8 @@ export function formatPatchCommand(target: Target, changes: readonly FieldChange
     : formatKubectl(target, 'patch', ref, '--type=json', '-p', patch);
 }
 
-const keepsUnreadyPods = ({ kind, spec }: KubeObject): boolean =>
+/** Whether a workload's controller leaves unready pods in place when their template changes. */
+export const keepsUnreadyPods = ({ kind, spec }: KubeObject): boolean =>
   kind === 'StatefulSet' || asRecord(asRecord(spec).updateStrategy).type === 'OnDelete';
 
 /**
@@ -134,7 +137,7 @@ const keepsUnreadyPods = ({ kind, spec }: KubeObject): boolean =>
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
  */
-function findRolloutBlockers(cluster: ClusterState, { object }: Workload): KubeObject[] | ActionRefusal {
+export function findRolloutBlockers(cluster: ClusterState, object: KubeObject): KubeObject[] | ActionRefusal {
   const { name } = object.metadata;
   if (object.kind === 'CronJob') return findBlockingJobs(cluster, object);
   const strategy = asRecord(asRecord(object.spec).updateStrategy);
@@ -166,7 +169,8 @@ function findBlockingJobs(cluster: ClusterState, cronJob: KubeObject): KubeObjec
   );
 }
 
-function describeRollout(kind: string, blockers: readonly KubeObject[]): string[] {
+/** Says how a template change reaches the pods, if a rolling update does not do that. */
+export function describeRollout(kind: string, blockers: readonly KubeObject[]): string[] {
   const names = blockers.map(({ metadata }) => metadata.name).join(', ');
   if (kind === 'Rollout') return ['Argo Rollouts applies the change with the steps and pauses of its strategy.'];
   if (kind === 'CronJob')

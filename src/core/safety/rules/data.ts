@@ -9,7 +9,7 @@ import { getPodConstraints, matchesNodeConstraints } from '../../model/schedulin
 import { listNodeInfos } from '../../model/scheduling/node-resources.ts';
 import { listPvcReferences } from '../../model/storage/pvcs.ts';
 import type { ClusterState } from '../../model/types.ts';
-import { formatPod, isCordonedBy, type WorkloadChange } from '../effect.ts';
+import { formatPod, isCordonedBy, type PlanEffect, type WorkloadChange } from '../effect.ts';
 import { getStoreType, hasRun, isDowngrade } from '../images.ts';
 import { getProvenSeconds, listCurrentPods } from '../revisions.ts';
 import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
@@ -93,10 +93,10 @@ const isPersistent = (volume: object): boolean => !temporaryVolumes.some((type) 
 
 const ephemeralData: SafetyRule = {
   id: 'ephemeral-data',
-  check({ cluster, removed, workloads }) {
+  check({ cluster, removed, workloads, hasHadValues }) {
     // Whoever started a rollout has already given up the data of the older pods. Undoing it soon after loses little more.
     const expendable = workloads.flatMap((change) => {
-      const isFresh = change.restored !== undefined && (getProvenSeconds(cluster, change) ?? 0) < 3600;
+      const isFresh = (change.restored !== undefined || hasHadValues) && (getProvenSeconds(cluster, change) ?? 0) < 3600;
       return change.pods.filter((pod) => isFresh || !listCurrentPods(change).includes(pod));
     });
     return [...new Set([...removed, ...workloads.flatMap(({ replaced }) => replaced)])].flatMap((pod) =>
@@ -138,13 +138,13 @@ function listDataLocations(cluster: ClusterState, workload: Deployment, template
   return [...mounts, `the data directory ${directories.join(', ') || 'of its image'}`];
 }
 
-function checkLocation(cluster: ClusterState, change: WorkloadChange, container: string): Objection[] {
+function checkLocation({ cluster, hasHadValues }: PlanEffect, change: WorkloadChange, container: string): Objection[] {
   const list = (template: PodTemplate) => listDataLocations(cluster, change.before, template, container);
   const after = list(change.after.spec.template);
   const lost = list(change.before.spec.template).find((location) => !after.includes(location));
   if (lost === undefined) return [];
   const message = `container ${container} of ${change.name} would no longer use ${lost}`;
-  if (!change.earlier.some(({ template }) => list(template).join() === after.join()))
+  if (!hasHadValues && !change.earlier.some(({ template }) => list(template).join() === after.join()))
     return refuseUnlessChosen(`${message}, and would start without its data`);
   // Going back can be the way to the data, if the current revision is the one that left it.
   const seconds = getProvenSeconds(cluster, change);
@@ -154,9 +154,9 @@ function checkLocation(cluster: ClusterState, change: WorkloadChange, container:
 
 const dataLocation: SafetyRule = {
   id: 'data-location',
-  check: ({ cluster, workloads }) =>
-    workloads.flatMap((change) =>
-      change.before.spec.template.spec.containers.flatMap(({ name }) => checkLocation(cluster, change, name)),
+  check: (effect) =>
+    effect.workloads.flatMap((change) =>
+      change.before.spec.template.spec.containers.flatMap(({ name }) => checkLocation(effect, change, name)),
     ),
 };
 

@@ -76,11 +76,11 @@ const revisionAge = defineRule('revision-age', ({ current, earlier }, origin, { 
 
 const migration: SafetyRule = {
   id: 'migration',
-  check: ({ cluster, workloads }) =>
+  check: ({ cluster, workloads, hasHadValues }) =>
     workloads.flatMap((change) => {
       const origin = findOrigin(change);
       const isOlder = change.containers.some(
-        ({ before, after }) => before.image !== after.image && (origin || isDowngrade(before.image, after.image)),
+        ({ before, after }) => before.image !== after.image && (origin || hasHadValues || isDowngrade(before.image, after.image)),
       );
       const found = isOlder ? findMigration(cluster, change.workload) : undefined;
       if (found === undefined) return [];

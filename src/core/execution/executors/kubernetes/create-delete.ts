@@ -1,6 +1,8 @@
 import type { Json } from '../../../../contracts/common/json.ts';
 import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { CreateStep, DeleteStep } from '../../../../contracts/remediation/step.ts';
+import { templateKinds } from '../../../actions/workloads/workload.ts';
+import { dryRunPod } from '../../../planning/dry-run.ts';
 import { hashJson } from '../../../store/hash.ts';
 import type { DryRunContext, ExecutionContext, Executor, StepResult } from '../executor.ts';
 import { formatName, isSameObject, listEarlierSteps, openForDryRun, openForExecution } from './client.ts';
@@ -18,12 +20,16 @@ export const createExecutor: Executor<CreateStep> = {
     );
     // The name stays taken until the earlier step runs. Many kinds limit names to 63 characters.
     if (isReplacement) object.metadata.name = `dry-run-${hashJson(step.ref.name).slice(0, 16)}`;
-    const { warnings } = await cluster.create(object, options);
+    const { object: workload, warnings } = await cluster.create(object, options);
+    // Admission webhooks, quotas and Pod Security check pods separately from their workload.
+    const pod = templateKinds.some((kind) => kind === object.kind)
+      ? await dryRunPod(cluster, { workload, replaces: workload, name: `${step.ref.name}-dry-run` }, options)
+      : { warnings: [] };
     const name = formatName(step.ref);
     return {
       forward: { ok: true, message: `dry run succeeded for creating ${name}` },
       rollback: { ok: true, message: `The rollback deletes ${name}.` },
-      warnings,
+      warnings: [...warnings, ...pod.warnings],
       limitations: step.effect === 'reversible' ? [`whether ${name} can be deleted again: it does not exist yet`] : [],
     };
   },

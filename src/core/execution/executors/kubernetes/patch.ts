@@ -1,7 +1,8 @@
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
-import { canRollBack, changesPodTemplate, isPatchApplied } from '../../../actions/patch.ts';
+import { restoreCredentials } from '../../../actions/credentials.ts';
+import { canRollBack, changesPodTemplate, guardRollback, isPatchApplied } from '../../../actions/patch.ts';
 import { dryRunPod, validateRollback } from '../../../planning/dry-run.ts';
 import {
   type DryRunContext,
@@ -43,12 +44,13 @@ const podLimitations = [
 /** Kinds whose objects decide whether a pod is admitted. */
 const admissionKinds = ['ServiceAccount', 'ResourceQuota', 'LimitRange', 'PriorityClass', 'Namespace'];
 
-async function dryRunPatch(step: PatchStep, context: DryRunContext): Promise<StepDryRun> {
+async function dryRunPatch(stored: PatchStep, context: DryRunContext): Promise<StepDryRun> {
   const writer = await openForDryRun(context);
   const { cluster, options } = writer;
-  const name = formatName(step.ref);
-  const live = await cluster.get(step.ref);
+  const name = formatName(stored.ref);
+  const live = await cluster.get(stored.ref);
   if (live === undefined) return { forward: { ok: false, message: `${name} no longer exists` } };
+  const step = restoreCredentials(stored, live);
 
   const earlierSteps = listEarlierSteps(context);
   const earlierOps = earlierSteps.flatMap((other) =>
@@ -106,7 +108,7 @@ async function applyPatch(
   const writer = await openForExecution(context);
   const before = await writer.cluster.get(step.ref);
   if (before === undefined) return { outcome: 'refused', message: `${formatName(step.ref)} no longer exists` };
-  const result = await sendPatch(step, { ...writer, before, attempt: context.attempt }, direction);
+  const result = await sendPatch(restoreCredentials(step, before), { ...writer, before, attempt: context.attempt }, direction);
   if (result.outcome === 'refused' || !isAppliedByHelm(before)) return result;
   const warning = await returnFieldsToHelm(writer, step.ref);
   return warning === undefined ? result : { ...result, message: `${result.message}; ${warning}`, notice: 'helm' };
@@ -128,7 +130,7 @@ async function sendPatch(
   if (direction === 'rollback' && !canRollBack(before, step))
     return { outcome: 'refused', message: `another client modified the patched fields of ${name}; that edit was kept` };
   try {
-    await cluster.patch(step.ref, direction === 'forward' ? step.patch : step.inverse, options);
+    await cluster.patch(step.ref, direction === 'forward' ? step.patch : guardRollback(before, step), options);
     return { outcome: 'done', message: `patched ${name}` };
   } catch (thrown) {
     const error = toMendgateError(thrown);

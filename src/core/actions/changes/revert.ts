@@ -1,0 +1,208 @@
+import * as z from 'zod';
+import { describeFieldDiff, FieldDiff, formatFieldName, formatFieldPath } from '../../../contracts/changes/change.ts';
+import { revertActionIds } from '../../../contracts/changes/revert.ts';
+import { truncateText } from '../../../contracts/common/text.ts';
+import { Kind, type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { formatPointer, getValueAt, isJsonEqual } from '../../common/json.ts';
+import { hasPlaceholder } from '../../common/redaction.ts';
+import { getField, revertFields } from '../../model/changes/revert.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
+import { type Action, type ActionContext, type ActionDraft, type ActionRefusal, formatKubectl, type Write } from '../action.ts';
+import { listConsumers } from '../consumers.ts';
+import { createCredentialFiller, redactConfigMap } from '../credentials.ts';
+import { describeTarget, diffFields, findTarget } from '../edit.ts';
+import { type ChangeSummary, containsCredential, toDraft } from '../objects/define.ts';
+import { findResourceManager } from '../resource-manager.ts';
+import { describeRollout, findRolloutBlockers, keepsUnreadyPods, refusePaused } from '../workloads/template-action.ts';
+import { getTemplatePath, listItems, templateKinds } from '../workloads/workload.ts';
+import { askForHiddenValue, hasHiddenText, matchLiveValues, withEnteredValue } from './hidden-values.ts';
+import { authorParams, consumerKinds, describeAuthor, explainManualKind, type GroupsByKind, maxCommandLength, restartConsumers, toRules } from './support.ts';
+
+const Revert = z.strictObject({
+  /** Differences of one change, in any order. */
+  fields: z.array(FieldDiff).min(1).max(500),
+  ...authorParams,
+  /** The earlier value that was redacted, entered by an approver. */
+  value: z.string().max(4000).optional(),
+});
+type Revert = z.infer<typeof Revert>;
+
+/** RBAC cannot tell a revert from another patch, so a kind that other actions patch has their group. */
+const groups: GroupsByKind = {
+  ...Object.fromEntries(templateKinds.map((kind) => [kind, 'workloads'])),
+  Service: 'routing',
+  Ingress: 'routing',
+  HTTPRoute: 'routing',
+  NetworkPolicy: 'network-policies',
+  ConfigMap: 'configuration',
+  HorizontalPodAutoscaler: 'scaling',
+  PodDisruptionBudget: 'scaling',
+  ResourceQuota: 'quotas',
+  LimitRange: 'quotas',
+  Node: 'nodes',
+  ServiceAccount: 'service-accounts',
+};
+
+/** Gives the fields of a recorded change their earlier values. Later edits of other fields stay. */
+export const revertChange: Action<Revert> = {
+  id: revertActionIds.revert,
+  title: 'Revert a change',
+  risk: 'high',
+  group: 'by kind',
+  rules: [
+    ...toRules('patch', groups),
+    ...templateKinds.map((target) => ({ kind: target === 'CronJob' ? ('Job' as const) : ('Pod' as const), verbs: ['delete' as const], group: 'workloads', target })),
+  ],
+  changesRelatedObjects: true,
+  reads: (kind) => (kind === 'ConfigMap' ? consumerKinds : []),
+  params: Revert,
+  listInputs: ({ fields }) => askForHiddenValue(fields),
+  build(params, context) {
+    const { target } = context;
+    const fields = params.value === undefined ? params.fields : withEnteredValue(params.fields, params.value);
+    if (!Object.hasOwn(groups, target.kind)) return refuseKind(context, fields);
+    const found = findTarget(context);
+    if ('refused' in found) return found;
+    const { object } = found;
+    const result = revertFields(object, matchLiveValues(object, fields));
+    if (result.is === 'overwritten')
+      return { refused: `${formatFieldName(result.field.path)} of ${describeTarget(target)} was edited again, and a revert never overwrites a newer edit: diagnose again` };
+    const after = applyDefaults(object, result.object);
+    const immutable = findImmutableField(object, after, fields);
+    if (immutable !== undefined)
+      return { refused: `${immutable} of ${describeTarget(target)} cannot be changed in place: replace the object manually` };
+    if (fields.some(hasHiddenText) || addsPlaceholder(object, after))
+      return refuseWithEdits('the earlier value was redacted because it looks like a secret', target, fields);
+    if (params.value !== undefined && containsCredential(params.value))
+      return refuseWithEdits('the value is a credential, which a plan must not store', target, params.fields);
+    const names = [...new Set(fields.map(({ path }) => formatFieldName(path)))];
+    const summary = {
+      title: `Revert ${names.length > 2 ? `${names.length} fields` : names.join(' and ')} of ${target.kind} ${target.name}`,
+      solution: `Undo this change: ${describeFields(fields)}. ${describeAuthor('made', params)}`,
+    };
+    if (target.kind === 'ConfigMap') return draftConfigMap(context, summary, { object, after, fields });
+    return draftPatch(context, summary, object, after);
+  },
+};
+
+const maxDescribedFields = 5;
+function describeFields(fields: readonly FieldDiff[]): string {
+  const omitted = fields.length - maxDescribedFields;
+  return `${fields.slice(0, maxDescribedFields).map(describeFieldDiff).join('; ')}${omitted > 0 ? `; and ${omitted} more` : ''}`;
+}
+
+/** An object from the evidence has placeholders of its own, which a plan for the live object would not write. */
+function addsPlaceholder(before: KubeObject, after: KubeObject): boolean {
+  const group = (object: KubeObject) => Map.groupBy(JSON.stringify(object).match(/secret:\w{8}|<secret-\d+>/g) ?? [], String);
+  const known = group(before);
+  return hasPlaceholder(after) && [...group(after)].some(([item, { length }]) => length > (known.get(item)?.length ?? 0));
+}
+
+/** Writes the pod template as the API server stores it, because the rollback tests the written values. */
+function applyDefaults(before: KubeObject, reverted: KubeObject): KubeObject {
+  const after = structuredClone(reverted);
+  const [old, spec] = [before, after].map((object) => asRecord(getField(object, [...getTemplatePath(object.kind), 'spec']))) as [Record<string, unknown>, Record<string, unknown>];
+  if (old.securityContext !== undefined) spec.securityContext ??= {};
+  for (const list of ['containers', 'initContainers'])
+    for (const container of listItems(spec[list]))
+      if (listItems(old[list]).some(({ name, resources }) => name === container.name && resources)) container.resources ??= {};
+  // The server fills in either of these fields from the other.
+  if (old.serviceAccount !== undefined && old.serviceAccountName !== spec.serviceAccountName) spec.serviceAccount = spec.serviceAccountName;
+  return after;
+}
+
+/** Source: the update validation of each kind in Kubernetes 1.36. The dry run finds any others. */
+const immutableFields: Partial<Record<string, RegExp>> = {
+  Deployment: /^spec\.selector\b/,
+  DaemonSet: /^spec\.selector\b/,
+  StatefulSet: /^spec\.(?:selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/,
+  Service: /^spec\.clusterIPs?\b/,
+  ResourceQuota: /^spec\.scope/,
+  Node: /^(?:status|spec\.(?:podCIDRs?|providerID))\b/,
+};
+
+function findImmutableField(before: KubeObject, after: KubeObject, fields: readonly FieldDiff[]): string | undefined {
+  const frozen = before.immutable === true || after.immutable === true ? /^(?!metadata\.)/ : immutableFields[before.kind];
+  // A Service gets and loses its address with the type ExternalName.
+  if ([before, after].some(({ spec }) => asRecord(spec).type === 'ExternalName')) return undefined;
+  return fields.map(({ path }) => formatFieldPath(path)).find((path) => frozen?.test(path));
+}
+
+function draftPatch({ cluster, target }: ActionContext, summary: ChangeSummary, object: KubeObject, after: KubeObject): ActionDraft | ActionRefusal {
+  const patch = { verb: 'patch', object, changes: diffFields([], object, after) } as const;
+  const [old, template] = [object, after].map((item) => getValueAt(item, getTemplatePath(item.kind)));
+  if (isJsonEqual(old, template)) return toDraft(summary, [patch]);
+  if (asRecord(after.spec).paused === true) return refusePaused(target);
+  // The strategy may be among the reverted fields.
+  const { updateStrategy } = asRecord(after.spec);
+  const blockers = findRolloutBlockers(cluster, { ...object, spec: { ...asRecord(object.spec), updateStrategy } });
+  if ('refused' in blockers) return blockers;
+  return toDraft({ ...summary, solution: [summary.solution, ...describeRollout(target.kind, blockers)].join(' ') }, [
+    { ...patch, rollBackPods: keepsUnreadyPods(object) },
+    ...blockers.map((blocker): Write => ({ verb: 'delete', object: blocker })),
+  ]);
+}
+
+function draftConfigMap(
+  context: ActionContext,
+  summary: ChangeSummary,
+  { object, after, fields }: { object: KubeObject; after: KubeObject; fields: readonly FieldDiff[] },
+): ActionDraft | ActionRefusal {
+  const [stored, storedAfter] = [redactConfigMap(object), redactConfigMap(after)];
+  // The executor must be able to get each version from the other, for the patch and for its rollback.
+  const canRestore = (redacted: KubeObject, live: KubeObject, expected: KubeObject) =>
+    isJsonEqual(createCredentialFiller(live)(redacted, []), expected);
+  if (!canRestore(storedAfter, object, after) || !canRestore(stored, after, object))
+    return refuseWithEdits('the change involves a credential, which a plan must not store', context.target, fields);
+  if (findResourceManager(object)?.isGitOps && diffFields([], stored, storedAfter).some(hasPlaceholder))
+    return { refused: `a changed key of ${describeTarget(context.target)} holds a credential, which a pull request must not contain: undo this in Git: ${describeFields(fields)}` };
+  const keys = diffFields([], object.data ?? {}, after.data ?? {}).map(({ path }) => path.slice(1));
+  const patch = { verb: 'patch', object: stored, changes: diffFields([], stored, storedAfter) } as const;
+  if (keys.length === 0) return toDraft(summary, [patch]);
+  const restarts = restartConsumers(context, listConsumers(context, keys), JSON.stringify(storedAfter.data));
+  if ('refused' in restarts) return restarts;
+  return toDraft({ ...summary, solution: `${summary.solution} ${restarts.solution}` }, [patch, ...restarts.writes]);
+}
+
+/** Refuses, and says which values and lines to edit. */
+function refuseWithEdits(reason: string, target: Target, fields: readonly FieldDiff[]): ActionRefusal {
+  const edits = fields.map((field) => {
+    const { path, before, after, context } = field;
+    if (context === undefined) return `undo that ${describeFieldDiff(field)}`;
+    const [old, lines] = [before, after].map((text) => JSON.stringify(String(text ?? '').trimEnd()));
+    const above = context.above.trimEnd().split('\n').at(-1);
+    const insertion = `add ${old} ${above ? `below ${JSON.stringify(above)}` : 'at the start'}`;
+    return `in ${formatFieldName(path)}, ${after ? (before ? `replace ${lines} with ${old}` : `remove ${lines}`) : insertion}`;
+  });
+  const command = formatKubectl(target, 'edit', target.kind.toLowerCase(), target.name);
+  return { refused: `${reason}: run "${command}" and ${truncateText(edits.join('; '), maxCommandLength)}` };
+}
+
+/** Refuses a kind that Mendgate does not write, with the command for a human. */
+function refuseKind(context: ActionContext, fields: readonly FieldDiff[]): ActionRefusal {
+  const { target } = context;
+  const reason = explainManualKind(target.kind);
+  const found = Kind.safeParse(target.kind).success ? findTarget(context) : undefined;
+  const ops = fields.map((field) => toPatchOps(field, found && 'object' in found ? found.object : undefined));
+  const command = formatKubectl(target, 'patch', target.kind.toLowerCase(), target.name, '--type=json', '-p', JSON.stringify(ops.flat()));
+  // Adding or removing an element would move those that other operations refer to.
+  const movesElements = fields.length > 1 && fields.some(({ path }) => typeof path.at(-1) === 'object');
+  if (ops.includes(undefined) || movesElements || hasPlaceholder(fields) || command.length > maxCommandLength)
+    return refuseWithEdits(reason, target, fields);
+  return { refused: `${reason}: to revert it yourself, run ${command}` };
+}
+
+/** Returns undefined if the position of a list element is unknown. */
+function toPatchOps({ path, before, after, context }: FieldDiff, object: KubeObject | undefined): object[] | undefined {
+  const keys = path.map((part, index) => {
+    if (typeof part === 'string') return part;
+    if (after === undefined && index === path.length - 1) return '-';
+    return listItems(getField(object, path.slice(0, index))).findIndex((item) => item[part.key] === part.value);
+  });
+  if (context !== undefined || keys.includes(-1)) return undefined;
+  const pointer = formatPointer(keys);
+  if (after === undefined) return [{ op: 'add', path: pointer, value: before }];
+  const write = before === undefined ? { op: 'remove', path: pointer } : { op: 'replace', path: pointer, value: before };
+  return [{ op: 'test', path: pointer, value: after }, write];
+}

@@ -1,0 +1,70 @@
+// What the two actions that undo a change have in common.
+import * as z from 'zod';
+import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
+import { Instant } from '../../../contracts/common/time.ts';
+import type { Deployment, Kind } from '../../../contracts/kubernetes/core.ts';
+import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import type { ActionContext, ActionRefusal, Write, WriteRule } from '../action.ts';
+import { draftRestarts, type Restarts } from '../consumers.ts';
+import { describeRollout, findRolloutBlockers, keepsUnreadyPods } from '../workloads/template-action.ts';
+
+/** The parameters that say who made a change, and when. */
+export const authorParams = { by: z.string().optional(), at: Instant.optional() };
+
+/** Tells the approver who made the change. A field manager's name is chosen by its client. */
+export function describeAuthor(verb: string, { by, at }: { by?: string | undefined; at?: Instant | undefined }): string {
+  const author = by === undefined ? 'an unknown author' : truncateText(sanitizeLine(by), 100);
+  return `It was ${verb} by ${author}${at === undefined ? '' : ` at ${at}`}. Reject this plan if that was deliberate.`;
+}
+
+/** The permission group that allows a write to each kind. */
+export type GroupsByKind = Partial<Record<Kind, string>>;
+
+/** Builds the rules for one write to each kind of target, and for the restarts after one to a ConfigMap. */
+export function toRules(verb: 'patch' | 'create', groups: GroupsByKind): WriteRule[] {
+  const rules = (Object.entries(groups) as [Kind, string][]).map(([kind, group]) => ({
+    kind,
+    verbs: [verb],
+    group,
+    target: kind,
+  }));
+  const group = groups.ConfigMap ?? 'configuration';
+  return [
+    ...rules,
+    ...longRunningKinds.map((kind): WriteRule => ({ kind, verbs: ['patch'], group, target: 'ConfigMap' })),
+    { kind: 'Pod', verbs: ['delete'], group: 'workloads', target: 'ConfigMap' },
+  ];
+}
+
+/** The kinds that link a ConfigMap to its consumers and their pods. */
+export const consumerKinds: readonly Kind[] = [...longRunningKinds, 'ReplicaSet', 'ControllerRevision'];
+
+/** Drafts the restart of each consumer, and the deletion of the unready pods that a rollout would wait for. */
+export function restartConsumers(
+  { cluster, target }: ActionContext,
+  consumers: readonly Deployment[],
+  version: string,
+): Restarts | ActionRefusal {
+  const restarts = draftRestarts(consumers, `ConfigMap ${target.name}`, version);
+  if ('refused' in restarts) return restarts;
+  const writes = restarts.writes.map((write): Write => ({ ...write, ...(keepsUnreadyPods(write.object) && { rollBackPods: true }) }));
+  const sentences = [restarts.solution];
+  for (const consumer of consumers) {
+    const blockers = findRolloutBlockers(cluster, consumer);
+    if ('refused' in blockers) return blockers;
+    writes.push(...blockers.map((object): Write => ({ verb: 'delete', object })));
+    sentences.push(...describeRollout(consumer.kind, blockers));
+  }
+  return { writes, solution: sentences.join(' ') };
+}
+
+/** Says why Mendgate leaves a kind to a human. */
+export function explainManualKind(kind: string): string {
+  if (/^(?:Cluster)?Role(?:Binding)?$/.test(kind)) return 'Mendgate never changes RBAC';
+  return kind.endsWith('WebhookConfiguration')
+    ? 'Mendgate never changes admission webhooks'
+    : `Mendgate has no permission to restore a ${kind}`;
+}
+
+/** A longer command does not fit in a notification. */
+export const maxCommandLength = 1500;

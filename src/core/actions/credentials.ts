@@ -1,0 +1,58 @@
+// Edits a ConfigMap that holds credentials without storing them. The plan has placeholders in their place, and the
+// executor fills them in from the live object.
+import type { Json } from '../../contracts/common/json.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { PatchStep } from '../../contracts/remediation/step.ts';
+import { getValueAt, parsePointer } from '../common/json.ts';
+import { createRedactor, hasPlaceholder, hide, redactJson } from '../common/redaction.ts';
+
+const placeholder = /secret:(?:[\da-f]{8}|redacted)/g;
+
+/** Makes all placeholders equal, so that values can be compared whichever key their pseudonyms have. */
+export const dropPseudonyms = <T>(value: T): T => JSON.parse(JSON.stringify(value).replace(placeholder, hide('')));
+
+/** Returns a ConfigMap as a plan may store it. Any other object is returned unchanged. */
+export const redactConfigMap = (object: KubeObject): KubeObject =>
+  object.kind === 'ConfigMap' ? redactJson(object) : object;
+
+/**
+ * Returns a function that replaces the placeholders in the value at a path with the credentials that `live` has there,
+ * in order. A text with another number of placeholders is returned unchanged.
+ */
+export function createCredentialFiller(live: KubeObject): (value: unknown, keys: readonly string[]) => unknown {
+  const secrets = new Map<string, string>();
+  const reveal = (text: string): string => text.replace(placeholder, (found) => secrets.get(found) ?? found);
+  const numbered = createRedactor((secret) => {
+    const id = `secret:${String(secrets.size).padStart(8, 'f')}`;
+    // A later pass can find a secret around an earlier placeholder.
+    secrets.set(id, reveal(secret));
+    return id;
+  }).json(live, '');
+  return function fill(value, keys): unknown {
+    if (typeof value === 'string') {
+      const current = getValueAt(numbered, keys);
+      const ids = (current.found && String(current.value).match(placeholder)) || [];
+      if (ids.length !== value.match(placeholder)?.length) return value;
+      let index = 0;
+      return value.replace(placeholder, () => reveal(ids[index++] ?? ''));
+    }
+    if (typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) return value.map((item, index) => fill(item, [...keys, String(index)]));
+    return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, fill(child, [...keys, key])]));
+  };
+}
+
+/**
+ * Returns a step on a ConfigMap with the credentials of the live object. If anything else in a text has changed, the
+ * step's tests fail as usual. The result must not be stored or logged.
+ */
+export function restoreCredentials(step: PatchStep, live: KubeObject): PatchStep {
+  if (step.ref.kind !== 'ConfigMap' || !hasPlaceholder(step.patch.concat(step.inverse))) return step;
+  const fill = createCredentialFiller(live);
+  const fillFields = <T extends { path: string }>({ path, ...fields }: T) => {
+    const entries = Object.entries(fields).map(([name, value]) => [name, fill(value, parsePointer(path) ?? []) as Json]);
+    return { path, ...Object.fromEntries(entries) } as T;
+  };
+  const { changes, patch, inverse } = step;
+  return { ...step, changes: changes.map(fillFields), patch: patch.map(fillFields), inverse: inverse.map(fillFields) };
+}

@@ -1,0 +1,110 @@
+// Reverts that undo a restriction. The change may have closed a hole, so the approver is told what opens again.
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { getTemplatePath, listItems } from '../../actions/workloads/workload.ts';
+import { isJsonEqual } from '../../common/json.ts';
+import { getField } from '../../model/changes/revert.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
+import { flattenValues, listValueChanges, type ValueChange } from '../fields.ts';
+import { type SafetyRule, warn } from '../rule.ts';
+
+type Test = (change: ValueChange) => boolean;
+const always: Test = () => true;
+const isSet: Test = ({ after }) => after !== undefined && after !== false && after !== '{}';
+const wasSet: Test = ({ before }) => before !== undefined && before !== false && before !== '{}';
+const isNotFalse: Test = ({ after }) => after !== false;
+
+/** Fields of a pod template, and the changes to them that give its pods more access. The first match decides. */
+const podFields: [field: RegExp, effect: string, widens: Test][] = [
+  [/^spec\.serviceAccountName$/, 'run as another ServiceAccount', always],
+  [/^spec\.automountServiceAccountToken$/, 'get a token for the Kubernetes API', isNotFalse],
+  [/^spec\.host(?:Network|PID|IPC)$|\.hostPath\.path$|\.hostPort$/, 'get access to their node', isSet],
+  [/^spec\.hostUsers$/, 'get access to their node', isNotFalse],
+  [/\.(?:secretKeyRef\.name|secretRef\.name|secret\.(?:secretName|name))$/, 'can read a Secret', isSet],
+  [/securityContext\.(?:privileged|capabilities\.add\.\d+|sysctls\..*|windowsOptions\.hostProcess)$/, 'get more privileges', isSet],
+  [/securityContext\.(?:runAsNonRoot|readOnlyRootFilesystem|capabilities\.drop\.\d+)$/, 'get more privileges', wasSet],
+  [/securityContext\.allowPrivilegeEscalation$/, 'get more privileges', isNotFalse],
+  [/securityContext\.runAs(?:User|Group)$/, 'may run as root', ({ after }) => !after],
+  [/securityContext\.(?:seccompProfile|appArmorProfile|seLinuxOptions|procMount)/, 'get more privileges', ({ after }) => after !== 'RuntimeDefault'],
+  [/^spec\.runtimeClassName$/, 'leave their container runtime class', wasSet],
+];
+
+/** Annotations with which ingress controllers and cloud load balancers limit who can connect. */
+const exposureAnnotation =
+  /^metadata\.annotations\..*(?:auth|allowlist|whitelist|denylist|source-range|cidr|internal|scheme|load-balancer-type|security|waf|middlewares|ssl|tls)/i;
+
+const listHosts = ({ spec }: KubeObject): unknown[] =>
+  [...flattenValues(spec)].filter(([path]) => /(?:host|hostnames\.\d+|path|path\.value)$/.test(path)).map(([, value]) => value);
+
+/** Lists what a change to an object allows that is not allowed now, as clauses. */
+function listWidenings(before: KubeObject, after: KubeObject): string[] {
+  const label = `${after.kind} ${after.metadata.name}`;
+  const changes = listValueChanges(before, after);
+  const has = (field: RegExp, test = always) => changes.some((change) => field.test(change.path) && test(change));
+  switch (after.kind) {
+    case 'NetworkPolicy':
+      return allowsMore(asRecord(before.spec), asRecord(after.spec)) ? [`${label} may allow traffic that is blocked now`] : [];
+    case 'ServiceAccount':
+      return has(/^metadata\.annotations\.|^imagePullSecrets/, isSet) || has(/^automount/, isNotFalse)
+        ? [`the pods of ${label} may get a token, a cloud identity or a pull secret`]
+        : [];
+    case 'Service': {
+      const isExternal = /^(?:NodePort|LoadBalancer)$/.test(String(asRecord(after.spec).type));
+      const exposes = /^spec\.(?:type|loadBalancerSourceRanges|selector|ports)\b/;
+      return has(/^spec\.externalIPs/, isSet) || (isExternal && (has(exposes) || has(exposureAnnotation)))
+        ? [`${label} changes what can be reached from outside the cluster`]
+        : [];
+    }
+    case 'Ingress':
+    case 'HTTPRoute': {
+      const known = listHosts(before);
+      const hosts = listHosts(after);
+      const isWider =
+        hosts.some((host) => !known.includes(host)) ||
+        has(/^spec\.(?:tls\.|.*\.filters\.|hostnames\.|rules\.\d+\.host$|.*\.matches\.)/, wasSet) ||
+        has(/^spec\.(?:ingressClassName|parentRefs|defaultBackend)/) ||
+        has(exposureAnnotation);
+      return isWider ? [`${label} may accept requests that it does not accept now`] : [];
+    }
+    case 'Node': {
+      const [old, taints] = [before, after].map(({ spec }) => listItems(asRecord(spec).taints));
+      return old?.some(({ key }) => !taints?.some((taint) => taint.key === key))
+        ? [`${label} accepts pods that its taint keeps away now`]
+        : [];
+    }
+    default: {
+      const [old, template] = [before, after].map((object) => getField(object, getTemplatePath(object.kind)));
+      return listValueChanges(old, template).flatMap((change) => {
+        const [, effect, widens] = podFields.find(([field]) => field.test(change.path)) ?? [];
+        return widens?.(change) ? [`the pods of ${label} ${effect}`] : [];
+      });
+    }
+  }
+}
+
+/** A policy allows nothing new only if it isolates the same pods in the same directions, and gains no rule. */
+function allowsMore(before: Record<string, unknown>, after: Record<string, unknown>): boolean {
+  const gainsRule = ['ingress', 'egress'].some((direction) =>
+    listItems(after[direction]).some((rule) => !listItems(before[direction]).some((old) => isJsonEqual(old, rule))),
+  );
+  if (before.podSelector === undefined) return gainsRule;
+  const losesType = [before.policyTypes ?? []].flat().some((type) => ![after.policyTypes].flat().includes(type));
+  return gainsRule || losesType || !isJsonEqual(before.podSelector, after.podSelector);
+}
+
+/** Warns if a revert widens access. Other actions make one kind of change, which their title names. */
+export const access: SafetyRule = {
+  id: 'access',
+  check({ isRevert, objects, created }) {
+    if (!isRevert) return [];
+    const widenings = [
+      ...objects.flatMap(({ before, after }) => listWidenings(before, after)),
+      ...created.flatMap((after) => {
+        const { apiVersion, kind, metadata } = after;
+        return kind === 'ServiceAccount'
+          ? [`every role that is still bound to ServiceAccount ${metadata.name} applies again`]
+          : listWidenings({ apiVersion, kind, metadata: { name: metadata.name } }, after);
+      }),
+    ];
+    return widenings.flatMap((clause) => warn(`this widens access: ${clause}`));
+  },
+};
