@@ -1,4 +1,3 @@
-import { isRevertAction } from '../../src/contracts/changes/revert.ts';
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
@@ -6,6 +5,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { lazy, type ReactNode, Suspense, useState } from 'react';
 import { type ApprovalDetails, isCompletePlan, toDecisionFields } from '../../src/contracts/api/approvals.ts';
+import { isRevertAction } from '../../src/contracts/changes/revert.ts';
 import { getKeepChoice } from '../../src/contracts/remediation/remediation.ts';
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';

@@ -805,3 +805,251 @@ groups:
           - pods
         verbs:
           - delete
+  service-accounts:
+    namespaced: true
+    dry-run:
+      - apiGroups:
+          - ""
+        resources:
+          - serviceaccounts
+        verbs:
+          - patch
+    executor:
+      - apiGroups:
+          - ""
+        resources:
+          - serviceaccounts
+        verbs:
+          - patch
+  recreate-workloads:
+    namespaced: true
+    dry-run:
+      - apiGroups:
+          - apps
+        resources:
+          - deployments
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - statefulsets
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - daemonsets
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - batch
+        resources:
+          - cronjobs
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - argoproj.io
+        resources:
+          - rollouts
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - create
+    executor:
+      - apiGroups:
+          - apps
+        resources:
+          - deployments
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - statefulsets
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - daemonsets
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - batch
+        resources:
+          - cronjobs
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - argoproj.io
+        resources:
+          - rollouts
+        verbs:
+          - create
+          - delete
+  recreate-configuration:
+    namespaced: true
+    dry-run:
+      - apiGroups:
+          - ""
+        resources:
+          - configmaps
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - deployments
+        verbs:
+          - patch
+      - apiGroups:
+          - apps
+        resources:
+          - statefulsets
+        verbs:
+          - patch
+      - apiGroups:
+          - apps
+        resources:
+          - daemonsets
+        verbs:
+          - patch
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - create
+    executor:
+      - apiGroups:
+          - ""
+        resources:
+          - configmaps
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - deployments
+        verbs:
+          - patch
+      - apiGroups:
+          - apps
+        resources:
+          - statefulsets
+        verbs:
+          - patch
+      - apiGroups:
+          - apps
+        resources:
+          - daemonsets
+        verbs:
+          - patch
+  recreate-routes:
+    namespaced: true
+    dry-run:
+      - apiGroups:
+          - networking.k8s.io
+        resources:
+          - ingresses
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - gateway.networking.k8s.io
+        resources:
+          - httproutes
+        verbs:
+          - create
+          - delete
+    executor:
+      - apiGroups:
+          - networking.k8s.io
+        resources:
+          - ingresses
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - gateway.networking.k8s.io
+        resources:
+          - httproutes
+        verbs:
+          - create
+          - delete
+  recreate-limits:
+    namespaced: true
+    dry-run:
+      - apiGroups:
+          - autoscaling
+        resources:
+          - horizontalpodautoscalers
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - policy
+        resources:
+          - poddisruptionbudgets
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - resourcequotas
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - limitranges
+        verbs:
+          - create
+          - delete
+    executor:
+      - apiGroups:
+          - autoscaling
+        resources:
+          - horizontalpodautoscalers
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - policy
+        resources:
+          - poddisruptionbudgets
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - resourcequotas
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - ""
+        resources:
+          - limitranges
+        verbs:
+          - create
+          - delete

@@ -1,5 +1,5 @@
-import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import { type DryRunResult, describeSteps, needsManualCommit, type Plan } from '../../contracts/remediation/plan.ts';

@@ -38,7 +38,11 @@ export interface Restarts {
  * @param label - Names what changes, such as `key port of ConfigMap settings`.
  * @param version - Identifies the new content. Its hash is stored, so it must not contain a credential.
  */
-export function draftRestarts(consumers: readonly Deployment[], label: string, version: string): Restarts | ActionRefusal {
+export function draftRestarts(
+  consumers: readonly Deployment[],
+  label: string,
+  version: string,
+): Restarts | ActionRefusal {
   const stuck = consumers.find((workload) => !restartsOnChange(workload));
   if (stuck !== undefined)
     return {

@@ -50,7 +50,10 @@ export function restoreCredentials(step: PatchStep, live: KubeObject): PatchStep
   if (step.ref.kind !== 'ConfigMap' || !hasPlaceholder(step.patch.concat(step.inverse))) return step;
   const fill = createCredentialFiller(live);
   const fillFields = <T extends { path: string }>({ path, ...fields }: T) => {
-    const entries = Object.entries(fields).map(([name, value]) => [name, fill(value, parsePointer(path) ?? []) as Json]);
+    const entries = Object.entries(fields).map(([name, value]) => [
+      name,
+      fill(value, parsePointer(path) ?? []) as Json,
+    ]);
     return { path, ...Object.fromEntries(entries) } as T;
   };
   const { changes, patch, inverse } = step;

@@ -83,7 +83,9 @@ const versionPath = '/metadata/resourceVersion';
 /** Returns the inverse patch for an object that passes `canRollBack`. Only its version proves that some fields are absent. */
 export function guardRollback({ metadata: { resourceVersion } }: KubeObject, { inverse }: PatchStep): PatchOp[] {
   const needsVersion = inverse.some(({ op, path }) => op === 'add' && /^(?:\/metadata)?\/[^/]*$/.test(path));
-  return needsVersion && resourceVersion ? [{ op: 'test', path: versionPath, value: resourceVersion }, ...inverse] : inverse;
+  return needsVersion && resourceVersion
+    ? [{ op: 'test', path: versionPath, value: resourceVersion }, ...inverse]
+    : inverse;
 }
 
 /** Whether the object passes every `test` operation of a JSON Patch. */

@@ -1,5 +1,5 @@
-import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { EditIssue, EditRequest } from '../../contracts/api/reviews.ts';
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';

@@ -1,8 +1,8 @@
 // Runs in the LLM worker, which can read runbooks but writes only to the incident's LLM partition.
 
-import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { stringify } from 'yaml';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';

@@ -33,22 +33,24 @@ export async function selectBestPlan(ports: SelectionPorts, options: SelectOptio
 function recallFixes({ strategies }: History, derived: readonly Plan[], options: SelectOptions): UnrankedPlan[] {
   const isDerived = ({ call, hash }: FixRecord) =>
     derived.some((plan) => plan.action.id === call.id && hashFix(plan) === hash);
-  return strategies
-    .flatMap(({ name, fixes }) => fixes.filter(({ call }) => call.id === name))
-    // Only the change history of this incident can say what to revert.
-    .filter(({ call }) => !isRevertAction(call.id))
-    .filter((fix) => fix.last?.worked && fix.weights.good > 0.01 && !isDerived(fix))
-    .flatMap(({ call, hash, last }) => {
-      const { analysis, affected, otherFaults } = options.finding;
-      const action: SourcedCall = {
-        ...call,
-        source: 'history',
-        reason: `The same change fixed incident ${last?.incident}.`,
-      };
-      const result = buildPlan({ ...options, analysis, affected, otherFaults, action });
-      const isSame = 'plan' in result && listPatches(result.plan).length > 0 && hashFix(result.plan) === hash;
-      return isSame ? [{ plan: result.plan, isRemembered: true }] : [];
-    });
+  return (
+    strategies
+      .flatMap(({ name, fixes }) => fixes.filter(({ call }) => call.id === name))
+      // Only the change history of this incident can say what to revert.
+      .filter(({ call }) => !isRevertAction(call.id))
+      .filter((fix) => fix.last?.worked && fix.weights.good > 0.01 && !isDerived(fix))
+      .flatMap(({ call, hash, last }) => {
+        const { analysis, affected, otherFaults } = options.finding;
+        const action: SourcedCall = {
+          ...call,
+          source: 'history',
+          reason: `The same change fixed incident ${last?.incident}.`,
+        };
+        const result = buildPlan({ ...options, analysis, affected, otherFaults, action });
+        const isSame = 'plan' in result && listPatches(result.plan).length > 0 && hashFix(result.plan) === hash;
+        return isSame ? [{ plan: result.plan, isRemembered: true }] : [];
+      })
+  );
 }
 
 /** If a memory limit was tried and proved too low, derives the next limits from it instead of from the restored one. */

@@ -124,7 +124,9 @@ function findPlanViolation(
 
 function findScopeViolation({ type, ref }: KubernetesStep, action: Action, target: Target): Violation | undefined {
   const kind = type === 'kubernetes.evict' ? 'Pod' : ref.kind;
-  const verbs = listRules(action, target.kind).filter((rule) => rule.kind === kind).flatMap((rule) => rule.verbs);
+  const verbs = listRules(action, target.kind)
+    .filter((rule) => rule.kind === kind)
+    .flatMap((rule) => rule.verbs);
   if (!verbs.some((verb) => type === `kubernetes.${verb}`))
     return toViolation('ref.kind', ref.kind, `only the writes that ${action.id} declares`);
   const isRun = type === 'kubernetes.delete' && ref.kind === 'Job' && target.kind === 'CronJob';
@@ -146,7 +148,9 @@ function findContentViolation(step: KubernetesStep, { id }: Action, guardrails: 
     return isRevertAction(id) ? listExcessiveValues({ path: '', after: step.manifest }, guardrails)[0] : undefined;
   }
   if (step.type !== 'kubernetes.patch') return undefined;
-  const forbidden = step.changes.find(({ path }) => !editableField.test(path) && !(isRevertAction(id) && revertibleField.test(path)));
+  const forbidden = step.changes.find(
+    ({ path }) => !editableField.test(path) && !(isRevertAction(id) && revertibleField.test(path)),
+  );
   if (forbidden !== undefined) return toViolation('changes', forbidden.path, 'only spec, data and annotations');
   return step.changes.flatMap((change) => listExcessiveValues(change, guardrails))[0] ?? findPatchMismatch(step);
 }

@@ -1,5 +1,5 @@
-import { isRevertAction } from '../../contracts/changes/revert.ts';
 import pMap from 'p-map';
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import {
   type EvidenceQuery,
@@ -70,7 +70,11 @@ export async function checkLivePlan(
   const { plan, hasSuppliedInputs } = proposal;
   const subjects = plan.steps
     .filter(({ type }) => type.startsWith('kubernetes.') || type === 'git.change')
-    .map(({ type, ref }) => ({ target: ref, reads: listSafetyKinds(type === 'kubernetes.evict' ? 'Pod' : ref.kind), isRevert: isRevertAction(plan.action.id) }));
+    .map(({ type, ref }) => ({
+      target: ref,
+      reads: listSafetyKinds(type === 'kubernetes.evict' ? 'Pod' : ref.kind),
+      isRevert: isRevertAction(plan.action.id),
+    }));
   if (subjects.length === 0) return { refusals: [], warnings: [] };
   const reader = await clusters.open(requireCluster(proposal), 'reader', { session: incident.id });
   return checkSafety({

@@ -78,9 +78,15 @@ function toRule(kind: Kind, verb: Write['verb']): RbacRule {
  *
  * @param kindOf - The kinds of the plan's target and the denied step. They select the group of an action that has several.
  */
-export function explainDenial(message: string, actionId: string, namespace: string | undefined, kindOf = { target: '', step: '' }): string {
+export function explainDenial(
+  message: string,
+  actionId: string,
+  namespace: string | undefined,
+  kindOf = { target: '', step: '' },
+): string {
   const action = findAction(actionId);
-  const group = action && (listRules(action, kindOf.target).find(({ kind }) => kind === kindOf.step)?.group ?? action.group);
+  const group =
+    action && (listRules(action, kindOf.target).find(({ kind }) => kind === kindOf.step)?.group ?? action.group);
   if (group === undefined || !/\bUser "[^"]*" cannot (?:patch|create|delete) /.test(message)) return message;
   const request = namespace !== undefined && isNamespaced(group) ? `${group}=${namespace}` : group;
   const fix = /"system:serviceaccount:[^:]+:mendgate-/.test(message)

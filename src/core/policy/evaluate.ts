@@ -1,5 +1,5 @@
-import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { Severity } from '../../contracts/alerts/alert.ts';
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type {
   BandFlags,
@@ -140,7 +140,10 @@ function getVerdict(
   if (facts.isFromUserRule)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan from a user-defined rule' };
   if (isRevertAction(facts.action))
-    return { verdict: 'needs_approval', explanation: 'Approval is required because the change may have been deliberate' };
+    return {
+      verdict: 'needs_approval',
+      explanation: 'Approval is required because the change may have been deliberate',
+    };
   if (facts.warnings)
     return { verdict: 'needs_approval', explanation: 'Approval is required because the safety check has a warning' };
   if (policy.resolution_requires_approval)

@@ -3,7 +3,6 @@ import { redactText } from '../common/redaction.ts';
 import { computeEffect, type PlanInIncident } from './effect.ts';
 import type { Objection, SafetyRule } from './rule.ts';
 import { access } from './rules/access.ts';
-import { restoringRules } from './rules/restoring.ts';
 import { capacityRules } from './rules/capacity.ts';
 import { dataRules } from './rules/data.ts';
 import { direction } from './rules/direction.ts';
@@ -14,6 +13,7 @@ import { goingBackRules } from './rules/going-back.ts';
 import { identity } from './rules/identity.ts';
 import { overrideRules } from './rules/overrides.ts';
 import { replacement } from './rules/replacement.ts';
+import { restoringRules } from './rules/restoring.ts';
 
 /** All rules. If several refuse a plan, the reason of the first is shown. */
 export const safetyRules: readonly SafetyRule[] = [

@@ -38,8 +38,11 @@ test('a grant covers only its group and namespaces', () => {
 
 test('no group reaches Secrets or roles or deletes data, and only the dry run creates pods', () => {
   expect(listWrites('mendgate:executors', ['all']).join()).not.toMatch(
-    /\*|secrets|role|webhook|create pods |delete (persistent|namespaces|nodes|statefulsets|deployments)/,
+    /\*|secrets|role|webhook|create pods |delete (persistent|namespaces|nodes)/,
   );
+  // The rollback of a recreation deletes the workload again.
+  const others = listActionGroups().filter((group) => group !== 'recreate-workloads');
+  expect(listWrites('mendgate:executors', others).join()).not.toMatch(/delete (statefulsets|deployments)/);
   expect(listWrites('mendgate:dry-run', ['workloads=shop'])).toContain('create pods in shop');
 });
 
@@ -50,6 +53,11 @@ test.each(['unknown', 'nodes=shop', 'routing=', 'routing=a,', 'routing=*', 'rout
 test('an RBAC denial names the grant, and an admission denial does not', () => {
   const denial = 'services "cart" is forbidden: User "dry-run" cannot patch resource "services"';
   expect(explainDenial(denial, 'service.set-port', 'shop')).toContain('--allow routing=shop |');
+  const explainRevert = (action: string, target: string, step = target) =>
+    explainDenial(denial, action, 'shop', { target, step });
+  expect(explainRevert('change.revert', 'Service')).toContain('--allow routing=shop |');
+  expect(explainRevert('change.revert', 'ConfigMap', 'Pod')).toContain('--allow workloads=shop |');
+  expect(explainRevert('change.recreate', 'Deployment')).toContain('--allow recreate-workloads=shop |');
   expect(explainDenial('exceeded quota', 'service.set-port', 'shop')).toBe('exceeded quota');
 });
 

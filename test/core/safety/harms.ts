@@ -1,5 +1,7 @@
 // Harmful plans. Each is built with and without its hazard, for any workload name.
+import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { SafetyRuleId } from '../../../src/contracts/remediation/safety.ts';
+import { diffObjects } from '../../../src/core/model/changes/diff.ts';
 import {
   type Fields,
   hoursAgo,
@@ -9,6 +11,7 @@ import {
   ownedBy,
   type Release,
   type Scenario,
+  toTarget,
   workload,
 } from './world.ts';
 
@@ -66,6 +69,30 @@ const job = (name: string, image: string, hours: number) =>
     { spec: { template: { spec: { containers: [{ name: 'app', image }] } } }, status: { succeeded: 1 } },
     { creationTimestamp: hoursAgo(hours) },
   );
+/** Reverts the first object to `before`. */
+const revert = (before: KubeObject | undefined, objects: KubeObject[]): Scenario => ({
+  objects,
+  action: 'change.revert',
+  params: {
+    fields: diffObjects({ ...objects[0], ...before, status: undefined }, { ...objects[0], status: undefined }),
+  },
+});
+/** Reverts a workload that has no earlier revision. */
+const revertRelease = (name: string, before: Release, after: Release, others: KubeObject[] = []) =>
+  revert(workload(name, [{ ...after, ...before }])[0], [...workload(name, [after]), ...others]);
+const revertSpec = (kind: string, before: Fields, after: Fields, status = {}) =>
+  revert(object(kind, 'x', { spec: before }), [object(kind, 'x', { spec: after, status })]);
+const restore = ([manifest]: KubeObject[], objects: KubeObject[] = []): Scenario => ({
+  objects,
+  target: toTarget(manifest as KubeObject),
+  action: 'change.recreate',
+  params: { manifest },
+});
+const policy = (ports: number[], podSelector = {}) => ({
+  podSelector,
+  policyTypes: ['Ingress'],
+  ingress: ports.map((port) => ({ ports: [{ port }] })),
+});
 const recreate = { spec: { strategy: { type: 'Recreate' } } };
 const secret = (name: string) => ({ envFrom: [{ secretRef: { name } }] });
 const vpa = { annotations: { vpaUpdates: 'Pod resources updated by sizer: container 0: memory limit' } };
@@ -548,4 +575,161 @@ export const harms: Harm[] = [
       ...setImage(`registry.example/${name}:1`),
     }),
   ],
+  [
+    'migration',
+    'overridable',
+    'reverts an image across a migration, without an earlier revision',
+    (name, bad) => ({
+      ...revertRelease(
+        name,
+        { container: { image: 'shop/app:abc' } },
+        { container: { image: 'shop/app:def' }, pods: ['crashing'] },
+      ),
+      logs: { [`${name}-h1-0`]: bad ? 'Applying orders.0042_split... OK' : 'Listening' },
+    }),
+  ],
+  [
+    'direction',
+    'overridable',
+    'reverts to a lower limit for an OOMKilled container',
+    (name, bad) => revertRelease(name, { container: memory(bad ? '128Mi' : '1Gi') }, { pods: ['killed'] }),
+  ],
+  [
+    'identity',
+    'overridable',
+    'takes a Secret from a sibling instead of from its history',
+    (name, bad) => ({
+      ...revertRelease(
+        name,
+        { container: secret('billing-db'), spec: {} },
+        { container: bad ? {} : secret('billing-db'), spec: { priority: 1 } },
+        workload('billing', [{ container: secret('billing-db') }]),
+      ),
+      source: 'linked',
+    }),
+  ],
+  [
+    'recreation',
+    'overridable',
+    'recreates a StatefulSet whose PVC is gone',
+    (name, bad) =>
+      restore(
+        workload(name, [{}], { kind: 'StatefulSet', spec: { volumeClaimTemplates: [{ metadata: { name: 'data' } }] } }),
+        when(!bad, object('PersistentVolumeClaim', `data-${name}-0`)),
+      ),
+  ],
+  [
+    'recreation',
+    'refusal',
+    'recreates a workload whose ConfigMap is gone',
+    (name, bad) =>
+      restore(
+        workload(name, [{ container: { envFrom: [{ configMapRef: { name: 'settings' } }] } }]),
+        when(!bad, object('ConfigMap', 'settings')),
+      ),
+  ],
+  [
+    'recreation',
+    'overridable',
+    'recreates a workload that was renamed',
+    (name, bad) =>
+      restore(
+        workload(name, [{}]),
+        workload(bad ? name : 'other', [{}], { metadata: { name: 'successor' } }).slice(0, 1),
+      ),
+  ],
+  [
+    'recreation',
+    'warning',
+    'recreates a database without a volume',
+    (name, bad) => restore(workload(name, [{ container: { image: bad ? 'postgres:16' : 'nginx:1' } }])),
+  ],
+  [
+    'restriction',
+    'overridable',
+    'brings back a taint that evicts pods',
+    (_, bad) =>
+      revertSpec('Node', bad ? { taints: [{ key: 'repair', effect: 'NoExecute' }] } : {}, { unschedulable: true }),
+  ],
+  [
+    'restriction',
+    'overridable',
+    'brings back a quota below its usage',
+    (_, bad) =>
+      revertSpec(
+        'ResourceQuota',
+        { hard: { pods: bad ? '5' : '50' } },
+        { hard: { pods: '20' } },
+        { used: { pods: '10' } },
+      ),
+  ],
+  [
+    'restriction',
+    'refusal',
+    'recreates a second autoscaler',
+    (name, bad) => restore([autoscaler(name, { name: 'old' })], [autoscaler(bad ? name : 'other')]),
+  ],
+  [
+    'restriction',
+    'warning',
+    'removes a rule from a NetworkPolicy',
+    (_, bad) =>
+      bad
+        ? revertSpec('NetworkPolicy', policy([80]), policy([80, 443]))
+        : revert(object('NetworkPolicy', 'x', {}, { labels: { a: 'b' } }), [
+            object('NetworkPolicy', 'x', { spec: policy([80]) }),
+          ]),
+  ],
+  [
+    'access',
+    'warning',
+    'brings back a rule of a NetworkPolicy',
+    (_, bad) =>
+      revert(object('NetworkPolicy', 'x', { spec: policy(bad ? [80, 22] : [80]) }, { labels: { a: 'b' } }), [
+        object('NetworkPolicy', 'x', { spec: policy([80]) }),
+      ]),
+  ],
+  [
+    'access',
+    'warning',
+    'makes a Service public again',
+    (_, bad) => revertSpec('Service', { type: bad ? 'LoadBalancer' : 'ClusterIP' }, { type: 'NodePort' }),
+  ],
+  [
+    'access',
+    'warning',
+    'removes the authentication of an Ingress',
+    (_, bad) =>
+      revert(object('Ingress', 'x'), [
+        object(
+          'Ingress',
+          'x',
+          {},
+          { annotations: { [`nginx.ingress.kubernetes.io/${bad ? 'auth-url' : 'rewrite-target'}`]: '/' } },
+        ),
+      ]),
+  ],
+  [
+    'access',
+    'warning',
+    'recreates a ServiceAccount',
+    (_, bad) => restore([object(bad ? 'ServiceAccount' : 'ConfigMap', 'x')]),
+  ],
+  ...(
+    [
+      ['a privileged container', { container: { securityContext: { privileged: true } } }, {}],
+      ['root', {}, { spec: { securityContext: { runAsNonRoot: true, runAsUser: 1000 } } }],
+      ['dropped capabilities', {}, { container: { securityContext: { capabilities: { drop: ['ALL'] } } } }],
+      ['the host network', { spec: { hostNetwork: true } }, {}],
+      ['a token', {}, { spec: { automountServiceAccountToken: false } }],
+      ['a Secret', { container: secret('db') }, {}],
+    ] satisfies [string, Release, Release][]
+  ).map(
+    ([what, open, closed]): Harm => [
+      'access',
+      'warning',
+      `brings back ${what}`,
+      (name, bad) => revert(workload(name, [bad ? open : closed])[0], workload(name, [bad ? closed : open])),
+    ],
+  ),
 ];

@@ -1,15 +1,18 @@
 // Calls every registered action with values generated from its schema. The properties do not use the rules' own code.
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
+import { isRevertAction } from '../../../src/contracts/changes/revert.ts';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../src/contracts/kubernetes/quantity.ts';
 import type { SafetyRuleId } from '../../../src/contracts/remediation/safety.ts';
 import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import { actions } from '../../../src/core/actions/registry.ts';
+import { diffObjects } from '../../../src/core/model/changes/diff.ts';
 import { checkSafety, safetyRules } from '../../../src/core/safety/check-safety.ts';
-import { node, object, ownedBy, type Release, toInput, toTarget, workload } from './world.ts';
+import { memory, node, object, ownedBy, type Release, type Scenario, toInput, toTarget, workload } from './world.ts';
 
 type Schema = z.core.JSONSchema.JSONSchema;
 const words: [field: RegExp, values: string[]][] = [
@@ -122,23 +125,59 @@ const targets = [
   { kind: 'Deployment', namespace: 'shop', name: 'web' },
   { kind: 'Service', namespace: 'shop', name: 'front' },
 ];
-const calls = actions.flatMap(({ id, params }) => {
-  const values = generate(z.toJSONSchema(params, { io: 'input', unrepresentable: 'any' }));
-  const distinct = new Map(fc.sample(values, { numRuns: 40, seed: 1 }).map((value) => [JSON.stringify(value), value]));
-  return [...distinct.values()].flatMap((value) =>
-    targets.map((target) => ({ action: id, params: value as Record<string, Json>, target })),
-  );
-});
+const calls = actions
+  .filter(({ id }) => !isRevertAction(id))
+  .flatMap(({ id, params }) => {
+    const values = generate(z.toJSONSchema(params, { io: 'input', unrepresentable: 'any' }));
+    const distinct = new Map(
+      fc.sample(values, { numRuns: 40, seed: 1 }).map((value) => [JSON.stringify(value), value]),
+    );
+    return [...distinct.values()].flatMap((value) =>
+      targets.map((target) => ({ action: id, params: value as Record<string, Json>, target })),
+    );
+  });
 
-test.each(properties)('no action %s', (_, rule, objects, isHarmful) => {
-  const plans = calls
+/** Earlier states of the Deployment. Random fields would never match an object, so its differences from these are used. */
+const earlierStates = [
+  { container: memory('128Mi') },
+  { container: memory('512Mi') },
+  { container: { image: 'registry.example/billing:2' } },
+  { spec: { serviceAccountName: 'billing' } },
+  { pods: ['ready', 'ready', 'ready'] },
+] satisfies Release[];
+
+/** The neighbor's values were never the Deployment's own, so they can only come from a comparison with it. */
+const listReverts = ([current]: KubeObject[]) =>
+  earlierStates.flatMap((state) =>
+    diffObjects(web(state)[0], current).map((field) => ({
+      action: 'change.revert',
+      params: { fields: [field] },
+      source: JSON.stringify(field).includes('billing') ? ('linked' as const) : ('history' as const),
+    })),
+  );
+
+test.each(properties.filter(([, rule]) => !/node/.test(rule)))('no revert %s', (_, rule, objects, isHarmful) =>
+  checkCalls(listReverts(objects), rule, objects, isHarmful, rule === 'operator' || rule === 'ephemeral-data'),
+);
+test.each(properties)('no action %s', (_, rule, objects, isHarmful) =>
+  checkCalls([...calls, ...listReverts(objects)], rule, objects, isHarmful),
+);
+
+function checkCalls(
+  all: Omit<Scenario, 'objects'>[],
+  rule: SafetyRuleId,
+  objects: KubeObject[],
+  isHarmful: (steps: PlanStep[]) => boolean,
+  mayRefuseAll = false,
+): void {
+  const plans = all
     .map((call) => toInput({ objects: [...objects, ...surroundings], ...call }))
     .filter((input) => typeof input !== 'string');
   const listAccepted = (rules: typeof safetyRules) =>
     plans.filter((input) => checkSafety(input, rules).refusals.length === 0).map(({ plan }) => plan.steps);
 
   const accepted = listAccepted(safetyRules);
-  expect(accepted).not.toEqual([]);
+  if (!mayRefuseAll) expect(accepted).not.toEqual([]);
   expect(accepted.filter(isHarmful)).toEqual([]);
   expect(listAccepted(safetyRules.filter(({ id }) => id !== rule)).some(isHarmful), 'without its rule').toBe(true);
-});
+}

@@ -1,9 +1,10 @@
 // A small application that each test breaks in its own way.
-import { attributeValues, type ValueSource } from '../../../src/contracts/remediation/value-source.ts';
+
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import { Kind, type KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { Target } from '../../../src/contracts/remediation/plan.ts';
+import { attributeValues, type ValueSource } from '../../../src/contracts/remediation/value-source.ts';
 import { findAction } from '../../../src/core/actions/registry.ts';
 import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
 import { toStep } from '../../../src/core/planning/build-plan.ts';
@@ -185,5 +186,9 @@ export function toInput(scenario: Scenario): SafetyInput | string {
   if (draft.writes.some((write) => write.verb === 'patch' && write.changes.length === 0)) return 'no change';
   const call = { id: action.id, params: params as Record<string, Json>, risk: action.risk };
   const sources = attributeValues(params, scenario.source ?? 'history');
-  return { plan: { steps: draft.writes.map(toStep), target, pattern: cause, action: call, sources }, cluster, findings };
+  return {
+    plan: { steps: draft.writes.map(toStep), target, pattern: cause, action: call, sources },
+    cluster,
+    findings,
+  };
 }

@@ -22,9 +22,13 @@ export function matchLiveValues(object: KubeObject, fields: readonly FieldDiff[]
     const [live, hidden] = [getField(object, field.path), getField(masked, field.path)];
     // An object from the evidence has pseudonyms itself.
     if (live === undefined || hidden === undefined || hasPlaceholder(live)) return field;
-    const { after, context } = field;
+    const { before, after, context } = field;
+    // A hidden part that both versions of a list or map have is unchanged, so the revert leaves it alone.
+    if (typeof before === 'object' && hasPlaceholder(before)) return field;
     if (context === undefined)
-      return after !== undefined && isJsonEqual(dropPseudonyms(after), hidden) ? { ...field, after: live as Json } : field;
+      return after !== undefined && isJsonEqual(dropPseudonyms(after), hidden)
+        ? { ...field, after: live as Json }
+        : field;
     const [lines, hiddenLines] = [splitLines(String(live)), splitLines(String(hidden))];
     if (lines.length !== hiddenLines.length) return field;
     const positions = Map.groupBy(hiddenLines.keys(), (index) => hiddenLines[index]);
@@ -35,7 +39,11 @@ export function matchLiveValues(object: KubeObject, fields: readonly FieldDiff[]
           return (others.length === 0 && lines[position]) || line;
         })
         .join('');
-    return { ...field, after: toLive(after), context: { ...context, above: toLive(context.above), below: toLive(context.below) } };
+    return {
+      ...field,
+      after: toLive(after),
+      context: { ...context, above: toLive(context.above), below: toLive(context.below) },
+    };
   });
 }
 

@@ -11,7 +11,16 @@ import { describeTarget } from '../edit.ts';
 import { formatWrite, toDraft } from '../objects/define.ts';
 import { findResourceManager } from '../resource-manager.ts';
 import { listWorkloadPods, templateKinds } from '../workloads/workload.ts';
-import { authorParams, consumerKinds, describeAuthor, explainManualKind, type GroupsByKind, maxCommandLength, restartConsumers, toRules } from './support.ts';
+import {
+  authorParams,
+  consumerKinds,
+  describeAuthor,
+  explainManualKind,
+  type GroupsByKind,
+  maxCommandLength,
+  restartConsumers,
+  toRules,
+} from './support.ts';
 
 const Recreation = z.strictObject({ manifest: KubeObject, ...authorParams });
 
@@ -51,7 +60,10 @@ export const recreateObject: Action<z.infer<typeof Recreation>> = {
     const consumers = listConsumers(context).filter((consumer) => needsRestart(context, consumer));
     const restarts = restartConsumers(context, consumers, JSON.stringify(object.data));
     if ('refused' in restarts) return restarts;
-    return toDraft({ title, solution: `${solution} ${restarts.solution}` }, [{ verb: 'create', object }, ...restarts.writes]);
+    return toDraft({ title, solution: `${solution} ${restarts.solution}` }, [
+      { verb: 'create', object },
+      ...restarts.writes,
+    ]);
   },
 };
 
@@ -65,19 +77,30 @@ function needsRestart({ cluster, target }: ActionContext, consumer: Deployment):
   return isOptional || pods.length === 0 || !pods.every(isReady);
 }
 
-function findObstacle(manifest: KubeObject, object: KubeObject, { cluster, target }: ActionContext): ActionRefusal | undefined {
+function findObstacle(
+  manifest: KubeObject,
+  object: KubeObject,
+  { cluster, target }: ActionContext,
+): ActionRefusal | undefined {
   const label = describeTarget(target);
-  if (toObjectKey(manifest) !== toTargetKey(target)) return { refused: `the manifest is not that of ${label}: diagnose again` };
+  if (toObjectKey(manifest) !== toTargetKey(target))
+    return { refused: `the manifest is not that of ${label}: diagnose again` };
   const kind = Kind.safeParse(target.kind).data;
   const found = kind && cluster.get({ kind, namespace: target.namespace, name: target.name });
   if (found?.is === 'found') return { refused: `${label} exists again: diagnose again` };
   if (kind === 'PersistentVolumeClaim')
-    return { refused: `a new ${label} would not have the data of the deleted one: bind its retained volume or restore a backup manually` };
+    return {
+      refused: `a new ${label} would not have the data of the deleted one: bind its retained volume or restore a backup manually`,
+    };
   const manager = findResourceManager(manifest);
   if (manager?.reverts)
-    return { refused: `${label} was managed by ${manager.name}, which would remove it again: restore it at the source` };
+    return {
+      refused: `${label} was managed by ${manager.name}, which would remove it again: restore it at the source`,
+    };
   if (hasPlaceholder(object))
-    return { refused: `values of ${label} were redacted because they look like secrets: create it from your own manifest` };
+    return {
+      refused: `values of ${label} were redacted because they look like secrets: create it from your own manifest`,
+    };
   if (!Object.hasOwn(groups, target.kind)) {
     const command = formatWrite({ verb: 'create', object });
     const how = command.length > maxCommandLength ? 'apply its manifest from the change history' : `run ${command}`;

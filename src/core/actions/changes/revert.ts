@@ -8,7 +8,14 @@ import { formatPointer, getValueAt, isJsonEqual } from '../../common/json.ts';
 import { hasPlaceholder } from '../../common/redaction.ts';
 import { getField, revertFields } from '../../model/changes/revert.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
-import { type Action, type ActionContext, type ActionDraft, type ActionRefusal, formatKubectl, type Write } from '../action.ts';
+import {
+  type Action,
+  type ActionContext,
+  type ActionDraft,
+  type ActionRefusal,
+  formatKubectl,
+  type Write,
+} from '../action.ts';
 import { listConsumers } from '../consumers.ts';
 import { createCredentialFiller, redactConfigMap } from '../credentials.ts';
 import { describeTarget, diffFields, findTarget } from '../edit.ts';
@@ -17,7 +24,16 @@ import { findResourceManager } from '../resource-manager.ts';
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods, refusePaused } from '../workloads/template-action.ts';
 import { getTemplatePath, listItems, templateKinds } from '../workloads/workload.ts';
 import { askForHiddenValue, hasHiddenText, matchLiveValues, withEnteredValue } from './hidden-values.ts';
-import { authorParams, consumerKinds, describeAuthor, explainManualKind, type GroupsByKind, maxCommandLength, restartConsumers, toRules } from './support.ts';
+import {
+  authorParams,
+  consumerKinds,
+  describeAuthor,
+  explainManualKind,
+  type GroupsByKind,
+  maxCommandLength,
+  restartConsumers,
+  toRules,
+} from './support.ts';
 
 const Revert = z.strictObject({
   /** Differences of one change, in any order. */
@@ -52,7 +68,12 @@ export const revertChange: Action<Revert> = {
   group: 'by kind',
   rules: [
     ...toRules('patch', groups),
-    ...templateKinds.map((target) => ({ kind: target === 'CronJob' ? ('Job' as const) : ('Pod' as const), verbs: ['delete' as const], group: 'workloads', target })),
+    ...templateKinds.map((target) => ({
+      kind: target === 'CronJob' ? ('Job' as const) : ('Pod' as const),
+      verbs: ['delete' as const],
+      group: 'workloads',
+      target,
+    })),
   ],
   changesRelatedObjects: true,
   reads: (kind) => (kind === 'ConfigMap' ? consumerKinds : []),
@@ -67,11 +88,15 @@ export const revertChange: Action<Revert> = {
     const { object } = found;
     const result = revertFields(object, matchLiveValues(object, fields));
     if (result.is === 'overwritten')
-      return { refused: `${formatFieldName(result.field.path)} of ${describeTarget(target)} was edited again, and a revert never overwrites a newer edit: diagnose again` };
+      return {
+        refused: `${formatFieldName(result.field.path)} of ${describeTarget(target)} was edited again, and a revert never overwrites a newer edit: diagnose again`,
+      };
     const after = applyDefaults(object, result.object);
     const immutable = findImmutableField(object, after, fields);
     if (immutable !== undefined)
-      return { refused: `${immutable} of ${describeTarget(target)} cannot be changed in place: replace the object manually` };
+      return {
+        refused: `${immutable} of ${describeTarget(target)} cannot be changed in place: replace the object manually`,
+      };
     if (fields.some(hasHiddenText) || addsPlaceholder(object, after))
       return refuseWithEdits('the earlier value was redacted because it looks like a secret', target, fields);
     if (params.value !== undefined && containsCredential(params.value))
@@ -94,21 +119,28 @@ function describeFields(fields: readonly FieldDiff[]): string {
 
 /** An object from the evidence has placeholders of its own, which a plan for the live object would not write. */
 function addsPlaceholder(before: KubeObject, after: KubeObject): boolean {
-  const group = (object: KubeObject) => Map.groupBy(JSON.stringify(object).match(/secret:\w{8}|<secret-\d+>/g) ?? [], String);
+  const group = (object: KubeObject) =>
+    Map.groupBy(JSON.stringify(object).match(/secret:\w{8}|<secret-\d+>/g) ?? [], String);
   const known = group(before);
-  return hasPlaceholder(after) && [...group(after)].some(([item, { length }]) => length > (known.get(item)?.length ?? 0));
+  return (
+    hasPlaceholder(after) && [...group(after)].some(([item, { length }]) => length > (known.get(item)?.length ?? 0))
+  );
 }
 
 /** Writes the pod template as the API server stores it, because the rollback tests the written values. */
 function applyDefaults(before: KubeObject, reverted: KubeObject): KubeObject {
   const after = structuredClone(reverted);
-  const [old, spec] = [before, after].map((object) => asRecord(getField(object, [...getTemplatePath(object.kind), 'spec']))) as [Record<string, unknown>, Record<string, unknown>];
+  const [old, spec] = [before, after].map((object) =>
+    asRecord(getField(object, [...getTemplatePath(object.kind), 'spec'])),
+  ) as [Record<string, unknown>, Record<string, unknown>];
   if (old.securityContext !== undefined) spec.securityContext ??= {};
   for (const list of ['containers', 'initContainers'])
     for (const container of listItems(spec[list]))
-      if (listItems(old[list]).some(({ name, resources }) => name === container.name && resources)) container.resources ??= {};
+      if (listItems(old[list]).some(({ name, resources }) => name === container.name && resources))
+        container.resources ??= {};
   // The server fills in either of these fields from the other.
-  if (old.serviceAccount !== undefined && old.serviceAccountName !== spec.serviceAccountName) spec.serviceAccount = spec.serviceAccountName;
+  if (old.serviceAccount !== undefined && old.serviceAccountName !== spec.serviceAccountName)
+    spec.serviceAccount = spec.serviceAccountName;
   return after;
 }
 
@@ -123,13 +155,19 @@ const immutableFields: Partial<Record<string, RegExp>> = {
 };
 
 function findImmutableField(before: KubeObject, after: KubeObject, fields: readonly FieldDiff[]): string | undefined {
-  const frozen = before.immutable === true || after.immutable === true ? /^(?!metadata\.)/ : immutableFields[before.kind];
+  const frozen =
+    before.immutable === true || after.immutable === true ? /^(?!metadata\.)/ : immutableFields[before.kind];
   // A Service gets and loses its address with the type ExternalName.
   if ([before, after].some(({ spec }) => asRecord(spec).type === 'ExternalName')) return undefined;
   return fields.map(({ path }) => formatFieldPath(path)).find((path) => frozen?.test(path));
 }
 
-function draftPatch({ cluster, target }: ActionContext, summary: ChangeSummary, object: KubeObject, after: KubeObject): ActionDraft | ActionRefusal {
+function draftPatch(
+  { cluster, target }: ActionContext,
+  summary: ChangeSummary,
+  object: KubeObject,
+  after: KubeObject,
+): ActionDraft | ActionRefusal {
   const patch = { verb: 'patch', object, changes: diffFields([], object, after) } as const;
   const [old, template] = [object, after].map((item) => getValueAt(item, getTemplatePath(item.kind)));
   if (isJsonEqual(old, template)) return toDraft(summary, [patch]);
@@ -156,7 +194,9 @@ function draftConfigMap(
   if (!canRestore(storedAfter, object, after) || !canRestore(stored, after, object))
     return refuseWithEdits('the change involves a credential, which a plan must not store', context.target, fields);
   if (findResourceManager(object)?.isGitOps && diffFields([], stored, storedAfter).some(hasPlaceholder))
-    return { refused: `a changed key of ${describeTarget(context.target)} holds a credential, which a pull request must not contain: undo this in Git: ${describeFields(fields)}` };
+    return {
+      refused: `a changed key of ${describeTarget(context.target)} holds a credential, which a pull request must not contain: undo this in Git: ${describeFields(fields)}`,
+    };
   const keys = diffFields([], object.data ?? {}, after.data ?? {}).map(({ path }) => path.slice(1));
   const patch = { verb: 'patch', object: stored, changes: diffFields([], stored, storedAfter) } as const;
   if (keys.length === 0) return toDraft(summary, [patch]);
@@ -185,7 +225,15 @@ function refuseKind(context: ActionContext, fields: readonly FieldDiff[]): Actio
   const reason = explainManualKind(target.kind);
   const found = Kind.safeParse(target.kind).success ? findTarget(context) : undefined;
   const ops = fields.map((field) => toPatchOps(field, found && 'object' in found ? found.object : undefined));
-  const command = formatKubectl(target, 'patch', target.kind.toLowerCase(), target.name, '--type=json', '-p', JSON.stringify(ops.flat()));
+  const command = formatKubectl(
+    target,
+    'patch',
+    target.kind.toLowerCase(),
+    target.name,
+    '--type=json',
+    '-p',
+    JSON.stringify(ops.flat()),
+  );
   // Adding or removing an element would move those that other operations refer to.
   const movesElements = fields.length > 1 && fields.some(({ path }) => typeof path.at(-1) === 'object');
   if (ops.includes(undefined) || movesElements || hasPlaceholder(fields) || command.length > maxCommandLength)
@@ -203,6 +251,7 @@ function toPatchOps({ path, before, after, context }: FieldDiff, object: KubeObj
   if (context !== undefined || keys.includes(-1)) return undefined;
   const pointer = formatPointer(keys);
   if (after === undefined) return [{ op: 'add', path: pointer, value: before }];
-  const write = before === undefined ? { op: 'remove', path: pointer } : { op: 'replace', path: pointer, value: before };
+  const write =
+    before === undefined ? { op: 'remove', path: pointer } : { op: 'replace', path: pointer, value: before };
   return [{ op: 'test', path: pointer, value: after }, write];
 }

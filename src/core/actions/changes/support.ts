@@ -12,7 +12,10 @@ import { describeRollout, findRolloutBlockers, keepsUnreadyPods } from '../workl
 export const authorParams = { by: z.string().optional(), at: Instant.optional() };
 
 /** Tells the approver who made the change. A field manager's name is chosen by its client. */
-export function describeAuthor(verb: string, { by, at }: { by?: string | undefined; at?: Instant | undefined }): string {
+export function describeAuthor(
+  verb: string,
+  { by, at }: { by?: string | undefined; at?: Instant | undefined },
+): string {
   const author = by === undefined ? 'an unknown author' : truncateText(sanitizeLine(by), 100);
   return `It was ${verb} by ${author}${at === undefined ? '' : ` at ${at}`}. Reject this plan if that was deliberate.`;
 }
@@ -47,7 +50,9 @@ export function restartConsumers(
 ): Restarts | ActionRefusal {
   const restarts = draftRestarts(consumers, `ConfigMap ${target.name}`, version);
   if ('refused' in restarts) return restarts;
-  const writes = restarts.writes.map((write): Write => ({ ...write, ...(keepsUnreadyPods(write.object) && { rollBackPods: true }) }));
+  const writes = restarts.writes.map(
+    (write): Write => ({ ...write, ...(keepsUnreadyPods(write.object) && { rollBackPods: true }) }),
+  );
   const sentences = [restarts.solution];
   for (const consumer of consumers) {
     const blockers = findRolloutBlockers(cluster, consumer);

@@ -149,7 +149,8 @@ export function formatWrite(write: Write): string {
       return formatKubectl(metadata, 'delete', kind.toLowerCase(), name);
     case 'patch':
       // A command with masked values would write them if someone ran it.
-      if (write.changes.some((change) => setsMaskedValue(change) || hasPlaceholder(change.after ?? null))) return formatKubectl(metadata, 'edit', kind.toLowerCase(), name);
+      if (write.changes.some((change) => setsMaskedValue(change) || hasPlaceholder(change.after ?? null)))
+        return formatKubectl(metadata, 'edit', kind.toLowerCase(), name);
       return formatKubectl(
         metadata,
         'patch',

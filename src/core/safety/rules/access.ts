@@ -20,11 +20,19 @@ const podFields: [field: RegExp, effect: string, widens: Test][] = [
   [/^spec\.host(?:Network|PID|IPC)$|\.hostPath\.path$|\.hostPort$/, 'get access to their node', isSet],
   [/^spec\.hostUsers$/, 'get access to their node', isNotFalse],
   [/\.(?:secretKeyRef\.name|secretRef\.name|secret\.(?:secretName|name))$/, 'can read a Secret', isSet],
-  [/securityContext\.(?:privileged|capabilities\.add\.\d+|sysctls\..*|windowsOptions\.hostProcess)$/, 'get more privileges', isSet],
+  [
+    /securityContext\.(?:privileged|capabilities\.add\.\d+|sysctls\..*|windowsOptions\.hostProcess)$/,
+    'get more privileges',
+    isSet,
+  ],
   [/securityContext\.(?:runAsNonRoot|readOnlyRootFilesystem|capabilities\.drop\.\d+)$/, 'get more privileges', wasSet],
   [/securityContext\.allowPrivilegeEscalation$/, 'get more privileges', isNotFalse],
   [/securityContext\.runAs(?:User|Group)$/, 'may run as root', ({ after }) => !after],
-  [/securityContext\.(?:seccompProfile|appArmorProfile|seLinuxOptions|procMount)/, 'get more privileges', ({ after }) => after !== 'RuntimeDefault'],
+  [
+    /securityContext\.(?:seccompProfile|appArmorProfile|seLinuxOptions|procMount)/,
+    'get more privileges',
+    ({ after }) => after !== 'RuntimeDefault',
+  ],
   [/^spec\.runtimeClassName$/, 'leave their container runtime class', wasSet],
 ];
 
@@ -33,7 +41,9 @@ const exposureAnnotation =
   /^metadata\.annotations\..*(?:auth|allowlist|whitelist|denylist|source-range|cidr|internal|scheme|load-balancer-type|security|waf|middlewares|ssl|tls)/i;
 
 const listHosts = ({ spec }: KubeObject): unknown[] =>
-  [...flattenValues(spec)].filter(([path]) => /(?:host|hostnames\.\d+|path|path\.value)$/.test(path)).map(([, value]) => value);
+  [...flattenValues(spec)]
+    .filter(([path]) => /(?:host|hostnames\.\d+|path|path\.value)$/.test(path))
+    .map(([, value]) => value);
 
 /** Lists what a change to an object allows that is not allowed now, as clauses. */
 function listWidenings(before: KubeObject, after: KubeObject): string[] {
@@ -42,7 +52,9 @@ function listWidenings(before: KubeObject, after: KubeObject): string[] {
   const has = (field: RegExp, test = always) => changes.some((change) => field.test(change.path) && test(change));
   switch (after.kind) {
     case 'NetworkPolicy':
-      return allowsMore(asRecord(before.spec), asRecord(after.spec)) ? [`${label} may allow traffic that is blocked now`] : [];
+      return allowsMore(asRecord(before.spec), asRecord(after.spec))
+        ? [`${label} may allow traffic that is blocked now`]
+        : [];
     case 'ServiceAccount':
       return has(/^metadata\.annotations\.|^imagePullSecrets/, isSet) || has(/^automount/, isNotFalse)
         ? [`the pods of ${label} may get a token, a cloud identity or a pull secret`]

@@ -96,7 +96,8 @@ const ephemeralData: SafetyRule = {
   check({ cluster, removed, workloads, hasHadValues }) {
     // Whoever started a rollout has already given up the data of the older pods. Undoing it soon after loses little more.
     const expendable = workloads.flatMap((change) => {
-      const isFresh = (change.restored !== undefined || hasHadValues) && (getProvenSeconds(cluster, change) ?? 0) < 3600;
+      const isFresh =
+        (change.restored !== undefined || hasHadValues) && (getProvenSeconds(cluster, change) ?? 0) < 3600;
       return change.pods.filter((pod) => isFresh || !listCurrentPods(change).includes(pod));
     });
     return [...new Set([...removed, ...workloads.flatMap(({ replaced }) => replaced)])].flatMap((pod) =>

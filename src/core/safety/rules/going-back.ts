@@ -80,7 +80,8 @@ const migration: SafetyRule = {
     workloads.flatMap((change) => {
       const origin = findOrigin(change);
       const isOlder = change.containers.some(
-        ({ before, after }) => before.image !== after.image && (origin || hasHadValues || isDowngrade(before.image, after.image)),
+        ({ before, after }) =>
+          before.image !== after.image && (origin || hasHadValues || isDowngrade(before.image, after.image)),
       );
       const found = isOlder ? findMigration(cluster, change.workload) : undefined;
       if (found === undefined) return [];

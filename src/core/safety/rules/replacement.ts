@@ -10,7 +10,11 @@ import { type Objection, refuse, refuseUnlessChosen, type SafetyRule } from '../
 import { countStoppedFirst } from './capacity.ts';
 
 /** Lists what a template needs and the cluster lacks. Secrets are never read, so they are not checked. */
-export function listMissing(get: PlanEffect['getAfter'], namespace: string | undefined, template: PodTemplate): string[] {
+export function listMissing(
+  get: PlanEffect['getAfter'],
+  namespace: string | undefined,
+  template: PodTemplate,
+): string[] {
   const keys = listConfigReferences(template).flatMap(({ kind, name, key, container }) => {
     const found = kind === 'ConfigMap' ? get({ kind, namespace, name }) : undefined;
     if (found?.is === 'absent') return [`ConfigMap ${name}`];

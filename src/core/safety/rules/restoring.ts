@@ -24,15 +24,23 @@ function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment)
     const claim = `${asRecord(template.metadata).name}-${firstPod}`;
     const found = cluster.get({ kind: 'PersistentVolumeClaim', namespace, name: claim });
     if (found.is !== 'found' || found.object.metadata.deletionTimestamp)
-      return refuseUnlessChosen(`PVC ${claim} ${found.is === 'unknown' ? 'could not be read' : 'is gone'}, so ${name} may start without its data`);
+      return refuseUnlessChosen(
+        `PVC ${claim} ${found.is === 'unknown' ? 'could not be read' : 'is gone'}, so ${name} may start without its data`,
+      );
   }
   const selector = LabelSelector.safeParse(spec.selector).data ?? {};
   const hasSelector = Object.keys(selector).length > 0;
   const successor = listWorkloadSummaries(cluster, namespace).find(
-    ({ object, template }) => hasSelector && object.metadata.name !== name && object.kind !== 'Pod' && matchesLabelSelector(selector, template.metadata?.labels),
+    ({ object, template }) =>
+      hasSelector &&
+      object.metadata.name !== name &&
+      object.kind !== 'Pod' &&
+      matchesLabelSelector(selector, template.metadata?.labels),
   );
   if (successor !== undefined)
-    return refuseUnlessChosen(`${name} selects the pods of ${successor.object.metadata.name}, which may have replaced it`);
+    return refuseUnlessChosen(
+      `${name} selects the pods of ${successor.object.metadata.name}, which may have replaced it`,
+    );
   const claims = listIdentities(spec.template).filter(({ kind }) => kind === 'PersistentVolumeClaim');
   const shared = claims.flatMap((claim) => {
     const owner = findOtherOwner(cluster, workload, claim);
@@ -67,14 +75,22 @@ function checkRestriction({ cluster }: PlanEffect, before: KubeObject | undefine
       );
     case 'ResourceQuota':
       return Object.entries(asRecord(spec.hard)).flatMap(([resource, limit]) => {
-        const [was, hard, used] = [asRecord(old.hard)[resource], limit, asRecord(asRecord(before?.status).used)[resource]].map(parseQuantity);
+        const [was, hard, used] = [
+          asRecord(old.hard)[resource],
+          limit,
+          asRecord(asRecord(before?.status).used)[resource],
+        ].map(parseQuantity);
         if (hard === undefined || (was !== undefined && hard >= was)) return [];
         return used !== undefined && used > hard
-          ? refuseUnlessChosen(`more ${resource} is in use than ResourceQuota ${name} would allow, so no pod could be replaced`)
+          ? refuseUnlessChosen(
+              `more ${resource} is in use than ResourceQuota ${name} would allow, so no pod could be replaced`,
+            )
           : warn(`ResourceQuota ${name} may reject pods that are admitted now`);
       });
     case 'NetworkPolicy': {
-      const isolatesMore = !isJsonEqual(old.podSelector, spec.podSelector) || [spec.policyTypes].flat().some((type) => ![old.policyTypes].flat().includes(type));
+      const isolatesMore =
+        !isJsonEqual(old.podSelector, spec.podSelector) ||
+        [spec.policyTypes].flat().some((type) => ![old.policyTypes].flat().includes(type));
       // An edited rule is what the plan is about. Only one that is gone takes something away.
       const losesRule = ['ingress', 'egress'].some((key) => listItems(spec[key]).length < listItems(old[key]).length);
       return isolatesMore || losesRule ? warn(`NetworkPolicy ${name} may block traffic that is allowed now`) : [];
@@ -84,9 +100,13 @@ function checkRestriction({ cluster }: PlanEffect, before: KubeObject | undefine
         (item) => item.metadata.name !== name && isJsonEqual(asRecord(item.spec).scaleTargetRef, spec.scaleTargetRef),
       );
       if (other !== undefined && !isJsonEqual(old.scaleTargetRef, spec.scaleTargetRef))
-        return refuse(`HorizontalPodAutoscaler ${other.metadata.name} scales the same workload, and two would both stop working`);
+        return refuse(
+          `HorizontalPodAutoscaler ${other.metadata.name} scales the same workload, and two would both stop working`,
+        );
       const replicas = Number(asRecord(before?.status).currentReplicas);
-      return replicas > Number(spec.maxReplicas) ? warn(`HorizontalPodAutoscaler ${name} scales down from ${replicas} to ${spec.maxReplicas} replicas`) : [];
+      return replicas > Number(spec.maxReplicas)
+        ? warn(`HorizontalPodAutoscaler ${name} scales down from ${replicas} to ${spec.maxReplicas} replicas`)
+        : [];
     }
     default:
       return [];

@@ -108,7 +108,11 @@ async function applyPatch(
   const writer = await openForExecution(context);
   const before = await writer.cluster.get(step.ref);
   if (before === undefined) return { outcome: 'refused', message: `${formatName(step.ref)} no longer exists` };
-  const result = await sendPatch(restoreCredentials(step, before), { ...writer, before, attempt: context.attempt }, direction);
+  const result = await sendPatch(
+    restoreCredentials(step, before),
+    { ...writer, before, attempt: context.attempt },
+    direction,
+  );
   if (result.outcome === 'refused' || !isAppliedByHelm(before)) return result;
   const warning = await returnFieldsToHelm(writer, step.ref);
   return warning === undefined ? result : { ...result, message: `${result.message}; ${warning}`, notice: 'helm' };
