@@ -13,7 +13,7 @@ import { git } from '../src/runtime/aws/ports/git.ts';
 import { docker, prober } from '../src/runtime/aws/ports/probes.ts';
 import { objects } from '../src/runtime/aws/ports/s3.ts';
 import { secrets } from '../src/runtime/aws/ports/secrets.ts';
-import { clock } from '../src/runtime/aws/ports/system.ts';
+import { clock, timer } from '../src/runtime/aws/ports/system.ts';
 import { withSelfTest } from '../src/runtime/aws/self-test/check.ts';
 import { checkCluster } from '../src/runtime/aws/self-test/cluster.ts';
 
@@ -21,6 +21,7 @@ const handleEvent = createStepHandler(
   [collectEvidence, planRunbook, planRemediation, replan, recordManualFix, revalidatePreconditions],
   {
     clock,
+    timer,
     store,
     objects,
     clusters,

@@ -17,9 +17,9 @@ import { type DeployContext, listConfiguredParts, readContext, stackDescription 
 import { getMetricNamespace, OperatorDashboard } from './dashboard.ts';
 import { configurationSetName, EmailSender, getEmailArns } from './email.ts';
 import { CloudWatchAlarmRule } from './events/cloudwatch-alarm-rule.ts';
+import { MinuteSchedule } from './events/minute-schedule.ts';
 import { OutboxStream } from './events/outbox-stream.ts';
 import { AlertsEventSource, AlertsQueue, DeadLetterQueue, JobQueue } from './events/queues.ts';
-import { SweepSchedule } from './events/sweep-schedule.ts';
 import { AwsRoles, getAwsAccess } from './iam/aws-access.ts';
 import { clusterRoleArnPrefix, getClusterCredentialArns, grantClusterAccess } from './iam/cluster-access.ts';
 import { DefaultConfigLayer, type FunctionCode, Functions, type FunctionsProps } from './lambda/functions.ts';
@@ -199,7 +199,18 @@ export class MendgateStack extends Stack {
       handler: functions.get('workflow-failure'),
       deadLetterQueue: undeliveredEvents,
     });
-    new SweepSchedule(this, 'Sweep', {
+    new MinuteSchedule(this, 'ChangeHistory', {
+      name: 'history',
+      description: 'Records the changes in connected clusters',
+      handler: functions.get('change-recorder'),
+      tenant: context.tenant,
+      deadLetterQueue: undeliveredEvents,
+    });
+    // Its invocations also serve as the deployment's heartbeat.
+    new MinuteSchedule(this, 'Sweep', {
+      name: 'sweep',
+      description:
+        'Queues service probes, retries undelivered outbox rows and escalates incidents with no running execution',
       handler: functions.get('sweeper'),
       tenant: context.tenant,
       deadLetterQueue: undeliveredEvents,

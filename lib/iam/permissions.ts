@@ -53,6 +53,7 @@ const triggerPermissions: Readonly<Partial<Record<FunctionId, readonly FunctionP
     { actions: ['sqs:SendMessage'], resource: 'UndeliveredOutbox' },
   ],
   'workflow-failure': [{ actions: ['sqs:SendMessage'], resource: 'UndeliveredEvents' }],
+  'change-recorder': [{ actions: ['sqs:SendMessage'], resource: 'UndeliveredEvents' }],
   sweeper: [{ actions: ['sqs:SendMessage'], resource: 'UndeliveredEvents' }],
 };
 

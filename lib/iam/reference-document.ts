@@ -65,6 +65,7 @@ only if a cluster of that kind is configured. Likewise, a deployment has either 
 ${functionRows().join('\n')}
 ${stateMachineNames.flatMap(stateMachineRows).join('\n')}
 ${formatRow('schedule of `sweeper`', '`lambda:InvokeFunction`', '`sweeper`')}
+${formatRow('schedule of `change-recorder`', '`lambda:InvokeFunction`', '`change-recorder`')}
 ${formatRow('cluster roles `reader` `dryRun` `executor`', '`eks:DescribeCluster`', 'the configured clusters')}
 ${evidenceRows.join('\n')}
 `;

@@ -174,9 +174,16 @@ const specs = {
       'revalidate-preconditions',
     ],
     timeoutSeconds: 290,
-    writes: ['incidents', 'locks', 'sharedReads', 'learning'],
+    writes: ['incidents', 'locks', 'sharedReads', 'learning', 'history'],
     clusterIdentity: 'reader',
     secrets: 'repositories',
+  },
+  'change-recorder': {
+    steps: ['record-changes'],
+    timeoutSeconds: 110,
+    reads: ['history', 'settings', 'tenants'],
+    writes: ['history'],
+    clusterIdentity: 'reader',
   },
   // Connection credentials may allow writes, so they are kept from `cluster-reader`, which any alert can trigger.
   verifier: {
@@ -259,6 +266,7 @@ const specs = {
       'tickets',
       'auditAnchor',
       'retentionCursor',
+      'history',
       'idempotencyKeys',
       'schedules',
       'probeRuns',

@@ -13,6 +13,7 @@ import type {
   TimeRange,
 } from '../contracts/aws/evidence.ts';
 import type { AwsRef, AwsState } from '../contracts/aws/resources.ts';
+import type { Change } from '../contracts/changes/change.ts';
 import type { Channel } from '../contracts/channels/channel.ts';
 import type { ChannelMessage, SendResult, ThreadRefs } from '../contracts/channels/delivery.ts';
 import type { SlackApp, SlackClick, SlackReply } from '../contracts/channels/slack.ts';
@@ -284,6 +285,21 @@ export interface ListOptions {
   omitManagedFields?: boolean;
 }
 
+/** Recorded changes, and a sentence that says why some may be missing. */
+export interface RecordedHistory {
+  items: Change[];
+  incomplete: string | undefined;
+}
+
+/** A kind and its API path. An empty `group` is the core group. */
+export interface ResourceType {
+  kind: string;
+  group: string;
+  version: string;
+  plural: string;
+  namespaced: boolean;
+}
+
 /** A part of a log, in whole seconds before now. It goes by when a line was written, not by what the line says. */
 export interface LogPeriod {
   sinceSeconds: number;
@@ -317,6 +333,15 @@ export interface Cluster {
     namespace?: string,
     onUnreadable?: (source: string, error: Error) => void,
   ): Promise<KubeObject[]>;
+  /** Lists the objects of any type, or the one with `name`. Only a live cluster has this. */
+  listObjects?(
+    type: ResourceType,
+    query: { namespace?: string; name?: string; metadataOnly?: boolean },
+  ): Promise<KubeObject[]>;
+  /** Looks up custom resources by `PLURAL.GROUP`, in their preferred versions. Those not installed are left out. */
+  findResourceTypes?(names: readonly string[]): Promise<ResourceType[]>;
+  /** Returns the recent recorded changes of a namespace and the cluster-scoped kinds. */
+  readHistory?(namespace: string | undefined): Promise<RecordedHistory>;
   /** Finds the Argo CD or Flux objects with a name, in all namespaces. Only a live cluster has them. */
   findGitOpsObjects?(kind: GitOpsKind, name: string): Promise<KubeObject[]>;
   /** Returns undefined if the log does not exist, for example because the container never started. */
@@ -358,8 +383,8 @@ export interface SignalQuery {
   /** The end of the time range. */
   at: Instant;
   budget: SignalBudget;
-  /** Called if the result lacks some items because of an error or a limit. */
-  onIncomplete?(error: Error): void;
+  /** Called if the result lacks some items, with the error or a sentence for users. */
+  onIncomplete?(reason: Error | string): void;
 }
 /** Limits for one signal read, independent of cluster size. */
 export interface SignalBudget {

@@ -252,6 +252,7 @@ describe('RBAC rules', () => {
       'admission',
       { apiGroup: 'admissionregistration.k8s.io', resources: ['validatingadmissionpolicies'], verbs: ['patch'] },
     ],
+    ['binding roles', { apiGroup: 'rbac.authorization.k8s.io', resources: ['roles'], verbs: ['list', 'bind'] }],
     ['roles', { apiGroup: 'rbac.authorization.k8s.io', resources: ['clusterroles'], verbs: ['patch'] }],
     ['nothing', { apiGroup: '', resources: ['pods'], verbs: [] }],
   ])('rejects a rule that grants %s', (_, rule) => {

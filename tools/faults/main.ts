@@ -23,6 +23,7 @@ const Flags = z.object({
   format: z.enum(['text', 'json']),
   baseline: z.array(z.enum(Object.keys(baselines) as (keyof typeof baselines)[])).optional(),
   llm: z.boolean().optional(),
+  history: z.boolean(),
   report: z.boolean().optional(),
   replay: z.boolean().optional(),
 });
@@ -43,6 +44,12 @@ const program = new Command('npm run score:faults --')
   .option('--llm', 'give Mendgate the model in the LLM_* variables')
   .addOption(
     new Option('--baseline <names...>', 'respond without Mendgate').choices(Object.keys(baselines)).conflicts('llm'),
+  )
+  .addOption(
+    new Option('--no-history', 'turn the change history off, or leave it out of a replay').conflicts([
+      'llm',
+      'baseline',
+    ]),
   )
   .option('--report', 'only report the finished cases')
   .addOption(
@@ -83,14 +90,14 @@ function printReports(options: RunOptions, format: 'text' | 'json'): void {
 }
 
 async function main(): Promise<number> {
-  const { dir, format, baseline, llm, report, replay, ...rest } = Flags.parse(program.parse().opts());
-  const mendgate: ResponderName = llm ? 'mendgate-llm' : 'mendgate';
+  const { dir, format, baseline, llm, history, report, replay, ...rest } = Flags.parse(program.parse().opts());
+  const mendgate: ResponderName = llm ? 'mendgate-llm' : history || replay ? 'mendgate' : 'mendgate-no-history';
   const responders = [...new Set<ResponderName>(baseline ?? [mendgate])];
   const options: RunOptions = { ...rest, responders, directory: resolve(dir, `seed-${rest.seed}`) };
   if ((report || replay) && responders.every((name) => readTrials(options, name).size === 0))
     throw new Error(`${options.directory} has no trials of ${responders.join(' or ')}. Check --seed and --dir.`);
   if (replay) {
-    const replays = await replayTrials(join(options.directory, mendgate), readTrials(options, mendgate));
+    const replays = await replayTrials(join(options.directory, mendgate), readTrials(options, mendgate), { history });
     console.log(format === 'json' ? JSON.stringify(replays, null, 2) : formatReplays(replays));
     return 0;
   }

@@ -1,5 +1,8 @@
-import { existsSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { signalFiles } from '../../src/adapters/snapshot/signals.ts';
 import { diagnoseOffline } from '../../src/runtime/local/offline-diagnosis.ts';
 import { isRightObject, judgeTrial } from './judge.ts';
 import { formatTable } from './report.ts';
@@ -16,19 +19,36 @@ export interface Replay {
   recorded: { plan: string | undefined; recovered: boolean };
 }
 
+const planSnapshot = (snapshot: string) => diagnoseOffline({ snapshot }, {}, { plans: true });
+
+async function planWithoutHistory(archive: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'mendgate-replay-'));
+  try {
+    execFileSync('tar', ['-xzf', archive, '-C', folder, '--strip-components=1', `--exclude=${signalFiles.changes}`]);
+    return await planSnapshot(folder);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
 /**
  * Diagnoses and plans the saved snapshots of valid trials, as `mendgate plan --snapshot` does. The alert does not
  * narrow the findings, and no plan runs.
  *
  * @param trials - By the name of their files in `folder`.
+ * @param options - If `history` is false, the recorded changes are left out.
  */
-export async function replayTrials(folder: string, trials: ReadonlyMap<string, Trial>): Promise<Replay[]> {
+export async function replayTrials(
+  folder: string,
+  trials: ReadonlyMap<string, Trial>,
+  { history } = { history: true },
+): Promise<Replay[]> {
   const replays: Replay[] = [];
   for (const [name, trial] of trials) {
     const snapshot = join(folder, `${name}.tar.gz`);
     const { invalid, recovered } = judgeTrial(trial);
     if (invalid || !existsSync(snapshot)) continue;
-    const { diagnosis, plans } = await diagnoseOffline({ snapshot }, {}, { plans: true });
+    const { diagnosis, plans } = await (history ? planSnapshot(snapshot) : planWithoutHistory(snapshot));
     const plan = plans[0]?.plan;
     const resources = [diagnosis.findings[0]?.object ?? [], plan ? listChangedResources(plan) : []].flat();
     replays.push({

@@ -24,7 +24,7 @@ const maxAttempts = 2;
 const watchMs = 180_000;
 
 /** Who responds to the alerts. */
-export type ResponderName = 'mendgate' | 'mendgate-llm' | keyof typeof baselines;
+export type ResponderName = 'mendgate' | 'mendgate-llm' | 'mendgate-no-history' | keyof typeof baselines;
 
 /** What to run. `directory` holds `cases/`, one folder of trials per responder, and `servers/`. */
 export interface RunOptions {
@@ -94,8 +94,13 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
     mkdirSync(folder, { recursive: true });
   await using server = responders.every(isBaseline)
     ? undefined
-    : await startMendgate(servers, kubeconfig, responders.includes('mendgate-llm'));
-  await using testbed = await startTestbed(kubeconfig, servers, server?.webhook);
+    : await startMendgate(
+        servers,
+        kubeconfig,
+        responders.includes('mendgate-llm'),
+        !responders.includes('mendgate-no-history'),
+      );
+  await using testbed = await startTestbed(kubeconfig, servers, server);
   const caseFolder = join(directory, 'cases');
   const existing = readJsonFolder(caseFolder, Case);
   const schemas = await readSchemas(testbed.cluster);

@@ -4,8 +4,9 @@ import type { Case } from './case.ts';
 import { connectToNode } from './cluster.ts';
 
 import { Installation, type Platform } from './installation.ts';
-import { startMonitoring, type Webhook } from './monitoring.ts';
+import { startMonitoring } from './monitoring.ts';
 import { startReference } from './reference.ts';
+import type { MendgateServer } from './responders/mendgate-server.ts';
 import type { Responder } from './responders/responder.ts';
 import { runTrial, type Trial } from './trial.ts';
 
@@ -21,14 +22,18 @@ export interface Testbed extends Platform, AsyncDisposable {
  * Prepares the node of `kubeconfig`.
  *
  * @param directory - For the data and logs of Prometheus and Alertmanager.
- * @param webhook - Also receives the alerts.
+ * @param server - Also receives the alerts. A fault waits until it has recorded the healthy application.
  */
-export async function startTestbed(kubeconfig: string, directory: string, webhook?: Webhook): Promise<Testbed> {
+export async function startTestbed(
+  kubeconfig: string,
+  directory: string,
+  server?: Pick<MendgateServer, 'webhook' | 'waitUntilRecorded'>,
+): Promise<Testbed> {
   await using cleanups = new AsyncDisposableStack();
   const cluster = cleanups.use(await connectToNode(kubeconfig));
   const platform = { cluster, pushProgram: await pushApplicationImages() };
 
-  const monitoring = cleanups.use(await startMonitoring(directory, webhook));
+  const monitoring = cleanups.use(await startMonitoring(directory, server?.webhook));
   const { wasOverloadedSince } = cleanups.use(await startReference(platform));
   const running = cleanups.move();
   return {
@@ -36,7 +41,13 @@ export async function startTestbed(kubeconfig: string, directory: string, webhoo
     wasOverloadedSince,
     async run(subject, respond, watchMs) {
       await using installation = new Installation(platform, getApplication(subject.application));
-      return await runTrial(installation, subject, { monitoring, respond, watchMs, wasOverloadedSince });
+      return await runTrial(installation, subject, {
+        monitoring,
+        respond,
+        watchMs,
+        wasOverloadedSince,
+        waitUntilRecorded: server?.waitUntilRecorded,
+      });
     },
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   };

@@ -53,6 +53,8 @@ export interface TrialOptions {
   monitoring: Monitoring;
   respond: Responder;
   watchMs: number;
+  /** Waits until the responder knows the present state, as it would that of an application that has run for a while. */
+  waitUntilRecorded?: (() => Promise<void>) | undefined;
   wasOverloadedSince(start: number): boolean;
 }
 
@@ -82,12 +84,14 @@ async function stageCase(
   installation: Installation,
   { fault, timing, before, during, after }: Case,
   release: (changes: readonly Change[]) => Promise<void>,
+  waitUntilRecorded: TrialOptions['waitUntilRecorded'],
 ): Promise<number> {
   const faulty = fault && isChange(fault) ? [fault] : [];
   if (timing !== 'first-revision')
     for (const changes of [[], ...before.map((change) => [change])]) {
       await release(changes);
       if (!(await installation.waitUntilHealthy())) throw new Error('The application was unhealthy before the fault.');
+      await waitUntilRecorded?.();
     }
   const injectedAt = Date.now();
   if (fault && !isChange(fault)) await startDisruption(installation, fault);
@@ -119,10 +123,10 @@ async function tryRestore(installation: Installation, subject: Case): Promise<bo
 async function observeCase(
   installation: Installation,
   subject: Case,
-  { monitoring, respond, watchMs }: TrialOptions,
+  { monitoring, respond, watchMs, waitUntilRecorded }: TrialOptions,
 ): Promise<Observation> {
   const releaser = createReleaser(installation, subject);
-  const injectedAt = await stageCase(installation, subject, releaser.release);
+  const injectedAt = await stageCase(installation, subject, releaser.release, waitUntilRecorded);
   using watch = monitoring.watch(installation, subject);
   if (!(await waitUntil(() => watch.alerts.length > 0, 240_000))) throw new Error('No alert fired.');
   const [response] = await Promise.all([

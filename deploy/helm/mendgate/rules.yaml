@@ -269,6 +269,15 @@ read:
       - get
       - list
   - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - roles
+      - rolebindings
+      - clusterroles
+      - clusterrolebindings
+    verbs:
+      - list
+  - apiGroups:
       - ""
     resources:
       - pods/log
@@ -375,6 +384,13 @@ readClusterWide:
       - gitrepositories
     verbs:
       - get
+      - list
+  - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - clusterroles
+      - clusterrolebindings
+    verbs:
       - list
 groups:
   workloads:

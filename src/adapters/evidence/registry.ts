@@ -47,7 +47,9 @@ export function attachEvidence<C extends EvidenceConfig>(
         try {
           opened ??= await getEvidenceSource(config).open(config, rememberCredential(getContext(config), mask));
           const { onIncomplete } = query;
-          const report = onIncomplete && { onIncomplete: (error: Error) => onIncomplete(maskError(error, mask)) };
+          const report = onIncomplete && {
+            onIncomplete: (error: Error | string) => onIncomplete(maskError(error, mask)),
+          };
           return mask.json(await opened.read(signal, { ...query, ...report }));
         } catch (error) {
           throw maskError(error, mask);

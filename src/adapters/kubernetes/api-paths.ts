@@ -1,5 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
+import type { ResourceType } from '../../core/ports.ts';
 
 /** Returns the API path of a collection, object or subresource. */
 export const getApiPath = (kind: Kind, namespace: string | undefined, ...rest: string[]): string =>
@@ -17,10 +18,15 @@ export const getLegacyApiPath = (kind: Kind, namespace: string | undefined): str
   legacyVersions[kind] === undefined ? undefined : buildPath(legacyVersions[kind], kind, namespace, []);
 
 function buildPath(version: string, kind: Kind, namespace: string | undefined, rest: readonly string[]): string {
-  const { group, plural, namespaced } = kinds[kind];
+  return [getCollectionPath({ ...kinds[kind], kind, version }, namespace), ...rest.map(validateSegment)].join('/');
+}
+
+/** Returns the API path of a collection of any type. */
+export function getCollectionPath(type: ResourceType, namespace: string | undefined): string {
+  const { group, version, plural, namespaced } = type;
   const base = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
   const scope = namespaced && namespace !== undefined ? `/namespaces/${validateSegment(namespace)}` : '';
-  return [`${base}${scope}/${plural}`, ...rest.map(validateSegment)].join('/');
+  return `${base}${scope}/${plural}`;
 }
 
 /** Returns the `apiVersion` of a kind, such as `apps/v1`. */

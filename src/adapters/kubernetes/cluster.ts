@@ -5,11 +5,11 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
 import { formatObjectRef, Kind, KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, WriteOptions } from '../../core/ports.ts';
-import { getApiPath, getApiVersion } from './api-paths.ts';
+import { getApiPath, getApiVersion, getCollectionPath } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
-import { listCustomResources } from './custom-resources.ts';
+import { findResourceTypes, listCustomResources } from './custom-resources.ts';
 import { createConflictError, encodePatch, explainPatchFailure, isPatchFailure, pinToVersion } from './json-patch.ts';
-import { listAll, parseResponse } from './list.ts';
+import { listAll, listCollection, parseResponse } from './list.ts';
 import { readLogs } from './logs.ts';
 import { getStatusMessage, isObjectNotFound, mapApiError, parseStatus, parseWarnings } from './response.ts';
 import { createTransport } from './transport.ts';
@@ -48,6 +48,21 @@ export function createKubernetesCluster(connection: Connection, limits: RequestL
     },
     list: (kind, namespace, options) => listAll(transport, caller, limits, kind, namespace, options),
     listCustomResources: (...args) => listCustomResources(transport, caller, limits, ...args),
+    listObjects(type, { namespace, ...query }) {
+      const { kind, group, version } = type;
+      const apiVersion = group === '' ? version : `${group}/${version}`;
+      const path = getCollectionPath(type, namespace);
+      const options = { omitManagedFields: query.metadataOnly === true };
+      return listCollection(transport, caller, limits, { apiVersion, kind, namespace, path, ...query }, options);
+    },
+    async findResourceTypes(names) {
+      const groups = Object.groupBy(names, (name) => name.slice(name.indexOf('.') + 1));
+      const plurals = Object.entries(groups).map(([group, items = []]) => [
+        group,
+        items.map((name) => name.split('.')[0]),
+      ]);
+      return names.length === 0 ? [] : findResourceTypes(transport, caller, Object.fromEntries(plurals));
+    },
     get,
     logs: (request) => readLogs(transport, caller, request),
 

@@ -3,9 +3,10 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { customResources, summarizeCustomResource } from '../../contracts/kubernetes/custom-resources.ts';
-import { validateSegment } from './api-paths.ts';
+import type { ResourceType } from '../../core/ports.ts';
+import { getCollectionPath, validateSegment } from './api-paths.ts';
 import type { CallerInfo, RequestLimits } from './connection.ts';
-import { type Collection, listCollection, parseResponse } from './list.ts';
+import { listCollection, parseResponse } from './list.ts';
 import { mapApiError } from './response.ts';
 import type { Transport } from './transport.ts';
 
@@ -29,43 +30,57 @@ export async function listCustomResources(
   namespace?: string,
   onUnreadable?: (source: string, error: Error) => void,
 ): Promise<KubeObject[]> {
-  async function discover<T>(path: string, schema: z.ZodType<T>): Promise<T> {
-    const response = await transport.read({ method: 'GET', path, maxBytes: maxDiscoveryBytes });
-    if (response.status !== 200) throw mapApiError(response, { verb: 'get', resource: path, caller });
-    return parseResponse(schema, response, path);
-  }
-
-  async function findCollections(group: string, version: string): Promise<Collection[]> {
-    const apiVersion = `${group}/${validateSegment(version)}`;
-    const { resources } = await discover(`/apis/${apiVersion}`, ResourceList);
-    return resources
-      .filter(({ name }) => customResources[group]?.includes(name))
-      .map(({ name, kind, namespaced }) => {
-        const scope = namespaced && namespace !== undefined ? `/namespaces/${validateSegment(namespace)}` : '';
-        return { apiVersion, kind, namespace, path: `/apis/${apiVersion}${scope}/${name}` };
-      });
-  }
-
   function skip(name: string, error: unknown, isOutOfScope = false): never[] {
     if (!(error instanceof MendgateError)) throw error;
     if (!isOutOfScope) onUnreadable?.(`custom resources ${name}`, error);
     return [];
   }
 
-  function read(collection: Collection): Promise<KubeObject[]> {
+  function read(type: ResourceType): Promise<KubeObject[]> {
+    const { kind, group, version } = type;
+    const collection = { apiVersion: `${group}/${version}`, kind, namespace, path: getCollectionPath(type, namespace) };
     // A user who is limited to a namespace is not expected to read cluster-scoped kinds.
-    const isOutOfScope = namespace !== undefined && !collection.path.includes('/namespaces/');
+    const isOutOfScope = namespace !== undefined && !type.namespaced;
     return listCollection(transport, caller, limits, collection, { omitManagedFields: true }).catch((error) =>
-      skip(`${collection.apiVersion} ${collection.kind}`, error, isOutOfScope),
+      skip(`${collection.apiVersion} ${kind}`, error, isOutOfScope),
     );
   }
 
+  const lists = await pMap(await findResourceTypes(transport, caller, customResources, skip), read, { concurrency });
+  return lists.flat().flatMap((object) => summarizeCustomResource(object) ?? []);
+}
+
+/**
+ * Looks up the installed resources in their preferred versions.
+ *
+ * @param plurals - By API group.
+ * @param skip - Handles the error of one group, instead of throwing it.
+ */
+export async function findResourceTypes(
+  transport: Transport,
+  caller: CallerInfo,
+  plurals: Readonly<Record<string, readonly string[]>>,
+  skip?: (group: string, error: unknown) => never[],
+): Promise<ResourceType[]> {
+  async function discover<T>(path: string, schema: z.ZodType<T>): Promise<T> {
+    const response = await transport.read({ method: 'GET', path, maxBytes: maxDiscoveryBytes });
+    if (response.status !== 200) throw mapApiError(response, { verb: 'get', resource: path, caller });
+    return parseResponse(schema, response, path);
+  }
+
+  async function findInGroup(group: string, version: string): Promise<ResourceType[]> {
+    const { resources } = await discover(`/apis/${group}/${validateSegment(version)}`, ResourceList);
+    return resources
+      .filter(({ name }) => plurals[group]?.includes(name))
+      .map(({ name, kind, namespaced }) => ({ kind, group, version, plural: name, namespaced }));
+  }
+
   const { groups } = await discover('/apis', GroupList);
-  const collections = await pMap(
-    groups.filter(({ name }) => Object.hasOwn(customResources, name)),
-    ({ name, preferredVersion }) => findCollections(name, preferredVersion.version).catch((error) => skip(name, error)),
+  const types = await pMap(
+    groups.filter(({ name }) => Object.hasOwn(plurals, name)),
+    ({ name, preferredVersion }) =>
+      findInGroup(name, preferredVersion.version).catch(skip && ((error) => skip(name, error))),
     { concurrency },
   );
-  const lists = await pMap(collections.flat(), read, { concurrency });
-  return lists.flat().flatMap((object) => summarizeCustomResource(object) ?? []);
+  return types.flat();
 }

@@ -14,6 +14,8 @@ const ListPage = z.looseObject({
 });
 
 const maxEmptyPages = 20;
+/** A server that cannot reduce objects to their metadata sends all of them. */
+const metadataListType = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json';
 
 /**
  * Lists all objects of a kind as plain JSON, one page at a time.
@@ -49,6 +51,9 @@ export interface Collection {
   path: string;
   /** Used if `path` is not served. */
   legacyPath?: string | undefined;
+  /** Selects one object. */
+  name?: string | undefined;
+  metadataOnly?: boolean | undefined;
 }
 
 /** Like {@link listAll}, for any API path. */
@@ -62,6 +67,9 @@ export async function listCollection(
   const { kind, namespace } = collection;
   const resource = `${kind} in ${namespace ?? 'all namespaces'}`;
   let { path: base, legacyPath } = collection;
+  const name = collection.name?.replace(/[\\,=]/g, '\\$&');
+  const selector = name === undefined ? '' : `&fieldSelector=${encodeURIComponent(`metadata.name=${name}`)}`;
+  const accept = collection.metadataOnly ? metadataListType : undefined;
   const objects: KubeObject[] = [];
   let bytes = 0;
   let restarted = false;
@@ -69,8 +77,8 @@ export async function listCollection(
   const deadline = performance.now() + limits.listMs;
   let token = '';
   for (;;) {
-    const path = `${base}?limit=${limits.pageSize}${token && `&continue=${encodeURIComponent(token)}`}`;
-    const response = await transport.read({ method: 'GET', path, maxBytes: limits.maxBytes - bytes });
+    const path = `${base}?limit=${limits.pageSize}${selector}${token && `&continue=${encodeURIComponent(token)}`}`;
+    const response = await transport.read({ method: 'GET', path, accept, maxBytes: limits.maxBytes - bytes });
     // The continue token expired. Restart once, because pages from different resource versions are inconsistent.
     if (response.status === 410 && token !== '' && !restarted) {
       [restarted, bytes, objects.length] = [true, 0, 0];

@@ -117,8 +117,10 @@ export function toPolicyRule(rule: RbacRule): {
     throw new Error(`an RBAC rule must not contain a wildcard: ${JSON.stringify(rule)}`);
   if (rule.apiGroup === 'admissionregistration.k8s.io' && !isReadOnly(rule))
     throw new Error(`an RBAC rule must not allow changing admission configuration: ${JSON.stringify(rule)}`);
+  // The change history lists roles and bindings, which grants nothing.
+  const listsRoles = rule.apiGroup === 'rbac.authorization.k8s.io' && rule.verbs.every((verb) => verb === 'list');
   if (
-    privilegedApiGroups.includes(rule.apiGroup) ||
+    (privilegedApiGroups.includes(rule.apiGroup) && !listsRoles) ||
     rule.resources.some((resource) => resource.split('/')[0] === 'secrets')
   )
     throw new Error(`an RBAC rule must not allow access to secrets, roles or authentication: ${JSON.stringify(rule)}`);

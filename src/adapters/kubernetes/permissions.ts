@@ -2,10 +2,11 @@ import type { RbacRule } from '../../contracts/deployment/clusters.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import { customResources } from '../../contracts/kubernetes/custom-resources.ts';
+import { rbacTypes } from '../../contracts/kubernetes/rbac.ts';
 
 const readVerbs = ['get', 'list'] as const;
 
-/** Read access to every diagnosed kind and custom resource, GitOps sources and pod logs. Excludes Secrets and the watch verb. */
+/** Read access to the diagnosed and recorded kinds, GitOps sources and pod logs. Excludes Secrets and the watch verb. */
 export const readerPermissions: readonly RbacRule[] = [
   ...[...new Set(Object.values(kinds).map(({ group }) => group))].map((apiGroup) => ({
     apiGroup,
@@ -24,11 +25,12 @@ export const readerPermissions: readonly RbacRule[] = [
     resources: [...plurals],
     verbs: readVerbs,
   })),
+  { apiGroup: rbacTypes[0].group, resources: rbacTypes.map(({ plural }) => plural), verbs: ['list'] },
   { apiGroup: '', resources: ['pods/log'], verbs: ['get'] },
 ];
 
 const clusterWideResources: readonly string[] = [
-  ...Object.values(kinds).filter(({ namespaced }) => !namespaced),
+  ...[...Object.values(kinds), ...rbacTypes].filter(({ namespaced }) => !namespaced),
   // These are in the namespace of their controller, and are looked up across namespaces.
   ...Object.values(gitOpsKinds),
 ].map(({ plural }) => plural);

@@ -10,6 +10,8 @@ export interface HttpRequest {
   /** Path and query, relative to the server URL. */
   path: string;
   body?: { type: string; text: string };
+  /** The default is `application/json`. */
+  accept?: string | undefined;
   maxBytes: number;
   /** Whether to accept a gzip response. */
   compress: boolean;
@@ -67,7 +69,7 @@ export function sendRequest(
         signal: controller.signal,
         headers: {
           ...tls.headers,
-          accept: 'application/json',
+          accept: request.accept ?? 'application/json',
           'accept-encoding': request.compress ? 'gzip' : 'identity',
           'user-agent': 'mendgate',
           ...(body && { 'content-type': body.type, 'content-length': Buffer.byteLength(body.text) }),

@@ -1,8 +1,8 @@
-import type * as z from 'zod';
+import * as z from 'zod';
 import { parseInstant } from '../../contracts/common/time.ts';
 import { isInNamespace, type SignalItem, SignalType, signalSchemas } from '../../contracts/diagnosis/signals.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
-import type { SignalSource } from '../../core/ports.ts';
+import type { SignalQuery, SignalSource } from '../../core/ports.ts';
 import type { SnapshotFile } from './files.ts';
 
 /** The valid rows of a signal file and the errors in the others. */
@@ -113,6 +113,12 @@ export const signalFiles = {
   changes: 'changes.json',
 } as const satisfies Record<SignalType, string>;
 
+/** What `changes.json` says about its own limits. */
+const HistoryCoverage = z.object({
+  incomplete: z.string().max(2000).optional(),
+  namespaces: z.array(z.string()).optional(),
+});
+
 /** Serves signals from the files of a snapshot. */
 export interface SignalIndex extends SignalSource {
   /** Loads a signal file. Returns false for any other file. */
@@ -124,6 +130,7 @@ export interface SignalIndex extends SignalSource {
 /** Creates an empty signal index. Files with the same name are merged. */
 export function createSignalIndex(): SignalIndex {
   const itemsBySignal = new Map<SignalType, unknown[]>();
+  let coverage: z.infer<typeof HistoryCoverage> = {};
   return {
     hasSignals: () => itemsBySignal.size > 0,
     async add(file, report) {
@@ -138,10 +145,14 @@ export function createSignalIndex(): SignalIndex {
       const rows = isKubernetesDocument(document) ? undefined : parseSignalRows(signal, document);
       if (rows === undefined) return false;
       rows.problems.forEach(report);
+      if (signal === 'changes') coverage = HistoryCoverage.safeParse(document).data ?? {};
       itemsBySignal.set(signal, [...(itemsBySignal.get(signal) ?? []), ...rows.items]);
       return true;
     },
-    async read<S extends SignalType>(signal: S, { namespace }: { namespace?: string }) {
+    async read<S extends SignalType>(signal: S, { namespace, onIncomplete }: SignalQuery) {
+      const isLeftOut = namespace !== undefined && coverage.namespaces?.includes(namespace) === false;
+      const incomplete = isLeftOut ? 'The snapshot has no history of this namespace.' : coverage.incomplete;
+      if (signal === 'changes' && incomplete !== undefined) onIncomplete?.(incomplete);
       const items = itemsBySignal.get(signal) as SignalItem<S>[] | undefined;
       return namespace === undefined ? items : items?.filter((item) => isInNamespace(item, namespace));
     },

@@ -8,7 +8,7 @@ import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
 import { highVolumeKinds, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
 import { splitKubeletTimestamps } from '../../core/model/logs/timestamps.ts';
-import type { Cluster, EvidenceRedactor } from '../../core/ports.ts';
+import type { Cluster, EvidenceRedactor, RecordedHistory } from '../../core/ports.ts';
 import { getApiVersion, getListFileName } from './kinds.ts';
 import { beginSnapshot, finishSnapshot, manifestFile, type SnapshotManifest } from './manifest.ts';
 import { signalFiles } from './signals.ts';
@@ -67,6 +67,8 @@ interface SnapshotOptions {
   namespaces?: readonly string[];
   at: Instant;
   redactor: EvidenceRedactor;
+  /** The recorded changes of these namespaces. */
+  history?: RecordedHistory | undefined;
   onProgress?: (progress: SnapshotProgress) => void;
   /** Selects additional logs to include. Calls to `list` are served from memory. */
   selectLogs?: (cluster: Pick<Cluster, 'list' | 'get' | 'logs'>) => Promise<readonly LogRef[]>;
@@ -234,8 +236,13 @@ export async function writeSnapshot(
     const found = await attempt(formatQuery({ verb: 'signals', of: signal }), async () => ({
       items: await cluster.signals?.read(signal, { at: options.at, budget: signalBudget }),
     }));
-    const rows = found?.items?.map((item) => JSON.stringify(redactor.repeats(redactor.json(item)))).join(',\n');
-    if (rows !== undefined)
+    const history = signal === 'changes' ? options.history : undefined;
+    const items = history ? [...history.items, ...(found?.items ?? [])] : found?.items;
+    const rows = items?.map((item) => JSON.stringify(redactor.repeats(redactor.json(item)))).join(',\n');
+    if (history !== undefined) {
+      const coverage = JSON.stringify({ incomplete: history.incomplete, namespaces: namespaceFilter, changes: [] });
+      await writeAtomically(signalFiles.changes, `${coverage.slice(0, -']}'.length)}\n${rows}\n]}\n`);
+    } else if (rows !== undefined)
       await writeAtomically(signalFiles[signal], signal === 'calls' ? `{"edges": [\n${rows}\n]}\n` : `[\n${rows}\n]\n`);
   }
 

@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
 import { type EvidenceOptions, readEvidenceOptions } from '../../runtime/local/cluster-file.ts';
@@ -9,6 +9,7 @@ import {
   type OfflineDiagnosis,
   takeSnapshot,
 } from '../../runtime/local/offline-diagnosis.ts';
+import { readRecentChanges } from '../client/history.ts';
 import { defineCommand } from '../define-command.ts';
 import { defaultKubeconfig, evidenceOptions } from '../options.ts';
 import { formatDiagnosis, formatNextSteps } from '../output/diagnosis.ts';
@@ -112,20 +113,24 @@ export const snapshotCommand = defineCommand({
     new Option('--kubeconfig <file>', 'Path to the kubeconfig file'),
     new Option('--context <name>', 'Kubeconfig context to use'),
     new Option('-n, --namespace <namespaces...>', 'Include only these namespaces'),
+    new Option('--cluster <name>', 'Name of the cluster in Mendgate, for its change history (default: the context)'),
     ...evidenceOptions,
   ],
   examples: ['snapshot ./dump --context prod -n shop payments'],
   async run(
-    { args: { dir } },
-    options: EvidenceOptions & { kubeconfig?: string; context?: string; namespace?: string[] },
+    session,
+    options: EvidenceOptions & { kubeconfig?: string; context?: string; namespace?: string[]; cluster?: string },
   ) {
+    const target = resolveCluster(options, 'Specify a kubeconfig context with --context NAME.');
+    const { cluster = options.context ?? '', namespace } = options;
+    const history = await readRecentChanges(session, cluster, namespace).catch((error: unknown) => {
+      if (options.cluster !== undefined) throw error;
+      const { message, hint } = toMendgateError(error);
+      printStderr(`The snapshot will have no change history: ${message}. ${hint}`);
+      return undefined;
+    });
     const bar = createProgressBar();
-    const written = await takeSnapshot(
-      resolveCluster(options, 'Specify a kubeconfig context with --context NAME.'),
-      dir,
-      options.namespace,
-      bar.show,
-    ).finally(bar.end);
+    const written = await takeSnapshot(target, session.args.dir, namespace, bar.show, history).finally(bar.end);
     printStderr(
       'Warning: the snapshot contains configuration and logs. Recognized credentials were replaced, but others and personal data may remain. Review it before you share it.',
     );

@@ -32,10 +32,21 @@ export const HistoryGap = z.strictObject({
 export type HistoryGap = z.infer<typeof HistoryGap>;
 nameSchema({ HistoryGap }, 'A period in which changes may be missing from the history.');
 
-/** Describes a gap in one line, such as `Role in shop from … to …: forbidden`. */
+const formatMinute = (at: Instant): string => at.slice(0, 16).replace('T', ' ');
+
+/** Describes a gap in one line, such as `Role in shop, 2026-03-01 09:00 to 09:30 UTC: the read took too long`. */
 export function describeGap({ from, to, namespace, kind, name, reason }: HistoryGap): string {
   const subject = [kind ?? 'All kinds', name, namespace && `in ${namespace}`].filter(Boolean).join(' ');
-  return `${subject} from ${from} to ${to}: ${reason}`;
+  const end = formatMinute(to).slice(from.slice(0, 10) === to.slice(0, 10) ? 11 : 0);
+  return `${subject}, ${formatMinute(from)} to ${end} UTC: ${reason}`;
+}
+
+const maxNamedGaps = 3;
+
+/** Describes the first few gaps in sentences. Returns undefined if there are none. */
+export function summarizeGaps(gaps: readonly HistoryGap[]): string | undefined {
+  const more = gaps.length > maxNamedGaps ? [`And ${gaps.length - maxNamedGaps} more`] : [];
+  return gaps.length === 0 ? undefined : `${[...gaps.slice(0, maxNamedGaps).map(describeGap), ...more].join('. ')}.`;
 }
 
 /** A change in the store. `cluster` is the cluster's ID. */
@@ -47,7 +58,9 @@ export const StoredGap = z.strictObject({ tenant: text, cluster: text, id: text,
 export const Recording = z.strictObject({
   tenant: text,
   cluster: text,
+  /** The settings at the latest read. */
   intervalSeconds: z.int(),
+  retentionDays: z.int(),
   /** The connected namespaces, if not all. */
   namespaces: z.array(text).optional(),
   /** The first and the latest read of the whole cluster. */
@@ -56,6 +69,8 @@ export const Recording = z.strictObject({
   /** Later reads of single namespaces. The empty name stands for the cluster-scoped kinds. */
   partialReads: z.array(z.strictObject({ namespace: text, at: Instant })),
   openGaps: z.array(HistoryGap.omit({ to: true })),
+  /** When the latest scheduled read began, whether or not it succeeded. */
+  scheduledAt: Instant.optional(),
   /** Set while a read is in progress. */
   leaseUntil: Instant.optional(),
 });

@@ -83,7 +83,7 @@ const outboxPorts = [
 export const stepWiring = {
   'open-incident': ['parser', 'inventory', 'store', 'objects', 'settings'],
   'triage-incident': ['store', 'settings'],
-  'collect-evidence': ['prober', 'clock', 'store', 'objects', 'clusters', 'aws', 'settings'],
+  'collect-evidence': ['prober', 'clock', 'timer', 'store', 'objects', 'clusters', 'aws', 'settings'],
   'diagnose-incident': ['store', 'objects', 'settings'],
   'retrieve-knowledge': ['store', 'settings', 'knowledge', 'embedder', 'reranker'],
   'triage-with-llm': ['clock', 'store', 'settings', 'llm'],
@@ -144,6 +144,7 @@ export const stepWiring = {
   'websocket-default': ['websockets'],
   'handle-failed-execution': ['store', 'workflows'],
   sweep: ['probeJobs', 'ids', 'objects', ...outboxPorts],
+  'record-changes': ['clock', 'store', 'settings', 'inventory', 'clusters'],
   'process-knowledge-job': [
     'parser',
     'clock',

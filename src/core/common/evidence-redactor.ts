@@ -10,7 +10,20 @@ import type { Replacer } from './redaction.ts';
 /** Copies of the object and binary data, which diagnosis does not use. */
 const omittedFields = new Set(['kubectl.kubernetes.io/last-applied-configuration', 'binaryData']);
 /** Fields that can repeat a secret. Names, labels and selectors link objects, so they are not searched. */
-const freeTextFields = new Set(['annotations', 'args', 'command', 'data', 'message', 'note', 'path', 'text', 'value']);
+const freeTextFields = new Set([
+  'annotations',
+  'args',
+  'command',
+  'data',
+  'message',
+  'note',
+  'path',
+  'text',
+  'value',
+  'before',
+  'after',
+  'context',
+]);
 const nameFields = new Set(['name', 'namespace', 'secretName', 'key']);
 const maxKnownSecrets = 5000;
 

@@ -2,6 +2,7 @@ import type { Change } from '../../contracts/changes/change.ts';
 import type { HistoryGap, Recording } from '../../contracts/changes/history.ts';
 import { addSeconds, compareByTime, type Instant } from '../../contracts/common/time.ts';
 import type { Item, Store, Write } from '../ports.ts';
+import { deriveId } from '../store/hash.ts';
 import { historyPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { iterateIndex, loadItem, parseList, skipUnreadable } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';
@@ -44,6 +45,17 @@ export const createChangeItem = ({ tenant, cluster }: HistoryRef, id: string, ch
     id,
     change,
   });
+
+/** Builds the write that adds a gap. */
+export function createGapItem({ tenant, cluster }: HistoryRef, gap: HistoryGap): Write {
+  const id = deriveId(gap.from, gap.kind ?? '', gap.name ?? '', gap.reason);
+  return createItem(schemas.gap, keys.gap(tenant, cluster, gap.namespace ?? '', gap.to, id), {
+    tenant,
+    cluster,
+    id,
+    gap,
+  });
+}
 
 /** Returns when a namespace was last read, or the whole cluster if it is undefined. */
 export const getReadTime = (recording: Recording, namespace: string | undefined): Instant | undefined =>
@@ -136,8 +148,12 @@ function listCurrentGaps(recording: Recording | undefined, { namespace, from, to
     return [{ from, to, reason: 'changes in this cluster have not been recorded' }];
   if (namespace !== undefined && recording.namespaces?.includes(namespace) === false)
     return [{ from, to, namespace, reason: 'the namespace is not connected' }];
+  const keptSince = addSeconds(readAt, -recording.retentionDays * 86_400);
   return [
-    ...(from < recording.since ? [{ from, to: recording.since, reason: 'the history begins after this period' }] : []),
+    ...(from < keptSince && recording.since < keptSince
+      ? [{ from, to: keptSince, reason: 'it is older than the retention period' }]
+      : []),
+    ...(from < recording.since ? [{ from, to: recording.since, reason: 'recording had not begun' }] : []),
     ...(isOverdue(recording, readAt, to) ? [{ from: readAt, to, reason: 'the cluster was not read' }] : []),
     ...recording.openGaps
       .filter((gap) => namespace === undefined || (gap.namespace ?? namespace) === namespace)

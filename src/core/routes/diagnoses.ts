@@ -9,6 +9,7 @@ import { authorizeTarget } from '../access/tenancy/projects.ts';
 import { redactText } from '../common/redaction.ts';
 import { collectClusterState } from '../diagnosis/collect/collect.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
+import { attachHistory } from '../history/evidence.ts';
 import { isReady, listContainers } from '../model/pods/pod-state.ts';
 import { suggestRemediations } from '../planning/suggestions.ts';
 import { recordChange } from '../store/audit/record-change.ts';
@@ -30,7 +31,8 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
     const namespaceScope = namespace === undefined ? {} : { namespace };
     const scope = { ...namespaceScope, ...(object !== undefined && { object: { ...object, ...namespaceScope } }) };
     const id = ids.next();
-    const cluster = await clusters.open(source, 'reader', { session: id });
+    const client = await clusters.open(source, 'reader', { session: id });
+    const cluster = attachHistory(store, { tenant, cluster: source, client }, { at, project });
     const diagnosisSettings = (await settings.read(tenant, 'diagnosis')).value;
     const guardrails = (await settings.read(tenant, 'guardrails')).value;
     const clusterState = await collectClusterState({

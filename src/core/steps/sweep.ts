@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
+import { pruneHistory } from '../history/retention.ts';
 import { escalateIfAbandoned } from '../incidents/abandoned.ts';
 import { pruneEndedIncidents } from '../incidents/retention.ts';
 import { sweepSuppressedAlerts } from '../incidents/suppressed-alerts.ts';
@@ -76,6 +77,7 @@ export const sweep = defineStep({
     // Last but one, because mail servers can be slow.
     if (hasEmails && !skipEmails) delivered += await retryEmails(ports, tenant, (error) => errors.push(error));
     await attempt(() => pruneEndedIncidents(ports, tenant, now).then(() => true));
+    await attempt(() => pruneHistory(ports, tenant, now).then(() => true));
     if (errors.length > 0) throw errors[0];
     return { delivered, escalated };
   },

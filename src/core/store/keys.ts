@@ -86,7 +86,7 @@ export const keys = {
   objectVersions: (tenant: string, cluster: string, namespace: string, type: string) =>
     buildKey(historyPartition(tenant, cluster), `${prefixes.objectVersions(namespace)}${type}`),
   baseline: (tenant: string, cluster: string, namespace: string, type: string, name: string) =>
-    buildKey(historyPartition(tenant, cluster), `BASELINE#${namespace}#${type}#${name}`),
+    buildKey(historyPartition(tenant, cluster), `${prefixes.baseline}${namespace}#${type}#${name}`),
   change: (tenant: string, cluster: string, namespace: string, at: string, id: string) =>
     buildKey(historyPartition(tenant, cluster), `${prefixes.change(namespace)}${at}#${id}`),
   gap: (tenant: string, cluster: string, namespace: string, to: string, id: string) =>
@@ -195,6 +195,7 @@ export const prefixes = {
   circuit: 'CIRCUIT#',
   readSlot: 'SLOT#',
   objectVersions: (namespace?: string) => (namespace === undefined ? 'VERSIONS#' : `VERSIONS#${namespace}#`),
+  baseline: 'BASELINE#',
   change: (namespace: string) => `CHANGE#${namespace}#`,
   gap: (namespace: string) => `GAP#${namespace}#`,
   slackAccount: 'ACCOUNT#',

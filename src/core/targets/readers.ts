@@ -8,11 +8,12 @@ import { requireCluster } from '../access/tenancy/clusters.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
 import { collectClusterState } from '../diagnosis/collect/collect.ts';
 import type { Scope } from '../diagnosis/scope.ts';
+import { attachHistory, type Refresh } from '../history/evidence.ts';
 import { alarmDescriptionHint } from '../incidents/unlocated.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../model/types.ts';
 import { fetchPlanningState } from '../planning/live-state.ts';
-import type { Ports } from '../ports.ts';
+import type { Cluster, Ports } from '../ports.ts';
 import type { ProbePorts } from '../probes/run-probe.ts';
 import { collectProbeEvidence } from '../probes/services/evidence.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
@@ -36,8 +37,8 @@ export interface TargetReader {
 type ResourcePorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws'>;
 /** The ports that reading any kind of target needs. */
 export type TargetPorts = ResourcePorts & ProbePorts;
-/** `session` names the reader in audit logs. */
-type ReadOptions = { session: string; at: Instant };
+/** `session` names the reader in audit logs. Without `createRefresh`, the change history is used as it is. */
+type ReadOptions = { session: string; at: Instant; createRefresh?: (client: Cluster) => Refresh };
 
 /** Opens what an incident is about: a probed service, an AWS resource or a cluster. */
 export const openTarget = async (ports: TargetPorts, incident: Incident, options: ReadOptions) =>
@@ -83,10 +84,13 @@ function openAwsResource(
 async function openCluster(
   ports: ResourcePorts,
   incident: Incident,
-  { session, at }: ReadOptions,
+  { session, at, createRefresh }: ReadOptions,
 ): Promise<TargetReader> {
   const source = requireCluster(incident);
-  const cluster = await ports.clusters.open(source, 'reader', { session });
+  const { tenant, project } = incident;
+  const client = await ports.clusters.open(source, 'reader', { session });
+  const refresh = createRefresh?.(client);
+  const cluster = attachHistory(ports.store, { tenant, cluster: source, client }, { at, project, refresh });
   return {
     demo: cluster.demo,
     async collect(scope, { budgets, rules } = { budgets: 1, rules: [] }) {

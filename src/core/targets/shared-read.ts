@@ -7,6 +7,7 @@ import type { SharedRead, StoredState } from '../../contracts/store/items.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
 import type { Scope } from '../diagnosis/scope.ts';
 import { interpretEvidence } from '../diagnosis/target-kinds.ts';
+import { createRefresh } from '../history/evidence.ts';
 import { explainMissingCluster } from '../incidents/unlocated.ts';
 import type { ObjectStore, Ports, Store } from '../ports.ts';
 import { deriveId, hashJson } from '../store/hash.ts';
@@ -15,7 +16,7 @@ import { loadItem, loadItems } from '../store/read.ts';
 import { schemas, updateItem, upsertItem } from '../store/schemas.ts';
 import { openOutsideCluster, openTarget, type TargetPorts, type TargetReader } from './readers.ts';
 
-type ReadPorts = TargetPorts & Pick<Ports, 'objects'>;
+type ReadPorts = TargetPorts & Pick<Ports, 'objects' | 'timer'>;
 
 const maxAgeSeconds = 30;
 /** After this time, another investigation takes over from a reader that may have crashed. */
@@ -49,7 +50,9 @@ export async function readSharedState(ports: ReadPorts, incident: Incident): Pro
     return storeState(ports.objects, createUnexaminedState('alert', clock.now(), reason));
   }
   const scope = await selectScope(store, incident);
-  const key = keys.sharedRead(incident.tenant, deriveId(incident.cluster, scope.namespace ?? ''));
+  // The change history in a read depends on the project.
+  const project = incident.project === undefined ? [] : [incident.project];
+  const key = keys.sharedRead(incident.tenant, deriveId(incident.cluster, scope.namespace ?? '', ...project));
   const stored = await loadItem(store, schemas.sharedRead, key);
   const { latest, lease } = stored?.value ?? {};
   const now = clock.now();
@@ -135,7 +138,13 @@ const createUnexaminedState = (source: string, at: Instant, notExamined: string)
 async function readCluster(ports: ReadPorts, incident: Incident, scope: Scope, at: Instant) {
   let target: TargetReader;
   try {
-    target = await openTarget(ports, incident, { session: incident.id, at });
+    const { tenant, openedAt, lastAlertAt = openedAt, investigation } = incident;
+    const since = [lastAlertAt, investigation?.startedAt ?? openedAt, addSeconds(at, -maxAgeSeconds)].sort()[2] ?? at;
+    target = await openTarget(ports, incident, {
+      session: incident.id,
+      at,
+      createRefresh: (client) => createRefresh(ports, { tenant, cluster: requireCluster(incident), client }, since),
+    });
   } catch (error) {
     const { code, message, hint } = toMendgateError(error);
     if (code !== 'NotFound') throw error;

@@ -42,9 +42,12 @@ function guardMethods<Client extends object>(
 
 const clusterMethods: MethodKinds<Cluster> = {
   getRedactionKey: 'local',
+  readHistory: 'local',
   list: 'read',
   get: 'read',
   listCustomResources: 'read',
+  listObjects: 'read',
+  findResourceTypes: 'read',
   findGitOpsObjects: 'read',
   logs: 'read',
   patch: 'write',

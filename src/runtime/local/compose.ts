@@ -56,6 +56,8 @@ export interface ServerDependencies {
   clock: Clock;
   clusters: Clusters;
   connectedClusters?: Ports['inventory']['clusters'];
+  /** Changes are not recorded on a schedule by default. */
+  recordsChanges?: boolean;
   /** Access to AWS resources is disabled by default. */
   aws?: Ports['aws'];
   /** Kept in memory by default. */
@@ -196,6 +198,7 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     executions,
     queue,
     jobQueues: Object.values(jobs.queues),
+    recordsChanges: dependencies.recordsChanges,
     removeExpiredUploads: uploads.removeExpired,
     changes: {
       after: (limit) => readChanges(database, consumer, limit),

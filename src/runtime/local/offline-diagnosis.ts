@@ -17,7 +17,7 @@ import { diagnose } from '../../core/diagnosis/diagnose.ts';
 import type { InvestigationRequest } from '../../core/llm/investigation/agent.ts';
 import { listUncollectedKinds } from '../../core/model/cluster-state/uncollected.ts';
 import { suggestRemediations, toPlanningFields } from '../../core/planning/suggestions.ts';
-import type { Cluster } from '../../core/ports.ts';
+import type { Cluster, RecordedHistory } from '../../core/ports.ts';
 import type { Evidence } from './cluster-file.ts';
 import { createKubeconfigClusters } from './clusters.ts';
 import type { OfflineInvestigation } from './offline-investigation.ts';
@@ -200,11 +200,13 @@ export async function takeSnapshot(
   folder: string,
   namespaces?: readonly string[],
   onProgress?: (progress: SnapshotProgress) => void,
+  history?: RecordedHistory,
 ) {
   const { cluster, at, source } = await openTarget(target);
   const settings = loadConfig(undefined).diagnosis;
   return writeSnapshot(cluster, folder, {
     at,
+    history,
     // The key is discarded, so nobody can test guesses against the snapshot.
     redactor: createEvidenceRedactor(randomUUID()),
     selectLogs: (listed) =>

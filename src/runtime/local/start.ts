@@ -204,6 +204,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       clock,
       clusters: withRedactionKey(clusters, secrets),
       connectedClusters,
+      recordsChanges: (options.clusters ?? []).length > 0,
       aws,
       hostAccess: options.hostAccess,
       llm,

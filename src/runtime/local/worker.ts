@@ -4,13 +4,14 @@ import type { Change } from '../../adapters/sqlite/change-stream.ts';
 import type { LocalQueue } from '../../adapters/sqlite/queue.ts';
 import type { Engine, ExecutionStore } from '../../asl/index.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
-import { forEachTenant } from '../../core/access/tenancy/tenants.ts';
+import { forEachTenant, listTenants } from '../../core/access/tenancy/tenants.ts';
 import { getExpiryCutoff } from '../../core/incidents/retention.ts';
 import { queueForChannels } from '../../core/notifications/channels/routing.ts';
 import type { Ports } from '../../core/ports.ts';
 import { deliverOutbox } from '../../core/steps/deliver-outbox.ts';
 import { handleFailedExecution } from '../../core/steps/handle-failed-execution.ts';
 import { publishEvent } from '../../core/steps/publish-event.ts';
+import { recordChanges } from '../../core/steps/record-changes.ts';
 import { sendHello } from '../../core/steps/send-hello.ts';
 import { retryEmails, sweep } from '../../core/steps/sweep.ts';
 import { parseItem, schemas } from '../../core/store/schemas.ts';
@@ -44,6 +45,8 @@ export interface WorkerOptions {
   removeExpiredUploads(now: Instant): Promise<void>;
   /** Change stream of outbox rows and audit log entries, from this consumer's position. */
   changes: { after(limit: number): Change[]; acknowledge(seq: number): void };
+  /** Whether any connected cluster has changes to record. */
+  recordsChanges?: boolean | undefined;
   /** Pauses alert processing while it returns true. */
   isBurstActive?: () => boolean;
   /** Deletes a batch of a tenant's executions that ended by `before`, and returns their number. */
@@ -61,6 +64,8 @@ interface OutboxKey {
 }
 
 const sweepIntervalSeconds = 60;
+/** The shortest interval of the `history` setting. Each run reads only the clusters that are due. */
+const recordingPeriodSeconds = 5;
 const maxDueExecutions = 1000;
 /** A turn of the scheduler commits many changes, and workflow starts and decisions wait behind them. */
 const changesPerJob = 50;
@@ -75,6 +80,7 @@ export function createWorker(options: WorkerOptions): Worker {
   const notifications: OutboxKey[] = [];
   let areEmailsDue = false;
   let sweptAt = ports.clock.now();
+  let recordedAt = addSeconds(sweptAt, -recordingPeriodSeconds);
 
   const createJob = (name: string, run: () => Promise<void>): WorkerJob[] => {
     if (inFlight.has(name)) return [];
@@ -125,6 +131,15 @@ export function createWorker(options: WorkerOptions): Worker {
             await options.removeExpiredUploads(now);
           }),
         );
+      // Runs may overlap, so that a slow cluster does not delay the others.
+      if (options.recordsChanges && (now < recordedAt || now >= addSeconds(recordedAt, recordingPeriodSeconds)))
+        jobs.push({
+          name: 'record changes',
+          run() {
+            recordedAt = now;
+            return recordAllChanges(options).catch((error: unknown) => options.onError('record changes', error));
+          },
+        });
       // Apart from the sweep, which must not wait for the mail server.
       if (areEmailsDue)
         jobs.push(
@@ -143,10 +158,17 @@ export function createWorker(options: WorkerOptions): Worker {
     nextWake() {
       const nextAlertAt = options.isBurstActive?.() ? addSeconds(ports.clock.now(), 0.05) : queue.nextVisible();
       const wakes = [executions.nextWake(), nextAlertAt, addSeconds(sweptAt, sweepIntervalSeconds)];
+      if (options.recordsChanges) wakes.push(addSeconds(recordedAt, recordingPeriodSeconds));
       for (const { nextVisible } of options.jobQueues) wakes.push(nextVisible());
       return wakes.filter((wake) => wake !== undefined).sort()[0];
     },
   };
+}
+
+async function recordAllChanges({ ports, tenant: primary }: WorkerOptions): Promise<void> {
+  const record = (tenant: string) =>
+    recordChanges.run(withYieldingWrites(ports), { tenant, periodSeconds: recordingPeriodSeconds });
+  await Promise.all((await listTenants(ports.store, primary)).map(record));
 }
 
 async function sweepTenant({ ports, trimExecutions }: WorkerOptions, tenant: string): Promise<void> {

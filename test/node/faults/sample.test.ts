@@ -63,7 +63,7 @@ async function score(subject: Case, respond: Responder, skip: TestContext['skip'
 describe.skipIf(process.env.MENDGATE_TEST_CONTEXT)('generated faults (only on the test node)', () => {
   beforeAll(async () => {
     server = await startMendgate(directory, kubeconfig, false);
-    testbed = await startTestbed(kubeconfig, directory, server.webhook);
+    testbed = await startTestbed(kubeconfig, directory, server);
   });
 
   afterAll(async () => {

@@ -5,7 +5,9 @@ import { promisify } from 'node:util';
 import { type ApiClient, createApiClient } from '../../../src/cli/client/api-client.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
+import type { SettingName } from '../../../src/contracts/config/settings.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import { openStoredHistory } from '../../../src/runtime/local/stored-history.ts';
 import { pollUntil } from '../../k8s/poll.ts';
 import { loadNodeConfig } from '../cluster.ts';
 import type { Webhook } from '../monitoring.ts';
@@ -23,27 +25,37 @@ export interface MendgateServer extends AsyncDisposable {
   webhook: Webhook;
   /** Lists the recent incidents in these namespaces, oldest first. */
   listIncidents(namespaces: readonly string[]): Promise<Incident[]>;
+  /** Waits until a read for the change history that began after this call has finished, if history is on. */
+  waitUntilRecorded(): Promise<void>;
   /** Writes `mendgate snapshot` of these namespaces to a compressed archive. */
   saveSnapshot(namespaces: readonly string[], path: string): Promise<void>;
 }
 
-/** One approver is enough for every plan. All other settings are the defaults. */
-async function requireOneApproval(api: ApiClient): Promise<void> {
-  const { version, document } = await api.call('get-setting', { params: { name: 'workflow' } });
-  const approvals = { low: 1, medium: 1, high: 1, critical: 1 };
+/** Applications here are seconds old when they break, so the default of one minute would miss their healthy state. */
+const historyIntervalSeconds = 10;
+
+async function changeSetting(api: ApiClient, name: SettingName, changes: object): Promise<void> {
+  const { version, document } = await api.call('get-setting', { params: { name } });
   await api.call('put-setting', {
-    params: { name: 'workflow' },
-    body: new Blob([JSON.stringify({ ...(document as object), approvals })]),
+    params: { name },
+    body: new Blob([JSON.stringify({ ...(document as object), ...changes })]),
     ifMatch: `"${version}"`,
   });
 }
 
 /**
  * Sets up Mendgate as the guides describe, with all action groups allowed. Its data and log are in `directory`.
+ * One approver is enough for every plan, and changes are recorded more often. All other settings are the defaults.
  *
  * @param usesLlm - Whether it gets the `LLM_*` variables of this process.
+ * @param usesHistory - Whether it records changes.
  */
-export async function startMendgate(directory: string, kubeconfig: string, usesLlm: boolean): Promise<MendgateServer> {
+export async function startMendgate(
+  directory: string,
+  kubeconfig: string,
+  usesLlm: boolean,
+  usesHistory = true,
+): Promise<MendgateServer> {
   loadNodeConfig(kubeconfig);
   await using cleanups = new AsyncDisposableStack();
   const data = join(directory, 'mendgate');
@@ -57,7 +69,9 @@ export async function startMendgate(directory: string, kubeconfig: string, usesL
   cleanups.use(startServer(command, `${data}.log`, env));
   const api = createApiClient({ data, server: undefined, token: undefined });
   await pollUntil('Mendgate', async () => api.address, { timeoutMs: 120_000, intervalMs: 250 });
-  await requireOneApproval(api);
+  await changeSetting(api, 'workflow', { approvals: { low: 1, medium: 1, high: 1, critical: 1 } });
+  await changeSetting(api, 'history', { enabled: usesHistory, intervalSeconds: historyIntervalSeconds });
+  const history = usesHistory ? cleanups.use(openStoredHistory(data)) : undefined;
   const added = await mendgate('webhooks', 'add', 'prod', '--source=alertmanager', '--cluster=prod', '--format=json');
   const { webhook, secret = '' }: WebhookCredentials = JSON.parse(added.stdout);
 
@@ -72,9 +86,15 @@ export async function startMendgate(directory: string, kubeconfig: string, usesL
         latest = { at: Date.now(), page: api.call('list-incidents', { query: { limit: 100 } }) };
       return (await latest.page).items.filter(({ namespace = '' }) => namespaces.includes(namespace)).reverse();
     },
+    async waitUntilRecorded() {
+      const now = new Date().toISOString();
+      const isRecorded = async () => !usesHistory || ((await history?.getReadTime('prod')) ?? '') > now;
+      await pollUntil('Mendgate to record the changes', isRecorded, { timeoutMs: 120_000, intervalMs: 500 });
+    },
     async saveSnapshot(namespaces, path) {
       const scratch = mkdtempSync(join(directory, 'snapshot-'));
-      await mendgate('snapshot', join(scratch, 'snapshot'), ...admin, '--namespace', ...namespaces);
+      const source = usesHistory ? [...admin, '--cluster=prod'] : admin;
+      await mendgate('snapshot', join(scratch, 'snapshot'), ...source, '--namespace', ...namespaces);
       await run('tar', ['-czf', path, '-C', scratch, 'snapshot']);
       rmSync(scratch, { recursive: true });
     },

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { Change } from '../../../contracts/changes/change.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
-import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { formatObjectRef, type KubeObject } from '../../../contracts/kubernetes/core.ts';
 
 /** Source: Kubernetes API, ManagedFieldsEntry v1 of meta/v1. */
 const ManagedFieldsEntry = z.looseObject({
@@ -104,25 +104,32 @@ function toPathSegment(key: string): string | undefined {
 
 /** A platform-wide release can produce far more changes than are useful. */
 const maxChanges = 500;
+const noHistory = 'There is no recorded history.';
 
-/** Merges changes extracted from objects with those from a signal source, keeping the newest. */
+/**
+ * Merges changes extracted from objects with those from the history and signal sources, keeping the newest. An object
+ * with a recorded change needs no extracted ones.
+ */
 export function mergeChanges(
   reads: readonly RecordedQuery[],
   extracted: readonly Change[],
   namespace: string | undefined,
 ): RecordedQuery[] {
-  if (extracted.length === 0) return [...reads];
   const query: EvidenceQuery = { verb: 'signals', of: 'changes', ...(namespace !== undefined && { namespace }) };
   const existing = reads.find((read) => formatQuery(read.query) === formatQuery(query));
   const previous = existing?.result;
   const reported = previous?.is === 'changes' ? previous.items : [];
-  const incomplete =
-    previous?.is === 'changes' ? previous.incomplete : previous?.is === 'unknown' ? previous.reason : undefined;
-  const items = [...reported, ...extracted]
+  if (extracted.length + reported.length === 0) return [...reads];
+  const recorded = new Set(reported.filter(({ type }) => type).map(({ object }) => formatObjectRef(object)));
+  const guesses = extracted.filter(({ object }) => !recorded.has(formatObjectRef(object)));
+  const all = [...reported, ...guesses]
     .map((change) => ({ change, key: `${change.at} ${JSON.stringify(change)}` }))
     .sort((a, b) => (a.key < b.key ? 1 : a.key > b.key ? -1 : 0))
-    .map(({ change }) => change)
-    .slice(0, maxChanges);
+    .map(({ change }) => change);
+  const reason =
+    previous?.is === 'changes' ? previous.incomplete : previous?.is === 'unknown' ? previous.reason : noHistory;
+  const incomplete = reason ?? (all.length > maxChanges ? `Only the latest ${maxChanges} are listed.` : undefined);
+  const items = all.slice(0, maxChanges);
   return [
     ...reads.filter((read) => read !== existing),
     { query, result: { is: 'changes', items, ...(incomplete !== undefined && { incomplete }) } },

@@ -126,13 +126,13 @@ function getUnlistedNamespaceGaps({ cluster, scope }: CollectOptions, kinds: rea
     }));
 }
 
-/** Returns no queries if the cluster has no signal source. */
+/** Returns only the queries that the cluster has a source for. */
 function getSignalQueries(
   { cluster, skipChangeHistory }: CollectOptions,
   namespace: string | undefined,
 ): EvidenceQuery[] {
-  if (cluster.signals === undefined) return [];
   return SignalType.options
+    .filter((of) => cluster.signals !== undefined || (of === 'changes' && cluster.readHistory !== undefined))
     .filter((of) => of !== 'changes' || !skipChangeHistory)
     .map((of) => ({ verb: 'signals', of, ...(namespace !== undefined && { namespace }) }));
 }

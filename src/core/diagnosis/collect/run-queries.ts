@@ -50,7 +50,15 @@ const signalBudget = { calls: 60, bytes: 32_000_000, seconds: 15 };
 export interface QueryContext {
   cluster: Pick<
     Cluster,
-    'list' | 'listCustomResources' | 'get' | 'logs' | 'signals' | 'hasLocalLogs' | 'missingLists' | 'getRedactionKey'
+    | 'list'
+    | 'listCustomResources'
+    | 'get'
+    | 'logs'
+    | 'signals'
+    | 'hasLocalLogs'
+    | 'missingLists'
+    | 'readHistory'
+    | 'getRedactionKey'
   >;
   /** Shared by related queries, so that a password in a pod's environment is also recognized in its log. */
   redactor: EvidenceRedactor;
@@ -159,17 +167,21 @@ async function runQuery(
       case 'signals': {
         const { of, namespace } = query;
         const budget = settings.signals ?? signalBudget;
-        let incomplete: string | undefined;
-        const onIncomplete = (error: Error) => {
-          incomplete = toGapReason(error);
+        let sourceGap: string | undefined;
+        const onIncomplete = (reason: unknown): undefined => {
+          sourceGap = typeof reason === 'string' ? redactor.text(reason) : toGapReason(reason);
         };
-        const items = await cluster.signals?.read(of, {
-          ...(namespace !== undefined && { namespace }),
-          at,
-          budget,
-          onIncomplete,
-        });
+        const readHistory = of === 'changes' ? cluster.readHistory : undefined;
+        const [history, reported] = await Promise.all([
+          readHistory?.(namespace).catch((error: unknown) => ({ items: [], incomplete: toGapReason(error) })),
+          // The history is still useful if the source fails.
+          cluster.signals
+            ?.read(of, { ...(namespace !== undefined && { namespace }), at, budget, onIncomplete })
+            .catch(readHistory && onIncomplete),
+        ]);
+        const items = history ? [...history.items, ...(reported ?? [])] : reported;
         if (items === undefined) return { is: 'absent' };
+        const incomplete = [history?.incomplete, sourceGap].filter(Boolean).join(' ') || undefined;
         const result = sanitizeSignals(of, items, redactor);
         return result.is === 'changes' && incomplete !== undefined ? { ...result, incomplete } : result;
       }

@@ -60,7 +60,7 @@ describe('a day with more EKS events than fit in a page', () => {
     const changes = await source.read('changes', {
       ...signalsQuery,
       budget: { ...signalsQuery.budget, calls },
-      onIncomplete: ({ message }) => void errors.push(message),
+      onIncomplete: (reason) => void errors.push(reason instanceof Error ? reason.message : reason),
     });
     return { names: changes?.map(({ message }) => message), errors, waits, requests };
   }

@@ -5,16 +5,25 @@ import { CfnSchedule } from 'aws-cdk-lib/aws-scheduler';
 import type { Queue } from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
 
-/** Invokes the sweeper every minute. The invocations also serve as the deployment's heartbeat. */
-export class SweepSchedule extends Construct {
-  constructor(scope: Construct, id: string, props: { handler: Lambda; tenant: string; deadLetterQueue: Queue }) {
+interface MinuteScheduleProps {
+  /** Follows the stack's name in the name of the schedule. */
+  name: string;
+  description: string;
+  handler: Lambda;
+  tenant: string;
+  deadLetterQueue: Queue;
+}
+
+/** Invokes a function every minute. */
+export class MinuteSchedule extends Construct {
+  constructor(scope: Construct, id: string, props: MinuteScheduleProps) {
     super(scope, id);
     const role = new Role(this, 'Role', {
       assumedBy: new ServicePrincipal('scheduler.amazonaws.com', {
         conditions: { StringEquals: { 'aws:SourceAccount': Stack.of(this).account } },
       }),
       inlinePolicies: {
-        sweep: new PolicyDocument({
+        [props.name]: new PolicyDocument({
           statements: [
             new PolicyStatement({ actions: ['lambda:InvokeFunction'], resources: [props.handler.functionArn] }),
           ],
@@ -22,9 +31,8 @@ export class SweepSchedule extends Construct {
       },
     });
     new CfnSchedule(this, 'Schedule', {
-      name: `${Stack.of(this).stackName}-sweep`,
-      description:
-        'Queues service probes, retries undelivered outbox rows and escalates incidents with no running execution',
+      name: `${Stack.of(this).stackName}-${props.name}`,
+      description: props.description,
       scheduleExpression: 'rate(1 minute)',
       flexibleTimeWindow: { mode: 'OFF' },
       target: {

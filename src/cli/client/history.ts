@@ -1,0 +1,51 @@
+import type { Change } from '../../contracts/changes/change.ts';
+import { type HistoryGap, summarizeGaps } from '../../contracts/changes/history.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { addSeconds } from '../../contracts/common/time.ts';
+import type { Session } from '../session.ts';
+
+/** The period that a diagnosis looks at. */
+const recentSeconds = 24 * 3600;
+
+/** Cluster-scoped changes and gaps are listed with every namespace. */
+const deduplicate = <T>(items: readonly T[]): T[] => [
+  ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),
+];
+
+/**
+ * Reads the past day's changes from the server, or from the local data directory.
+ *
+ * @throws MendgateError `NotFound` if the cluster has no history there, and the errors of the server or database.
+ */
+export async function readRecentChanges(
+  session: Session,
+  cluster: string,
+  namespaces: readonly (string | undefined)[] = [undefined],
+): Promise<{ items: Change[]; incomplete: string | undefined }> {
+  const to = new Date().toISOString();
+  const period = { cluster, from: addSeconds(to, -recentSeconds), to };
+  const { openStoredHistory } = await import('../../runtime/local/stored-history.ts');
+  const stored = session.isLocal ? openStoredHistory(session.data) : undefined;
+  const lists: { changes: Change[]; gaps: HistoryGap[] }[] = [];
+  try {
+    for (const namespace of namespaces) {
+      const query = { ...period, ...(namespace !== undefined && { namespace }) };
+      const list = session.isLocal
+        ? await stored?.list(query)
+        : await session.client.call('list-changes', { query }).then(({ items, gaps }) => ({ changes: items, gaps }));
+      if (list === undefined)
+        throw new MendgateError(
+          'NotFound',
+          `no changes have been recorded for a cluster named ${cluster}`,
+          'Specify its name in Mendgate with --cluster, and the server with --data or --server.',
+        );
+      lists.push(list);
+    }
+  } finally {
+    stored?.[Symbol.dispose]();
+  }
+  return {
+    items: deduplicate(lists.flatMap(({ changes }) => changes)),
+    incomplete: summarizeGaps(deduplicate(lists.flatMap(({ gaps }) => gaps))),
+  };
+}
