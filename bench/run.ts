@@ -7,6 +7,7 @@ import { benchmarkConcurrentPlans, benchmarkCrashRecovery } from './alert-storm.
 import { benchmarkAlertToApproval } from './alert-to-approval.ts';
 import { benchmarkAnalytics } from './analytics.ts';
 import { benchmarkApprovals } from './approvals.ts';
+import { benchmarkChangeHistory } from './change-history.ts';
 import { benchmarkConsoleScroll } from './console-scroll.ts';
 import { benchmarkConsoleSize } from './console-size.ts';
 import { benchmarkLargeCluster } from './diagnose-large-cluster.ts';
@@ -36,6 +37,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>
   alerts: benchmarkAlertIngestion,
   'small-cluster': benchmarkSmallCluster,
   'large-cluster': benchmarkLargeCluster,
+  'change-history': benchmarkChangeHistory,
   planning: async () => [await benchmarkPlanning()],
   approvals: benchmarkApprovals,
   'policy-replay': benchmarkPolicyReplay,
@@ -59,7 +61,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>
   stack: benchmarkAlertToApproval,
 };
 
-const needCluster = ['small-cluster', 'large-cluster', 'storm-plans', 'hanging-cluster', 'stack'];
+const needCluster = ['small-cluster', 'large-cluster', 'change-history', 'storm-plans', 'hanging-cluster', 'stack'];
 
 const { values, positionals: names } = parseArgs({
   allowPositionals: true,

@@ -3,7 +3,7 @@ import { Agent, request } from 'node:https';
 import * as z from 'zod';
 import { getApiPath } from '../../src/adapters/kubernetes/api-paths.ts';
 import { defaultLimits } from '../../src/adapters/kubernetes/connection.ts';
-import { type Kind, kinds } from '../../src/contracts/kubernetes/core.ts';
+import type { Kind } from '../../src/contracts/kubernetes/core.ts';
 import { causes } from '../../src/core/causes/registry.ts';
 import { verificationKinds, workloadKinds } from '../../src/core/model/workloads/kinds.ts';
 
@@ -17,37 +17,49 @@ export const listedKinds: readonly Kind[] = [
 ].sort();
 
 /** Not every cluster serves these. */
-const isAddOn = (kind: Kind): boolean => /^(metrics|gateway)\./.test(kinds[kind].group);
+const isAddOn = (path: string): boolean => /^\/apis\/(metrics|gateway|argoproj)\./.test(path);
 
 const Kubeconfig = z.object({
   clusters: z.tuple([z.object({ cluster: z.object({ server: z.url(), 'certificate-authority': z.string() }) })]),
   users: z.tuple([z.object({ user: z.object({ token: z.string() }) })]),
 });
 
+/** Lists the same kinds as a diagnosis. */
+export const measureRawLists = (kubeconfig: string, namespace?: string) =>
+  measureRawRequests(
+    kubeconfig,
+    listedKinds.map((kind) => getApiPath(kind, namespace)),
+    'application/json',
+  );
+
 /**
- * Lists the same kinds as a diagnosis, sequentially over one new connection, without compression or parsing.
+ * Lists collections sequentially over one new connection, without compression or parsing.
  *
  * @returns The elapsed time, including connection setup, and the bytes received.
  */
-export async function measureRawLists(kubeconfig: string, namespace?: string): Promise<{ ms: number; bytes: number }> {
+export async function measureRawRequests(
+  kubeconfig: string,
+  collections: readonly string[],
+  accept: string,
+): Promise<{ ms: number; bytes: number }> {
   const config = Kubeconfig.parse(JSON.parse(readFileSync(kubeconfig, 'utf8')));
   const { server, 'certificate-authority': authority } = config.clusters[0].cluster;
-  const headers = { authorization: `Bearer ${config.users[0].user.token}`, accept: 'application/json' };
+  const headers = { authorization: `Bearer ${config.users[0].user.token}`, accept };
   const startTime = performance.now();
   const agent = new Agent({ keepAlive: true, maxSockets: 1, ca: readFileSync(authority) });
   let bytes = 0;
   try {
-    for (const kind of listedKinds) {
+    for (const collection of collections) {
       // Use the same page size as a diagnosis.
-      const path = `${getApiPath(kind, namespace)}?limit=${defaultLimits.pageSize}`;
+      const path = `${collection}?limit=${defaultLimits.pageSize}`;
       for (let continueToken: string | undefined = ''; continueToken !== undefined; ) {
         const page = await get(new URL(`${path}${continueToken && `&continue=${continueToken}`}`, server), {
           agent,
           headers,
         });
-        // The metrics and Gateway APIs are not installed. A diagnosis gets the same 404 responses.
-        if (page.status !== 200 && !(isAddOn(kind) && page.status === 404))
-          throw new Error(`list ${kind}: ${page.status}`);
+        // The metrics, Gateway and Argo APIs are not installed. A diagnosis gets the same 404 responses.
+        if (page.status !== 200 && !(isAddOn(path) && page.status === 404))
+          throw new Error(`list ${collection}: ${page.status}`);
         bytes += page.bytes;
         continueToken = page.next;
       }

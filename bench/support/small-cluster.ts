@@ -23,14 +23,15 @@ export const brokenDeployments: readonly string[] = faultNames.map((name) => `br
 export async function withSmallCluster<T>(use: (controlPlane: ControlPlane) => Promise<T>): Promise<T> {
   const controlPlane = await startControlPlane({ nodes: 3 });
   try {
-    await populateCluster(createKubeClient(controlPlane.kubeconfigs.admin));
+    await populateNamespace(createKubeClient(controlPlane.kubeconfigs.admin));
     return await use(controlPlane);
   } finally {
     await stopControlPlane({ dir: controlPlane.dir });
   }
 }
 
-async function populateCluster(admin: KubeClient): Promise<void> {
+/** Creates the namespace of {@link withSmallCluster}. */
+export async function populateNamespace(admin: KubeClient): Promise<void> {
   const kube = createWorkloadClient(admin, namespace);
   const core = `/api/v1/namespaces/${namespace}`;
   await kube.create('/api/v1/namespaces', { metadata: { name: namespace } });

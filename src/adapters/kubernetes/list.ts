@@ -15,7 +15,7 @@ const ListPage = z.looseObject({
 
 const maxEmptyPages = 20;
 /** A server that cannot reduce objects to their metadata sends all of them. */
-const metadataListType = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json';
+export const metadataListType = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json';
 
 /**
  * Lists all objects of a kind as plain JSON, one page at a time.

@@ -49,6 +49,7 @@ const triggerPermissions: Readonly<Record<string, readonly string[]>> = {
     'sqs:SendMessage UndeliveredOutbox',
   ],
   'workflow-failure': ['sqs:SendMessage UndeliveredEvents'],
+  'change-recorder': ['sqs:SendMessage UndeliveredEvents'],
   sweeper: ['sqs:SendMessage UndeliveredEvents'],
 };
 

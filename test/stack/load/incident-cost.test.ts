@@ -10,8 +10,8 @@ import { startDeployment } from '../deployed/deploy.ts';
 import { listTransitions } from '../deployed/transitions.ts';
 
 const namespace = 'shop';
-/** The API's load depends on the console's users, and the sweeper is an idle cost. */
-const excluded = /^mendgate-(api|sweeper) /;
+/** The API's load depends on the console's users, and scheduled functions are an idle cost. */
+const excluded = /^mendgate-(api|sweeper|change-recorder) /;
 const waitOptions = { timeout: 900_000, interval: 2000 };
 
 test('one remediated incident, with the default recovery settings', async () => {

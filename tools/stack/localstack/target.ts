@@ -75,6 +75,7 @@ async function prepare(
     },
     connect() {
       // LocalStack stores schedules but does not run them.
+      repeat('record changes', 60, () => invoke('change-recorder', { tenant }), cleanup);
       repeat('run the sweeper', 60, () => invoke('sweeper', { tenant }), cleanup);
       repeat('forward CloudWatch alarms', 3, createAlarmPublisher(emulator), cleanup);
       return { forwardRequest: createHttpApi(invoke, issuer), forwardUpgrade, listEmails: async () => emails };

@@ -1,0 +1,150 @@
+import { getCollectionPath } from '../src/adapters/kubernetes/api-paths.ts';
+import { metadataListType } from '../src/adapters/kubernetes/list.ts';
+import { systemClock } from '../src/adapters/shared/system-clock.ts';
+import { openDatabase } from '../src/adapters/sqlite/database.ts';
+import { createSqliteStore } from '../src/adapters/sqlite/store.ts';
+import { collectClusterState } from '../src/core/diagnosis/collect/collect.ts';
+import { diagnose } from '../src/core/diagnosis/diagnose.ts';
+import { attachHistory, createRefresh } from '../src/core/history/evidence.ts';
+import { recordCluster } from '../src/core/history/record-cluster.ts';
+import { listRecordedTypes } from '../src/core/history/recorded-types.ts';
+import type { Store } from '../src/core/ports.ts';
+import { keys } from '../src/core/store/keys.ts';
+import { loadItem } from '../src/core/store/read.ts';
+import { schemas } from '../src/core/store/schemas.ts';
+import { createSettingsReader } from '../src/core/store/settings.ts';
+import { createKubeconfigClusters } from '../src/runtime/local/clusters.ts';
+import { loadConfig } from '../src/runtime/local/offline-diagnosis.ts';
+import { type ControlPlane, createKubeClient } from '../tools/k8s/kube.ts';
+import { withLargeCluster } from './support/large-cluster.ts';
+import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
+import { withTempDir } from './support/process.ts';
+import { measureRawRequests } from './support/raw-lists.ts';
+import { brokenDeployments, namespace, populateNamespace, withSmallCluster } from './support/small-cluster.ts';
+
+const runs = 9;
+const ref = { tenant: 'default', cluster: 'prod' };
+
+interface Samples {
+  firstReadMs: number;
+  rawMs: number[];
+  scheduledMs: number[];
+  writtenItems: number[];
+  incidentMs: number[];
+}
+
+/**
+ * Measures the change history with 5,000 pods. Targets: a scheduled read without changes takes 1.5 times the raw metadata
+ * lists, and an incident 1.5 times what it takes when its namespace is alone in the cluster.
+ */
+export async function benchmarkChangeHistory(): Promise<Measurement[]> {
+  const small = await withSmallCluster(measure);
+  const large = await withLargeCluster(async (controlPlane) => {
+    await populateNamespace(createKubeClient(controlPlane.kubeconfigs.admin));
+    return measure(controlPlane);
+  });
+  const load = await sampleSystemLoad();
+  return [
+    createMeasurement({
+      load,
+      id: 'history-scheduled-read',
+      description: 'scheduled read of 5,000 pods without changes',
+      unit: 'ms',
+      values: large.scheduledMs,
+      baseline: { description: 'raw metadata lists, one connection', values: large.rawMs },
+      target: { maxRatio: 1.5 },
+      notes: [`the first read took ${large.firstReadMs.toFixed(0)} ms`],
+    }),
+    createMeasurement({
+      load,
+      id: 'history-writes',
+      description: 'items that such a read writes',
+      unit: 'count',
+      values: large.writtenItems,
+      target: { max: 10 },
+    }),
+    createMeasurement({
+      load,
+      id: 'history-incident',
+      description: 'record, collect and analyze one namespace beside 5,000 pods',
+      unit: 'ms',
+      values: large.incidentMs,
+      baseline: { description: 'the same namespace alone', values: small.incidentMs },
+      target: { maxRatio: 1.5 },
+    }),
+  ];
+}
+
+async function time(work: () => Promise<unknown>): Promise<number> {
+  const startTime = performance.now();
+  await work();
+  return performance.now() - startTime;
+}
+
+const measure = (controlPlane: ControlPlane): Promise<Samples> =>
+  withTempDir(async (folder) => {
+    const database = openDatabase(`${folder}/history.db`);
+    try {
+      return await measureReads(controlPlane, createSqliteStore(database));
+    } finally {
+      database.close();
+    }
+  });
+
+async function measureReads({ kubeconfigs }: ControlPlane, sqlite: Store): Promise<Samples> {
+  let written = 0;
+  const write: Store['write'] = (writes) => {
+    written += writes.length;
+    return sqlite.write(writes);
+  };
+  const store = { ...sqlite, write };
+  const config = loadConfig(undefined);
+  const timer = { sleep: async () => undefined };
+  const ports = { store, timer, clock: systemClock, settings: createSettingsReader(store, config) };
+  const clusters = createKubeconfigClusters([
+    { kind: 'kubeconfig', id: ref.cluster, path: kubeconfigs.mendgate, reader: 'reader' },
+  ]);
+  const client = { ...(await clusters.open(ref.cluster, 'reader')), getRedactionKey: async () => 'key' };
+
+  async function record(): Promise<void> {
+    const recording = await loadItem(store, schemas.recording, keys.recording(ref.tenant, ref.cluster));
+    if (recording?.value.openGaps.length)
+      throw new Error(`Unexpected gaps: ${JSON.stringify(recording.value.openGaps)}`);
+    const request = {
+      ...ref,
+      client,
+      recording,
+      settings: config.history,
+      namespaces: undefined,
+      isForIncident: false,
+    };
+    await recordCluster(ports, request);
+  }
+  async function investigate(): Promise<void> {
+    const at = systemClock.now();
+    const refresh = createRefresh(ports, { ...ref, client }, at);
+    const cluster = attachHistory(store, { ...ref, client }, { at, project: undefined, refresh });
+    const scope = { namespace };
+    const state = await collectClusterState({ cluster, source: ref.cluster, at, scope, settings: config.diagnosis });
+    const { findings } = diagnose(state, scope, () => []).diagnosis;
+    if (findings.length < brokenDeployments.length) throw new Error(`Only ${findings.length} findings`);
+  }
+
+  const paths = listRecordedTypes([]).map((type) => getCollectionPath(type, undefined));
+  const samples: Samples = {
+    firstReadMs: await time(record),
+    rawMs: [],
+    scheduledMs: [],
+    writtenItems: [],
+    incidentMs: [],
+  };
+  await investigate();
+  for (let run = 0; run < runs; run += 1) {
+    samples.rawMs.push((await measureRawRequests(kubeconfigs.reader, paths, metadataListType)).ms);
+    written = 0;
+    samples.scheduledMs.push(await time(record));
+    samples.writtenItems.push(written);
+    samples.incidentMs.push(await time(investigate));
+  }
+  return samples;
+}
