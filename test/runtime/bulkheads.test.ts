@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createLlm } from '../../src/adapters/llm/llm.ts';
 import { fetchText } from '../../src/adapters/shared/http.ts';
@@ -6,7 +7,10 @@ import { openDatabase } from '../../src/adapters/sqlite/database.ts';
 import { createSqliteStore } from '../../src/adapters/sqlite/store.ts';
 import { MendgateError, NoResponseError, NotSentError } from '../../src/contracts/common/errors.ts';
 import { addSeconds } from '../../src/contracts/common/time.ts';
+import type { FindingRecord } from '../../src/contracts/incidents/incident.ts';
 import { bindBulkheads } from '../../src/core/access/tenancy/scoped-ports.ts';
+import { withRedactionKey } from '../../src/core/common/evidence-redactor.ts';
+import { fetchPlanningState } from '../../src/core/planning/live-state.ts';
 import type { Cluster, CompletionRequest, Ports, SignalSource, Store } from '../../src/core/ports.ts';
 import { loadBacklog } from '../../src/core/targets/backlog.ts';
 import { withBulkheads } from '../../src/runtime/bulkheads/ports.ts';
@@ -138,4 +142,32 @@ test('fails the next calls to a model at once after it timed out, and does not c
   expect(await complete()).toMatchObject({ failure: { reason: 'unavailable' }, mayBeBilled: false });
   advance(60);
   expect(await complete()).toMatchObject({ failure: { reason: 'timeout' } });
+});
+
+test('plans that arrive during a slow list share the next read of every list, and never an earlier one', async () => {
+  const listed: string[] = [];
+  const slowList = Promise.withResolvers<void>();
+  const list = async (kind: string) => {
+    const metadata = { name: `read-${listed.filter((other) => other === kind).length}`, namespace: 'shop' };
+    listed.push(kind);
+    if (kind === 'Pod') await slowList.promise;
+    return [{ apiVersion: 'v1', kind, metadata }];
+  };
+  const cluster = { list } as unknown as Cluster;
+  const clusters = withRedactionKey(serve(() => cluster).clusters, { read: async () => ['key'] });
+  const bind = setUp({ clusters }).startProcess();
+  const finding = { analysis: { object: pod }, actions: [{ id: 'pod.evict' }] } as unknown as FindingRecord;
+  async function readService() {
+    const state = await fetchPlanningState(await open(bind('plan')), [finding], '2026-03-01T08:00:00.000Z');
+    const services = state.list('Service', 'shop');
+    return services.is === 'found' ? services.objects[0]?.metadata.name : undefined;
+  }
+
+  const plans = [];
+  for (let count = 0; count < 4; count++) {
+    plans.push(readService());
+    await setImmediate();
+  }
+  slowList.resolve();
+  expect([...(await Promise.all(plans)), await readService()]).toEqual([0, 1, 1, 1, 2].map((n) => `read-${n}`));
 });

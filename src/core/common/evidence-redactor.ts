@@ -3,7 +3,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { type ChildMapper, mapChildren, omitField } from '../../contracts/common/json.ts';
 import { sanitizeText } from '../../contracts/common/text.ts';
 import { redactionSecretName } from '../../contracts/deployment/clusters.ts';
-import type { Clusters, EvidenceRedactor, Secrets } from '../ports.ts';
+import type { Cluster, Clusters, EvidenceRedactor, Secrets } from '../ports.ts';
 import { createMasker } from './masking.ts';
 import type { Replacer } from './redaction.ts';
 
@@ -111,5 +111,14 @@ export function withRedactionKey(clusters: Clusters, secrets: Secrets): Clusters
       'Restart the local server, or restore the secret in Secrets Manager.',
     );
   }
-  return { open: async (...args) => ({ ...(await clusters.open(...args)), getRedactionKey }) };
+  // Callers share concurrent reads per cluster object.
+  const withKey = new WeakMap<Cluster, Cluster>();
+  return {
+    async open(...args) {
+      const cluster = await clusters.open(...args);
+      const extended = withKey.get(cluster) ?? { ...cluster, getRedactionKey };
+      withKey.set(cluster, extended);
+      return extended;
+    },
+  };
 }

@@ -94,9 +94,7 @@ interface Subject {
 
 async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: Instant): Promise<ClusterState> {
   const unique = new Map(subjects.flatMap(listQueries).map((query) => [formatQuery(query), query]));
-  const reads = await Promise.all(
-    [...unique.values()].map(async (query) => ({ query, result: await readSharedList(cluster, query) })),
-  );
+  const reads = await readSharedLists(cluster, [...unique.values()]);
   const record = { schema: 'mendgate.cluster-state/1', source: 'planning', at, reads } as const;
   const listed = createClusterState(record);
   const targets = new Map(subjects.map(({ target }) => [toTargetKey(target), target]));
@@ -133,37 +131,54 @@ function listQueries({ target: { kind: targetKind, namespace }, reads }: Subject
   }));
 }
 
-interface SharedRead {
-  result: Promise<QueryResult>;
-  /** True until the previous read of the same list has ended. */
+interface SharedRead<T> {
+  result: Promise<T>;
+  /** True until the previous read with the same key has ended. */
   queued: boolean;
 }
 
-const latestReads = new WeakMap<Cluster, Map<string, SharedRead>>();
+/**
+ * Returns a function that shares reads with the same key between concurrent plans. A caller only joins a read that has not
+ * started, and therefore never sees state from before its call.
+ */
+function createReadSharer<T>() {
+  const latestReads = new WeakMap<Cluster, Map<string, SharedRead<T>>>();
+  return (cluster: Cluster, key: string, start: () => Promise<T>): Promise<T> => {
+    const reads = latestReads.get(cluster) ?? new Map<string, SharedRead<T>>();
+    latestReads.set(cluster, reads);
+    const previous = reads.get(key);
+    if (previous?.queued) return previous.result;
+
+    const result = Promise.allSettled([previous?.result])
+      .then(() => {
+        read.queued = false;
+        return start();
+      })
+      .finally(() => {
+        if (reads.get(key) === read) reads.delete(key);
+      });
+    const read: SharedRead<T> = { result, queued: true };
+    reads.set(key, read);
+    return result;
+  };
+}
+
+const shareList = createReadSharer<QueryResult>();
+const shareLists = createReadSharer<RecordedQuery[]>();
 
 /**
- * Shares a list between concurrent plans, so that N faults in a namespace do not list it N times. A caller only joins a
- * read that has not started, and therefore never sees state from before its call.
+ * Reads lists so that N faults in a namespace do not cause N reads of each. Plans that need the same lists share all of them
+ * together, because a short list is read before the next plan asks for it. Other plans share what they have in common.
  */
-function readSharedList(cluster: Cluster, query: ListQuery): Promise<QueryResult> {
-  const reads = latestReads.get(cluster) ?? new Map<string, SharedRead>();
-  latestReads.set(cluster, reads);
-  const key = formatQuery(query);
-  const previous = reads.get(key);
-  if (previous?.queued) return previous.result;
-
-  const result = Promise.allSettled([previous?.result])
-    .then(() => {
-      read.queued = false;
-      return readList(cluster, query);
-    })
-    .finally(() => {
-      if (reads.get(key) === read) reads.delete(key);
-    });
-  const read: SharedRead = { result, queued: true };
-  reads.set(key, read);
-  return result;
-}
+const readSharedLists = (cluster: Cluster, queries: readonly ListQuery[]): Promise<RecordedQuery[]> =>
+  shareLists(cluster, queries.map(formatQuery).sort().join('\n'), () =>
+    Promise.all(
+      queries.map(async (query) => ({
+        query,
+        result: await shareList(cluster, formatQuery(query), () => readList(cluster, query)),
+      })),
+    ),
+  );
 
 async function readList(cluster: Cluster, { kind, namespace }: ListQuery): Promise<QueryResult> {
   try {
