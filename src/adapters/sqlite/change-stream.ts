@@ -32,9 +32,12 @@ export function readChanges(db: Database, consumer: string, limit: number): Chan
     .map(({ seq, item }) => ({ seq, item: JSON.parse(item) as Item }));
 }
 
-/** Marks all changes up to and including `seq` as processed. Acknowledging an earlier position has no effect. */
+/**
+ * Marks all changes up to and including `seq` as processed. Acknowledging an earlier position has no effect. After a power
+ * failure, the changes that were acknowledged since the last write of an item are delivered again.
+ */
 export function acknowledgeChanges(db: Database, consumer: string, seq: number): void {
-  db.transaction(() => {
+  const acknowledge = () => {
     const newest = db.first<{ seq: number }>("SELECT seq FROM sqlite_sequence WHERE name = 'changes'")?.seq ?? 0;
     if (seq > newest) {
       // The consumer would skip future changes.
@@ -50,5 +53,6 @@ export function acknowledgeChanges(db: Database, consumer: string, seq: number):
       seq,
     );
     db.run('DELETE FROM changes WHERE seq <= (SELECT min(seq) FROM change_consumers)');
-  });
+  };
+  db.withDeferredSync(() => db.transaction(acknowledge));
 }

@@ -16,6 +16,12 @@ export interface Database {
   run(sql: string, ...values: SQLInputValue[]): number;
   /** Runs a synchronous function atomically. The result is durable on return. Transactions cannot be nested. */
   transaction<T>(fn: () => T): T;
+  /**
+   * Runs a synchronous function whose commits do not wait for the disk. They survive a crash of the process, and the next
+   * ordinary commit makes them durable. Until then, a power failure can undo them, newest first. Use it only for progress
+   * through work that is safe to repeat, and not inside a transaction.
+   */
+  withDeferredSync<T>(fn: () => T): T;
   close(): void;
 }
 
@@ -185,6 +191,17 @@ function wrapDatabase(sqlite: DatabaseSync, path: string): Database {
           // SQLite may roll back automatically after a full disk or an I/O error.
           if (sqlite.isTransaction) statement('ROLLBACK').run();
           throw error;
+        }
+      });
+    },
+    withDeferredSync<T>(fn: () => T): T {
+      return withErrorMapping(() => {
+        // This pragma takes effect when it is compiled, so it cannot be a prepared statement.
+        sqlite.exec('PRAGMA synchronous = NORMAL');
+        try {
+          return fn();
+        } finally {
+          sqlite.exec('PRAGMA synchronous = FULL');
         }
       });
     },

@@ -85,13 +85,16 @@ export function createSqliteExecutionStore<Row extends IndexedFields = Execution
         ...toColumns(row),
       ) === 1,
     get: (id) => parseRow(db.first<StoredRow>('SELECT row FROM executions WHERE id = ?', id)),
+    // A step stores its intent before it changes anything, and that commit also makes every earlier transition durable.
     save: (row) =>
-      db.run(
-        `UPDATE executions SET revision = ?, running = ?, runnable = ?, started_at = ?, wake_at = ?, token = ?, row = ?
+      db.withDeferredSync(() =>
+        db.run(
+          `UPDATE executions SET revision = ?, running = ?, runnable = ?, started_at = ?, wake_at = ?, token = ?, row = ?
          WHERE id = ? AND revision = ?`,
-        ...toColumns(row),
-        row.id,
-        row.revision - 1,
+          ...toColumns(row),
+          row.id,
+          row.revision - 1,
+        ),
       ) === 1,
     byToken: (token) => parseRow(db.first<StoredRow>('SELECT row FROM executions WHERE token = ?', token)),
     due: (now, limit) =>

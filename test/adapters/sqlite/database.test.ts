@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
-import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
+import { openDatabase, openDatabaseReadOnly } from '../../../src/adapters/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 
@@ -156,6 +156,25 @@ describe('an open database', () => {
     expect(db.first('PRAGMA journal_mode')).toMatchObject({ journal_mode: 'wal' });
     expect(db.first('PRAGMA synchronous'), '2 is FULL').toMatchObject({ synchronous: 2 });
     expect(db.first('PRAGMA foreign_keys')).toMatchObject({ foreign_keys: 1 });
+    db.close();
+  });
+
+  test('commits without waiting for the disk only inside withDeferredSync, even if it throws', () => {
+    const path = file();
+    const db = openDatabase(path);
+    let reads = 0;
+    // A cached statement would return the level at which it was compiled.
+    const readLevel = () => db.first<{ synchronous: number }>(`PRAGMA synchronous -- ${reads++}`)?.synchronous;
+    const insertAndFail = () => {
+      db.run("INSERT INTO objects (sha256, bytes) VALUES ('a', x'00')");
+      throw new MendgateError('PreconditionFailed', 'stop', 'stop');
+    };
+    expect([db.withDeferredSync(readLevel), readLevel()], '1 is NORMAL').toEqual([1, 2]);
+    expect(() => db.withDeferredSync(insertAndFail)).toThrow('stop');
+    expect(readLevel()).toBe(2);
+    const other = openDatabaseReadOnly(path);
+    expect(other.all('SELECT sha256 FROM objects')).toEqual([{ sha256: 'a' }]);
+    other.close();
     db.close();
   });
 
