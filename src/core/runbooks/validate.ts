@@ -30,6 +30,8 @@ export type Issue = Pick<RunbookProblem, 'severity' | 'message'> & { path: Prope
 
 /** The longest call that fits in one invocation of a workflow step. */
 const maxCallSeconds = 90;
+/** In characters. A shell command is checked again for each of its expressions. */
+const maxExpressionWork = 100_000;
 
 interface Context {
   definition: RunbookDefinition;
@@ -50,6 +52,8 @@ export function validateDefinition(definition: RunbookDefinition, guard: Command
   } catch (error) {
     return [{ severity: 'error', path: ['parameters'], message: (error as Error).message }];
   }
+  const excess = checkExpressionWork(definition);
+  if (excess.length > 0) return excess;
   const at = (path: PropertyKey[], stepCount = 0): Context => ({
     definition,
     guard,
@@ -72,6 +76,24 @@ export function validateDefinition(definition: RunbookDefinition, guard: Command
     ...steps.flatMap((step, index) => checkStep(at(['steps', index], index), step)),
     ...verification.flatMap((item, index) => checkVerification(at(['verification', index], steps.length), item)),
   ];
+}
+
+/** Reports the most expensive shell command if checking all of them would take too long. */
+function checkExpressionWork({ prerequisites, steps, verification }: RunbookDefinition): Issue[] {
+  const measure = (path: PropertyKey[], { run = '' }: RunbookCommand = {}) => ({
+    path: [...path, 'run'],
+    work: run.length * (run.split('${{').length - 1),
+  });
+  const commands = [
+    ...Object.entries({ prerequisites, steps, verification }).flatMap(([section, items]) =>
+      items.map((item, index) => measure([section, index], item)),
+    ),
+    ...steps.map(({ rollback }, index) => measure(['steps', index, 'rollback'], rollback)),
+  ];
+  if (commands.reduce((sum, { work }) => sum + work, 0) <= maxExpressionWork) return [];
+  const { path } = commands.reduce((worst, command) => (command.work > worst.work ? command : worst));
+  const message = 'the commands have too many expressions for their length: split long commands, or call a script';
+  return [{ severity: 'error', path, message }];
 }
 
 const reportIf = (condition: boolean, { path }: Context, field: string, message: string): Issue[] =>
@@ -214,12 +236,9 @@ function classify(context: Context, command: RunbookCommand): GuardResult {
 /** The guard knows which arguments wrappers such as `sudo` run. It refuses `mkfs` only in those positions. */
 function assertFixedPrograms(template: string, guard: CommandGuard): void {
   for (const [position, expression] of parseTemplate(template).expressions.entries()) {
-    const [neutral, harmful] = ['x', 'mkfs'].map(
-      (word) =>
-        guard({ command: fillTemplate(template, (_, index) => (index === position ? word : '4242')), shell: 'bash' })
-          .verdict,
-    );
-    if (harmful === 'refuse' && neutral !== 'refuse')
-      throw createRunbookError(`${expression} would select the program to run`);
+    const isRefused = (word: string) =>
+      guard({ command: fillTemplate(template, (_, index) => (index === position ? word : '4242')), shell: 'bash' })
+        .verdict === 'refuse';
+    if (isRefused('mkfs') && !isRefused('x')) throw createRunbookError(`${expression} would select the program to run`);
   }
 }

@@ -136,3 +136,28 @@ test('reports empty, huge and deeply nested sources', () => {
   for (const source of ['', 'a'.repeat(40_000), '['.repeat(3000) + ']'.repeat(3000)])
     expect(listErrors(source)).not.toEqual([]);
 });
+
+const withSteps = (count: number, step: object) =>
+  expand(
+    JSON.stringify({ name: 'a', title: 'A', connection: 'c', steps: Array(count).fill({ name: 'One', ...step }) }),
+  );
+
+test.each([
+  ['one word', 1, { run: `echo ${'§'.repeat(200)}` }, 'steps.0.run'],
+  ['pipes in many steps', 20, { run: `${'ls §|'.repeat(25)}ls` }, 'steps.0.run'],
+  [
+    'rollbacks',
+    8,
+    { run: 'ls §', rollback: { run: `${'sudo env '.repeat(90)}ls${' §'.repeat(30)}` } },
+    'steps.0.rollback.run',
+  ],
+])('refuses a runbook whose expressions would take too long to check: %s', (_, count, step, path) => {
+  expect(listErrors(withSteps(count, step))).toMatchObject([
+    { path, message: expect.stringContaining('too many expressions') },
+  ]);
+});
+
+test('accepts the largest number of steps with several expressions in each', () => {
+  const run = 'kubectl --context § --namespace § logs § --container § --tail 100 | grep -c §';
+  expect(listErrors(withSteps(40, { run, rollback: { run } }))).toEqual([]);
+});
