@@ -54,18 +54,28 @@ interface LaunchOptions extends Pick<Server, 'port' | 'directory'> {
   ready: string;
   owner?: { uid: number; gid: number } | undefined;
   stopSignal?: NodeJS.Signals;
+  /** Stops the program's whole process group, for one whose children would outlive it. */
+  isGroup?: boolean;
 }
 
 async function launch(program: string, args: string[], options: LaunchOptions): Promise<Server> {
-  const { port, directory, ready, owner, stopSignal = 'SIGKILL' } = options;
-  const child = spawn(program, args, { cwd: directory, stdio: ['ignore', 'pipe', 'pipe'], ...owner });
+  const { port, directory, ready, owner, stopSignal = 'SIGKILL', isGroup = false } = options;
+  const child = spawn(program, args, {
+    cwd: directory,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    detached: isGroup,
+    ...owner,
+  });
   let log = '';
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk) => {
       log += chunk;
     });
   const exited = new Promise((resolve) => child.once('exit', resolve));
-  const kill = () => child.kill(stopSignal);
+  const kill = () =>
+    isGroup && child.pid !== undefined && child.exitCode === null && child.signalCode === null
+      ? process.kill(-child.pid, stopSignal)
+      : child.kill(stopSignal);
   process.once('exit', kill);
   await pollUntil(program, async () => log.includes(ready), {
     timeoutMs: 120_000,
@@ -247,5 +257,6 @@ export async function startRemoteBrowser(): Promise<Server> {
     `--host-resolver-rules=MAP *.test ${host}`,
   ];
   const program = findBrowser() ?? findProgram('chromium', 'chromium');
-  return launch(program, args, { port, directory, ready: 'DevTools listening' });
+  // Debian's command is a shell script that runs the browser as its child.
+  return launch(program, args, { port, directory, ready: 'DevTools listening', isGroup: true });
 }
