@@ -29,7 +29,13 @@ const maxSearchLength = 250;
  */
 export type Expression = (variables: Readonly<Record<string, unknown>>) => Json;
 
-const cache = new LRUCache<string, Expression>({ max: 200 });
+/** Estimates the memory of a compiled expression in bytes. It is several hundred times that of the source. */
+export const estimateCompiledBytes = (source: string): number => 40_000 + 450 * source.length;
+
+const cache = new LRUCache<string, Expression>({
+  maxSize: 24_000_000,
+  sizeCalculation: (_, key) => estimateCompiledBytes(key),
+});
 
 /**
  * Compiles a user's CEL expression, with optional field selection (`a.?b.orValue("")`) and RE2 regular expressions.

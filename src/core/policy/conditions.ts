@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { compilePredicate, type Predicate } from '../common/cel.ts';
+import { compilePredicate, estimateCompiledBytes, type Predicate } from '../common/cel.ts';
 import type { PolicyFacts } from './facts.ts';
 
 /** The fields that conditions can read, with their CEL types. */
@@ -20,7 +20,9 @@ export const conditionVariables = {
 };
 
 const compiled = new LRUCache<string, Predicate>({
-  max: 1000,
+  // The largest policy must fit, or every evaluation would compile it again.
+  maxSize: 128_000_000,
+  sizeCalculation: (_, source) => estimateCompiledBytes(source),
   memoMethod: (source) => compilePredicate(source, conditionVariables),
 });
 

@@ -51,6 +51,7 @@ import { composeServer } from './compose.ts';
 import { openDemoMonitor, runDemo } from './demo.ts';
 import { startDiskMonitor } from './disk-monitor.ts';
 import { createMailerFactory, type EmailOptions } from './email.ts';
+import { limitHeapGrowth } from './heap.ts';
 import { type NetworkOptions, parseNetwork } from './http/listener.ts';
 import { parseMetricsToken } from './http/metrics.ts';
 import { parsePublicUrl } from './http/origin.ts';
@@ -146,6 +147,7 @@ export async function checkServerOptions(options: StartOptions): Promise<Pick<Se
  */
 export async function startServer(options: StartOptions): Promise<ServerHandle> {
   disableWebAssemblyOptimization();
+  limitHeapGrowth();
   const { config, defaulted, aws, createMailer, sso, url, network, metricsToken, searchModels } =
     await resolveOptions(options);
   const directory = openDataDirectory(options.data);

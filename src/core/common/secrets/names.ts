@@ -30,7 +30,7 @@ const qualifiers =
 const settingEnding =
   /(?:^|_)(?:urls?|uri|hosts?|hostname|addr|address|endpoint|server|service|port|names?|namespace|ref|arn|path|file|dir|ttl|timeout|expiry|seconds|enabled|type|backend|provider|encoder|policy|mode|method|algorithm|length|size|count|version|image|prefix|error|exception|at|time)$|(?:topology|partition|cache|sort|foreign|idempotency|public|label|object|group|issue|item|correlation)_key$|(?:proxy|cgi|uwsgi|grpc)_pass$|(?:existing|pull|tls)_secret$|^checksum_|(?:^|_)max_(?:[a-z]+_)?tokens$/;
 
-const classes = new LRUCache<string, NameClass>({ max: 5000, memoMethod: classify });
+const classes = new LRUCache<string, NameClass>({ max: 5000 });
 
 /** Converts a name in any convention to lower-case words joined by underscores. */
 export const toSnakeCase = (name: string): string =>
@@ -49,7 +49,15 @@ function classify(name: string): NameClass {
 }
 
 /** Classifies the name of a variable, field, flag or header, in any naming convention. */
-export const classifyName = (name: string): NameClass => classes.memo(name.slice(-80));
+export function classifyName(name: string): NameClass {
+  const ending = name.slice(-80);
+  const cached = classes.get(ending);
+  if (cached !== undefined) return cached;
+  const nameClass = classify(ending);
+  // A substring keeps its whole text in memory, so the cache gets a copy.
+  classes.set(structuredClone(ending), nameClass);
+  return nameClass;
+}
 
 /** Whether a value is empty, a switch or a reference to where the credential is kept. */
 export const isReference = (value: string): boolean =>
