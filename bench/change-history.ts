@@ -59,7 +59,7 @@ export async function benchmarkChangeHistory(): Promise<Measurement[]> {
       load,
       id: 'history-writes',
       description: 'items that such a read writes',
-      unit: 'count',
+      unit: 'items',
       values: large.writtenItems,
       target: { max: 10 },
     }),

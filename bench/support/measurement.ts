@@ -16,7 +16,7 @@ export interface Measurement {
   load: SystemLoad;
   notes: string[];
 }
-export type Unit = 'ms' | 'MB' | 'KB' | 'per s' | '%';
+export type Unit = 'ms' | 'MB' | 'KB' | 'per s' | '%' | 'items';
 
 /** System load sampled before the benchmark started. */
 export interface SystemLoad {

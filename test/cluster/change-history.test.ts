@@ -1,15 +1,22 @@
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { readDefaultConfig } from '../../src/adapters/filesystem/default-config.ts';
 import { createKubernetesClusters } from '../../src/adapters/kubernetes/clusters.ts';
 import { openDatabase } from '../../src/adapters/sqlite/database.ts';
 import { createSqliteStore } from '../../src/adapters/sqlite/store.ts';
+import type { ListResponse } from '../../src/contracts/api/common.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { HistorySettings } from '../../src/contracts/changes/history.ts';
 import { addSeconds } from '../../src/contracts/common/time.ts';
+import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { listChanges } from '../../src/core/history/list-changes.ts';
 import type { Cluster, Store, Write } from '../../src/core/ports.ts';
 import { recordChanges } from '../../src/core/steps/record-changes.ts';
 import { createSettingsReader } from '../../src/core/store/settings.ts';
+import { openStoredHistory } from '../../src/runtime/local/stored-history.ts';
 import {
   type ControlPlane,
   createKubeClient,
@@ -20,9 +27,11 @@ import {
   startControlPlane,
   stopControlPlane,
 } from '../../tools/k8s/kube.ts';
+import { writeFastConfig } from '../process/fast-config.ts';
+import { createDataPath, launcher, startServerProcess } from '../process/server-process.ts';
 import { defaultConfigDir } from '../server/support/test-server.ts';
 import { appConfig, healthyDeployment } from './faults.ts';
-import { deploymentPath } from './helpers.ts';
+import { buildAlertPayload, deploymentPath } from './helpers.ts';
 
 // The reader has exactly the declared RBAC rules, so a missing rule shows as a gap.
 
@@ -75,7 +84,7 @@ async function install(namespace: string, history: Partial<HistorySettings> = {}
       return sqlite.write(batch);
     },
   };
-  const { config } = readDefaultConfig(defaultConfigDir);
+  const { config } = readDefaultConfig(defaultConfigDir, defaultConfigDir);
   const clock = { now: () => new Date().toISOString() };
   const ports = {
     store,
@@ -244,4 +253,31 @@ test('a custom resource is a gap while it is forbidden, and is recorded once it 
   const { changes, gaps } = await list();
   expect(changes[0]).toMatchObject({ object: { kind: 'Widget' }, message: 'spec.size changed from 1 to 2' });
   expect(gaps.map(({ to }) => to <= (changes[0]?.at ?? ''))).toEqual([true]);
+});
+
+test("a server's incident and snapshot have a change that was made after the last scheduled read", async () => {
+  const { core } = await install('server');
+  const source = ['--kubeconfig', controlPlane.kubeconfigs.mendgate, '--context', 'reader', '--cluster', 'prod'];
+  const config = writeFastConfig({ history: { intervalSeconds: 3600 } });
+  const server = await startServerProcess(createDataPath(), [...source, '--default-config', config]);
+  onTestFinished(async () => void (await server.kill('SIGTERM')));
+  using history = openStoredHistory(server.data);
+  await pollUntil('the first read', async () => history?.getReadTime('prod'), { timeoutMs: 60_000 });
+  await patch(`${core}/configmaps/app-config`, 'kubectl-edit', { data: { LOG_LEVEL: 'trace' } });
+  await server.sendAlert(buildAlertPayload('server', 'cart'));
+
+  const readChanges = async () => {
+    const [incident] = (await server.get<ListResponse<Incident>>('/api/v1/incidents')).items;
+    return (await server.get<IncidentDetails>(`/api/v1/incidents/${incident?.id}`)).changes;
+  };
+  const report = await pollUntil('the diagnosis', readChanges, { timeoutMs: 120_000, intervalMs: 250 });
+  expect(JSON.stringify(report)).toMatch(/LOG_LEVEL.*info.*trace/);
+
+  const folder = `${server.data}-snapshot`;
+  const args = ['snapshot', folder, ...source, '--namespace', 'server', `--data=${server.data}`];
+  await promisify(execFile)(process.execPath, [launcher, ...args]);
+  expect(JSON.parse(readFileSync(`${folder}/changes.json`, 'utf8'))).toMatchObject({
+    incomplete: expect.stringContaining('recording had not begun'),
+    changes: [{ by: 'kubectl-edit', wasHealthy: true, diff: [{ before: 'info', after: 'trace' }] }],
+  });
 });

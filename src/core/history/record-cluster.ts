@@ -1,6 +1,6 @@
 import pMap from 'p-map';
 import type { HistorySettings, ObjectVersions, Recording } from '../../contracts/changes/history.ts';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, Ports } from '../ports.ts';
@@ -9,7 +9,7 @@ import { loadItems } from '../store/read.ts';
 import { type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
 import { kindsWithHealth } from './health.ts';
 import { createGapItem, getHistoryNamespace, getReadTime, type HistoryRef, isOverdue } from './list-changes.ts';
-import { type ObjectGroup, type ReadContext, recordObjects } from './record-objects.ts';
+import { assertTimeLeft, type ObjectGroup, type ReadContext, recordObjects } from './record-objects.ts';
 import { isListedInFull, listRecordedTypes, type RecordedType } from './recorded-types.ts';
 
 /** The ports that recording needs, besides a client for the cluster. */
@@ -154,7 +154,9 @@ async function readCluster(ports: RecordingPorts, request: ReadRequest, recordin
   const errors: unknown[] = [];
   const fail = (kind: string, namespace: string | undefined) => (error: unknown) => {
     errors.push(error);
-    failures.push({ kind, ...(namespace && { namespace }), reason: toReason(error) });
+    const failure = { kind, ...(namespace && { namespace }), reason: toReason(error) };
+    // Custom resources of two API groups can have the same kind.
+    if (!failures.some((other) => covers(other, failure))) failures.push(failure);
     return undefined;
   };
   const custom = await client
@@ -163,13 +165,6 @@ async function readCluster(ports: RecordingPorts, request: ReadRequest, recordin
   const lists = listRecordedTypes(custom ?? []).flatMap((type) =>
     listTargets(type, request).map((namespace) => ({ type, namespace })),
   );
-  const results = await pMap(
-    lists,
-    ({ type, namespace }) => listGroups(context, type, namespace).catch(fail(type.label, namespace)),
-    { concurrency },
-  );
-  if (only === undefined && results.every((groups) => groups === undefined)) throw errors[0];
-
   const unsettled: ObjectRef[] = [];
   const record = async (group: Omit<ObjectGroup, 'notBefore'>) => {
     const { type, namespace } = group;
@@ -179,11 +174,17 @@ async function readCluster(ports: RecordingPorts, request: ReadRequest, recordin
     for (const { name, health = 'healthy' } of entries ?? [])
       if (kind !== undefined && health !== 'healthy') unsettled.push({ kind, namespace, name });
   };
-  await pMap(
-    results.flatMap((groups) => groups ?? []),
-    record,
+  const results = await pMap(
+    lists,
+    async ({ type, namespace }) => {
+      const groups = await listGroups(context, type, namespace).catch(fail(type.label, namespace));
+      return groups && pMap(groups, record, { concurrency: 2 });
+    },
     { concurrency },
   );
+  // Missing permissions are worth showing for each kind. An outage is one gap.
+  if (results.every((result) => result === undefined) && toMendgateError(errors[0]).code !== 'Forbidden')
+    throw errors[0];
   return { failures, unsettled };
 }
 
@@ -217,10 +218,12 @@ function listTargets(type: RecordedType, { only, namespaces }: ReadRequest): rea
 
 /** Lists a type by namespace. That includes the namespaces in which its last object was deleted. */
 async function listGroups(
-  { client, previous }: ReadContext,
+  context: ReadContext,
   type: RecordedType,
   target: string | undefined,
 ): Promise<Omit<ObjectGroup, 'notBefore'>[] | undefined> {
+  const { client, previous } = context;
+  assertTimeLeft(context);
   let objects: KubeObject[];
   try {
     const scope = !target ? {} : type.namespaced ? { namespace: target } : { name: target };

@@ -113,8 +113,7 @@ export async function recordObjects(context: ReadContext, group: ObjectGroup): P
   const names = [...gone, ...moved.map(({ metadata }) => metadata.name)];
   const key = keys.objectVersions(tenant, cluster, namespace, type.id);
   for (let start = 0; start < names.length; start += objectsPerRound) {
-    if (context.clock.now() > context.deadline)
-      throw new MendgateError('Throttled', 'the read took too long', 'The next read continues.');
+    assertTimeLeft(context);
     const updates = await pMap(names.slice(start, start + objectsPerRound), prepare, { concurrency });
     for (const batch of splitTransactions(updates.flat())) {
       for (const { name, entry } of batch)
@@ -133,6 +132,12 @@ export async function recordObjects(context: ReadContext, group: ObjectGroup): P
     }
   }
   return [...entries.values()];
+}
+
+/** @throws MendgateError `Throttled` after the deadline of the read. */
+export function assertTimeLeft({ clock, deadline }: ReadContext): void {
+  if (clock.now() > deadline)
+    throw new MendgateError('Throttled', 'the read took too long', 'The next read continues.');
 }
 
 /** An object that is being deleted is no longer desired. */

@@ -13,7 +13,7 @@ import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import { createSettingsReader } from '../../../src/core/store/settings.ts';
 import { defaultConfigDir } from '../../server/support/test-server.ts';
 
-const defaults = readDefaultConfig(defaultConfigDir).config;
+const defaults = readDefaultConfig(defaultConfigDir, defaultConfigDir).config;
 export const start = '2026-03-01T09:00:00.000Z';
 export const ref = { tenant: 'default', cluster: 'prod' };
 

@@ -95,7 +95,9 @@ describe('table', () => {
     ])
       expect(allowedOnKey('GetItem', key), key.pk).not.toContain('webhook-receiver');
     expect(allowedFunctions('dynamodb:Query', `${tableArn()}/index/by-list`)).toEqual(
-      functionIds.filter((id) => id !== 'webhook-receiver' && id !== 'probe-worker' && id !== 'connection-tester'),
+      functionIds.filter(
+        (id) => !['webhook-receiver', 'probe-worker', 'connection-tester', 'change-recorder'].includes(id),
+      ),
     );
   });
 
@@ -139,6 +141,7 @@ describe('table', () => {
         'workflow-failure',
       ],
     ],
+    ['the change history', keys.recording(tenant, 'prod'), ['api', 'cluster-reader', 'change-recorder', 'sweeper']],
     ['the LLM budget', keys.llmDayUsage(tenant, '2026-12-01'), llmFunctions],
     ['the LLM status', keys.llmHealth(), llmFunctions],
     ['knowledge documents', keys.document(tenant, 'd'), ['knowledge-api', 'knowledge-worker']],
@@ -246,7 +249,7 @@ describe('secrets', () => {
 });
 
 test.each<[string, FunctionId[]]>([
-  ['reader', ['diagnosis-api', 'cluster-reader', 'verifier', 'llm-investigator']],
+  ['reader', ['diagnosis-api', 'cluster-reader', 'change-recorder', 'verifier', 'llm-investigator']],
   ['dry-run', ['dry-run']],
   ['executor', ['executor']],
 ])('the %s cluster identity is available only to %j', (identity, functions) => {
@@ -262,6 +265,7 @@ test('only the functions that call targets join the VPC', () => {
     'mendgate-repository-admin-api',
     'mendgate-connection-tester',
     'mendgate-cluster-reader',
+    'mendgate-change-recorder',
     'mendgate-verifier',
     'mendgate-llm-investigator',
     'mendgate-probe-worker',
