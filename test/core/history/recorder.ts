@@ -53,7 +53,12 @@ export function createRecorder(namespaces?: string[]) {
   const ports = {
     store,
     clock: { now: () => state.now },
-    timer: { sleep: () => setImmediate() },
+    // A request takes one turn of the event loop, which stands for ten milliseconds.
+    timer: {
+      async sleep(seconds: number) {
+        for (let turn = 0; turn < seconds * 100; turn++) await setImmediate();
+      },
+    },
     settings: createSettingsReader(store, config),
     inventory: { clusters: [{ id: ref.cluster, namespaces }], isMultiTenant: false },
     clusters: { open: async () => client },
