@@ -82,7 +82,10 @@ export const receiveWebhookHandlers = defineHandlers('receive-webhook', {
     };
     let bytes = sent.body;
     // Encoded last, so that a delivery that waits for the parser is held only once.
-    const encode = (): QueuedDelivery => ({ ...delivery, bytes: Buffer.from(bytes).toString('base64') });
+    const encode = (): QueuedDelivery => ({
+      ...delivery,
+      bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64'),
+    });
     if (message !== undefined && message.Type !== 'Notification')
       return { status: 202, body: await handleSubscriptionChange(ports, message, encode()) };
     // A delivery that the sender did not finish is not reported, but one that is too large is.

@@ -31,19 +31,39 @@ export function attributeToCredential<P extends object>(ports: P, { credential }
 
 const maxChanges = 20;
 const maxChangeLength = 300;
+/** Redacting longer text is slow, and cutting it first could leave part of a secret. So only its length is shown. */
+const maxRedactedLength = 4000;
 
 /** Describes the first differences between two documents, as `path: old -> new`. */
 export function describeChanges(before: unknown, after: unknown, redact: (text: string) => string): string[] {
   const changes = listChanges(before, after, []);
-  const shown = changes.slice(0, maxChanges).map((change) => truncateText(redact(change), maxChangeLength));
+  const shown = changes
+    .slice(0, maxChanges)
+    .map((change) => truncateText(redact(formatChange(change)), maxChangeLength));
   return changes.length > maxChanges ? [...shown, `and ${changes.length - maxChanges} more`] : shown;
 }
 
 const isContainer = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
 
-function listChanges(before: unknown, after: unknown, path: readonly string[]): string[] {
+interface FieldChange {
+  path: readonly string[];
+  before: unknown;
+  after: unknown;
+}
+
+function listChanges(before: unknown, after: unknown, path: readonly string[]): FieldChange[] {
   if (isContainer(before) && isContainer(after))
     return Object.keys({ ...before, ...after }).flatMap((key) => listChanges(before[key], after[key], [...path, key]));
-  const format = (value: unknown) => JSON.stringify(value) ?? '(unset)';
-  return before === after ? [] : [`${path.join('.')}: ${format(before)} -> ${format(after)}`];
+  return before === after ? [] : [{ path, before, after }];
+}
+
+function formatChange({ path, before, after }: FieldChange): string {
+  const name = path.join('.');
+  // The name tells whether the values are secret.
+  if (name.length > maxRedactedLength) return `a field with a name of ${name.length} characters`;
+  const format = (value: unknown) => {
+    const text = JSON.stringify(value) ?? '(unset)';
+    return text.length > maxRedactedLength ? `(${text.length} characters)` : text;
+  };
+  return `${name}: ${format(before)} -> ${format(after)}`;
 }
