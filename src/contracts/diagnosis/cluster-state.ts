@@ -66,6 +66,8 @@ export const ClusterStateRecord = z.strictObject({
   source: z.string(),
   at: Instant,
   reads: z.array(RecordedQuery),
+  /** The namespaces that were read besides that of the scope, because its workloads call them. */
+  calledNamespaces: z.array(z.string()).optional(),
   /** The user's rules at the time of collection. */
   rules: z.array(UserRule).optional(),
   /** Set instead of `reads` if the subject is an AWS resource. */

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { Suspect } from '../changes/suspect.ts';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
@@ -138,6 +139,8 @@ export const AnalysisResult = z.strictObject({
     .optional(),
   /** The latest healthy revision. Set if a later revision introduced the problem and a rollback would fix it. */
   lastGood: z.strictObject({ number: z.int(), replicaSet: z.string() }).optional(),
+  /** The changes that may have caused it, most likely first. Undoing one is a fix for any cause. */
+  suspects: z.array(Suspect).optional(),
   /** Statistics that change over time. They determine the verification period and are ignored by revalidation. */
   failureStats: z.strictObject({ restarts: z.int(), longestGapSeconds: z.number(), since: Instant.optional() }),
 });

@@ -21,7 +21,7 @@ export const listReferences = (spec: unknown, name: string): Record<string, unkn
     return asRecord(value).name === name ? [asRecord(value)] : [];
   });
 
-function readsKey(reference: Record<string, unknown>, keys: readonly string[] | undefined): boolean {
+export function readsKey(reference: Record<string, unknown>, keys: readonly string[] | undefined): boolean {
   const items = Array.isArray(reference.items) ? reference.items : [reference];
   return keys?.some((key) => items.some((item) => (asRecord(item).key ?? key) === key)) ?? true;
 }

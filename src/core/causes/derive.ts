@@ -1,8 +1,11 @@
+import { revertActionIds } from '../../contracts/changes/revert.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { SourcedCall } from '../../contracts/remediation/plan.ts';
 import { findAction } from '../actions/registry.ts';
+import { toTargetKey } from '../model/format.ts';
 import { awsCauses, getAwsCause } from './aws/registry.ts';
-import type { FixContext } from './fix.ts';
+import { listUndoCalls, suspectChange } from './changes/suspect-change.ts';
+import type { FixContext, FixValues } from './fix.ts';
 import { causes, getCause } from './registry.ts';
 
 /** A finding and the redacted cluster state that it came from. */
@@ -14,13 +17,15 @@ const listFixes = (id: string) => (getCause(id) ?? getAwsCause(id))?.fixes ?? []
 
 /** Lists the ids of the actions that can be proposed for a cause. */
 export const listDerivableActions = (cause: string): string[] => [
-  ...new Set(listFixes(cause).map(({ action }) => action)),
+  ...new Set(
+    cause === suspectChange.id ? Object.values(revertActionIds) : listFixes(cause).map(({ action }) => action),
+  ),
 ];
 
 /** Lists the ids of the causes that an action can be proposed for. */
 export const listCausesFixedBy = (action: string): string[] =>
   [...causes, ...awsCauses]
-    .filter(({ fixes }) => fixes.some((fix) => fix.action === action))
+    .filter(({ id }) => listDerivableActions(id).includes(action))
     .map(({ id }) => id)
     .sort();
 
@@ -34,10 +39,10 @@ export function deriveActionCalls({ analysis, cluster, guardrails }: FindingCont
     guardrails,
     hasSameCause: (object) => getCause(cause)?.analyze(cluster, object).is === 'finding',
   };
-  const calls = listFixes(cause)
-    .flatMap(({ action: id, derive }) =>
-      [derive(context)].flat().flatMap((values) => (values ? { id, ...values } : [])),
-    )
+  const own = listFixes(cause).flatMap(({ action: id, derive }) =>
+    [derive(context)].flat().flatMap((values) => (values ? { id, ...values } : [])),
+  );
+  const calls = addUndoCalls(own, analysis)
     .sort((a, b) => Number(a.isLastResort ?? false) - Number(b.isLastResort ?? false))
     .map(({ isLastResort: _, source = 'state', ...call }): SourcedCall => {
       const action = findAction(call.id);
@@ -49,4 +54,31 @@ export function deriveActionCalls({ analysis, cluster, guardrails }: FindingCont
   return calls
     .filter((_, index) => keys.indexOf(keys[index] ?? '') === index)
     .sort((a, b) => Number(a.inputs !== undefined) - Number(b.inputs !== undefined));
+}
+
+type Call = FixValues & { id: string };
+
+/** Orders a rule's fixes and the reverts of the finding's suspects. */
+function addUndoCalls(own: readonly Call[], analysis: AnalysisResult): Call[] {
+  const undo = listUndoCalls(analysis);
+  const [suspect] = analysis.suspects ?? [];
+  const [first, ...others] = undo;
+  if (suspect === undefined || first === undefined) return [...own];
+  const isOnSuspect = ({ target = analysis.object }: Call) => toTargetKey(target) === toTargetKey(suspect.object);
+  const rollback = own.find((call) => call.id === 'workload.roll-back' && isOnSuspect(call));
+  // The rollback has the same effect, and can earn autonomy.
+  if (rollback && suspect.isWholeRelease) {
+    const { isLastResort: _, ...promoted } = rollback;
+    const precise = own.filter(
+      (call, index) =>
+        call.source === 'history' && call !== rollback && (rollback.isLastResort || index < own.indexOf(rollback)),
+    );
+    return first.isLastResort ? [...own, ...others] : [...precise, promoted, ...own, ...others];
+  }
+  const best = own.find(({ inputs, isLastResort }) => inputs === undefined && !isLastResort);
+  if (best === undefined || best === rollback || !isOnSuspect(best)) return [...undo, ...own];
+  // A rule that offers no rollback knows how to make a release work, which keeps what its author wanted.
+  const isRelease = suspect.fields?.every(({ path }) => path.includes('template')) === true;
+  const keepsRelease = isRelease && rollback === undefined && best.id !== 'workload.restart';
+  return best.source === 'history' || keepsRelease ? [best, ...undo, ...own] : [...undo, ...own];
 }

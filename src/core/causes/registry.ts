@@ -4,6 +4,7 @@ import { isBuiltInKind } from '../model/workloads/kinds.ts';
 import { admissionCauses } from './admission/registry.ts';
 import { batchCauses } from './batch/registry.ts';
 import type { Cause } from './cause.ts';
+import { suspectChange } from './changes/suspect-change.ts';
 import { containerCauses } from './container/registry.ts';
 import { controlPlaneCauses } from './control-plane/registry.ts';
 import { awsIdentityUnavailable } from './controllers/aws-identity.ts';
@@ -35,6 +36,7 @@ export const causes: readonly Cause[] = [
   ...dependencyCauses,
   ...customResourceCauses,
   awsIdentityUnavailable,
+  suspectChange,
 ];
 
 const byId = new Map(causes.map((cause) => [cause.id, cause]));

@@ -1,15 +1,20 @@
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap, StartingWorkload } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { customResourceCauses } from '../causes/controllers/custom-resources.ts';
 import { analyzedKinds } from '../causes/registry.ts';
 import { compareStrings, createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { indexCustomResources } from '../model/controllers/custom-resources.ts';
+import { findDependencyPath, isOnPath } from '../model/dependencies/dependency-path.ts';
+import { toTarget } from '../model/finding.ts';
 import { toObjectKey, toTargetKey } from '../model/format.ts';
 import type { ClusterState } from '../model/types.ts';
+import { isWorkloadKind } from '../model/workloads/kinds.ts';
 import { analyzeCandidate, type CandidateReport } from './analyze-candidate.ts';
 import { findCandidates } from './candidates.ts';
+import { blameChanges } from './changes/explain.ts';
 import { rankFindings } from './rank/rank.ts';
 import { createScopeFilter, getScopeNamespace, type Scope } from './scope.ts';
 import { describeStarting } from './starting.ts';
@@ -38,9 +43,10 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
   const cluster = createClusterState(record);
   const { candidates, evidenceGaps: gaps } = findCandidates(cluster, scope, analyzedKinds);
   gaps.push(...listCustomResourceGaps(record));
+  candidates.push(...findCalledCandidates(cluster, candidates, record.calledNamespaces ?? []));
   const reports = candidates.map((candidate) => analyzeCandidate(cluster, candidate));
   for (const report of analyzeCustomResources(cluster, scope, reports)) reports.push(report);
-  const ranked = rankFindings(cluster, reports);
+  const ranked = blameChanges(cluster, rankFindings(cluster, reports));
   const filter = createScopeFilter(cluster, scope, reports);
   const analyses = ranked.analyses.filter(
     (analysis) =>
@@ -68,6 +74,18 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
     dependents: ranked.dependents,
     evidenceGaps: deduplicateGaps([...allGaps, ...added.evidenceGaps]),
   };
+}
+
+/** Finds what the objects in scope depend on in other namespaces. Other faults there are not theirs. */
+function findCalledCandidates(cluster: ClusterState, callers: readonly KubeObject[], namespaces: readonly string[]) {
+  if (namespaces.length === 0) return [];
+  const path = findDependencyPath(
+    cluster,
+    callers.filter(({ kind }) => isWorkloadKind(kind)),
+  );
+  return namespaces
+    .flatMap((namespace) => findCandidates(cluster, { namespace }, analyzedKinds).candidates)
+    .filter((object) => object.metadata.namespace !== undefined && isOnPath(cluster, path, toTarget(object)));
 }
 
 function findIncomplete(

@@ -2,6 +2,7 @@ import canonicalize from 'canonicalize';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Precondition, Target } from '../../contracts/remediation/plan.ts';
+import { suspectChange } from '../causes/changes/suspect-change.ts';
 import { getCause } from '../causes/registry.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { parseWorkload } from '../model/cluster-state/parse.ts';
@@ -13,6 +14,7 @@ import { listCustomWorkloads } from '../model/workloads/custom-workloads.ts';
 import { isBuiltInKind, longRunningKinds } from '../model/workloads/kinds.ts';
 import { findOrphanedWorkloads } from '../model/workloads/orphaned-workloads.ts';
 import { analyzeCandidate, runAnalyzer } from './analyze-candidate.ts';
+import { revalidateChange } from './changes/revalidate-change.ts';
 import { llmPrecondition } from './llm-precondition.ts';
 
 /** The outcome of checking a precondition against fresh evidence. */
@@ -44,6 +46,7 @@ export function revalidatePrecondition(precondition: Precondition, record: Clust
   const { kind, namespace, name } = precondition.object;
   const objectRef = `${kind.toLowerCase()}/${namespace ?? ''}/${name}`;
   const cluster = createClusterState(record);
+  if (analyzer === suspectChange) return revalidateChange(precondition, cluster);
   const getCustom = analyzer.kinds.length === 0 && !isFromLlm ? getCustomResource : getCustomWorkload;
   const lookup = isKind(kind) ? cluster.get({ kind, namespace, name }) : getCustom(cluster, precondition.object);
   if (lookup.is === 'unknown') return { is: 'unknown', message: `${lookup.source}: ${lookup.reason}` };

@@ -27,6 +27,8 @@ export interface Inventory {
 /** An alert's resource, located in the cluster. */
 export interface Subject {
   isExplainedBy(finding: Explanation): boolean;
+  /** The objects that the resource stands for. */
+  objects?: readonly KubeObject[];
   /** Why the resource could not be examined. */
   notExamined?: string;
 }
@@ -67,6 +69,7 @@ export function locateSubject(inventory: Inventory, resource: Resource): Subject
     for (const node of listFailedNodes(inventory, objectKeys)) objectKeys.add(node);
   return {
     isExplainedBy,
+    objects: found,
     ...(found.length === 0 && {
       notExamined: `it is not among the objects that were read from cluster ${inventory.record.source}`,
     }),

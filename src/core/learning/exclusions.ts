@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import { describeExhaustion, findExhaustedField, isNoStronger, listAmounts, listInsufficientFixes } from './amounts.ts';
@@ -15,7 +16,9 @@ export function findExclusion(plan: Plan, history: History): string | undefined 
 
   // An approver who wants other values edits the plan, so a rejection covers the action as well as the change.
   const rejected = earlier.filter(({ decision }) => decision === 'rejected');
-  if (rejected.some(({ strategy, fix }) => strategy === getStrategyName(plan) || fix.hash === hash))
+  // That one change was deliberate says nothing about the next suspect.
+  const coversAction = !isRevertAction(plan.action.id);
+  if (rejected.some(({ strategy, fix }) => (coversAction && strategy === getStrategyName(plan)) || fix.hash === hash))
     return 'every available fix has been rejected or has failed';
 
   const inThread = strategies

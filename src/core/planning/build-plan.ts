@@ -1,5 +1,7 @@
 import { isRevertAction } from '../../contracts/changes/revert.ts';
+import type { Suspect } from '../../contracts/changes/suspect.ts';
 import { formatIssues } from '../../contracts/common/errors.ts';
+import { Json } from '../../contracts/common/json.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -7,6 +9,7 @@ import {
   type ActionCall,
   getOrigin,
   type Plan,
+  type Precondition,
   type SourcedCall,
   type Target,
 } from '../../contracts/remediation/plan.ts';
@@ -18,6 +21,7 @@ import { buildCreateStep, buildDeleteStep, buildEvictStep, buildPatchStep } from
 import { findAction } from '../actions/registry.ts';
 import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
 import { repeatChange } from '../actions/workloads/repeat-change.ts';
+import { findSuspect, suspectChange } from '../causes/changes/suspect-change.ts';
 import { listDerivableActions } from '../causes/derive.ts';
 import { hasPlaceholder } from '../common/redaction.ts';
 import type { ClusterState } from '../model/types.ts';
@@ -76,6 +80,7 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   if (
     options.chosenBy === undefined &&
     getOrigin(analysis) === 'rules' &&
+    findSuspect(analysis, call) === undefined &&
     ![...listDerivableActions(analysis.cause.id), repeatChange.id].includes(action.id)
   )
     return { refused: `${action.id} does not apply to the cause ${analysis.cause.id}: choose another action` };
@@ -155,7 +160,8 @@ function assemblePlan(
   manager: ResourceManager | undefined,
 ): Plan {
   const { analysis, action: call, affected = [], otherFaults = [] } = options;
-  const { analyzer, version, object, cause, facts } = analysis;
+  const { object, cause } = analysis;
+  const suspect = findSuspect(analysis, call);
   const origin = getOrigin(analysis);
   const steps = [...draft.writes.map(toStep), ...(draft.steps ?? [])];
   const rollback = describeRollback(steps);
@@ -173,7 +179,7 @@ function assemblePlan(
     solution: sentences.filter((item) => item !== undefined).join(' '),
     basis: describeBasis(analysis, manager, options.demo),
     confidence: estimateConfidence({
-      diagnosis: analysis.confidence,
+      diagnosis: suspect?.confidence ?? analysis.confidence,
       action: action.id,
       sources: [call.source, ...Object.values(sources)],
       hasOtherFaults: otherFaults.length > 0,
@@ -183,7 +189,7 @@ function assemblePlan(
     action: { id: action.id, params: call.params, risk: action.risk },
     sources,
     target: call.target ?? object,
-    preconditions: [{ analyzer, version, object, cause: cause.id, facts }],
+    preconditions: listPreconditions(analysis, suspect),
     ...(call.inputs && { inputs: call.inputs }),
     steps,
     verification: draft.verification ?? {
@@ -196,6 +202,16 @@ function assemblePlan(
     ...(rollback !== undefined && { rollback }),
     blastRadius: draft.blastRadius ?? computeBlastRadius(draft.writes, options.cluster),
   };
+}
+
+/** A revert also depends on its change, whose redacted values only the evidence can compare. */
+function listPreconditions({ analyzer, version, object, cause, facts }: AnalysisResult, suspect: Suspect | undefined) {
+  const finding: Precondition = { analyzer, version, object, cause: cause.id, facts };
+  if (suspect === undefined) return [finding];
+  const { id } = suspectChange;
+  const fields: Precondition['facts'] = suspect.fields ? { fields: Json.parse(suspect.fields) } : {};
+  const change = { analyzer: id, version: suspectChange.version, object: suspect.object, cause: id, facts: fields };
+  return analyzer === id ? [{ ...change, facts: { ...facts, ...fields } }] : [finding, change];
 }
 
 const listSources = ({ action: { params, source, inputs = [] }, sources }: BuildPlanOptions): ValueSources => ({

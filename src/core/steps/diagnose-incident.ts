@@ -59,7 +59,12 @@ async function prepareDiagnosis(
   const records = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
   const alerts = records.map(({ value }) => value.alert);
   const resources = alerts.flatMap((alert) => getAlertResource(alert) ?? []);
-  const found = selectFindings(state, resources, (analysis) => suggestRemediations(analysis, guardrails, state.record));
+  const found = selectFindings(
+    state,
+    resources,
+    (analysis) => suggestRemediations(analysis, guardrails, state.record),
+    alerts.filter(({ status }) => status === 'firing'),
+  );
   const selected = {
     ...found,
     diagnosis: await reviseDiagnosis({ store, settings }, stored.value, found.diagnosis, now),

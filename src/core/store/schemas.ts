@@ -144,7 +144,7 @@ export const schemas = {
   circuit: defineSchema('CIRCUIT', OpenCircuit),
   evidence: defineSchema('EVIDENCE', EvidenceRecord),
   incidentChanges: defineSchema('INCCHANGES', ChangeReport),
-  finding: defineSchema('FINDING', FindingRecord, undefined, 3),
+  finding: defineSchema('FINDING', FindingRecord, undefined, 4),
   remediation: defineSchema(
     'REMEDIATION',
     Remediation,

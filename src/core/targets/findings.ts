@@ -1,4 +1,5 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
+import { likelySuspect } from '../../contracts/changes/suspect.ts';
 import { formatResource, type Resource } from '../../contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import {
@@ -10,12 +11,17 @@ import {
   type SuggestedAction,
 } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { getCause, isSymptom } from '../causes/registry.ts';
 import { findCandidates } from '../diagnosis/candidates.ts';
+import { explainAlert } from '../diagnosis/changes/explain.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import type { Inventory, Subject } from '../diagnosis/subjects.ts';
 import { interpretEvidence } from '../diagnosis/target-kinds.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
+import { findDependencyPath, isOnPath } from '../model/dependencies/dependency-path.ts';
+import { toTarget } from '../model/finding.ts';
 import { toTargetKey } from '../model/format.ts';
 import type { ObjectStore } from '../ports.ts';
 
@@ -73,11 +79,16 @@ export function getAlertResource(
   return namespace === undefined ? undefined : { kind: 'Namespace', name: namespace };
 }
 
-/** Selects the findings that explain the resources, and adds an evidence gap for each that was not examined. */
+/**
+ * Selects the findings that explain the resources, and adds an evidence gap for each that was not examined.
+ *
+ * @param alerts - The firing alerts about them. Without any, a failure that no finding shows is not looked for.
+ */
 export function selectFindings(
   state: StateAnalysis,
   resources: readonly Resource[],
   suggestActions: (analysis: AnalysisResult) => SuggestedAction[],
+  alerts: readonly Pick<Alert, 'severity' | 'startedAt'>[] = [],
 ): IncidentFindings {
   const { source, notExamined } = state.record;
   if (notExamined !== undefined) {
@@ -87,14 +98,24 @@ export function selectFindings(
   const distinct = [...new Map(resources.map((resource) => [toTargetKey(resource), resource])).values()];
   const { locate } = interpretEvidence(state.record);
   const subjects = distinct.map((resource) => ({ resource, ...locate(state, resource) }));
-  const { own = [], others = [] } = Object.groupBy(addAlertingDependents(state, subjects), (finding) =>
-    subjects.some((subject) => subject.isExplainedBy(finding)) ? 'own' : 'others',
+  const objects = subjects.flatMap((subject) => subject.objects ?? []);
+  const explains = (finding: Finding) => subjects.some((subject) => subject.isExplainedBy(finding));
+  const all = addAlertingDependents(state, subjects);
+  const { own = [], others = [] } = Object.groupBy(followDependencies(state, all, explains, objects), (finding) =>
+    explains(finding) ? 'own' : 'others',
   );
-  const kept = own.slice(0, maxFindings);
-  const analyses = kept.flatMap(({ rank }) => state.analyses[rank - 1] ?? []);
-  const findings = renumber(kept, analyses.map(suggestActions));
+  const known = own.slice(0, maxFindings).flatMap((finding) => {
+    const analysis = state.analyses[finding.rank - 1];
+    return analysis ? { finding, analysis } : [];
+  });
+  const kept = alerts.length > 0 ? addBlamedChange(state, known, objects, alerts) : known;
+  const analyses = kept.map(({ analysis }) => analysis);
+  const findings = renumber(
+    kept.map(({ finding }) => finding),
+    analyses.map(suggestActions),
+  );
   const unexamined = subjects
-    .filter(({ notExamined, isExplainedBy }) => notExamined !== undefined && !own.some(isExplainedBy))
+    .filter(({ notExamined, isExplainedBy }) => notExamined !== undefined && !findings.some(isExplainedBy))
     .map(({ resource, notExamined }) => ({
       source: formatResource(resource),
       reason: `${formatResource(resource)} was not examined: ${notExamined}`,
@@ -113,7 +134,7 @@ export function selectFindings(
   return {
     diagnosis: { ...state.diagnosis, ...result, healthy: isHealthyResult(result) },
     analyses,
-    omitted: own.length - kept.length,
+    omitted: own.length - known.length,
     unrelated: others.length === 0 ? undefined : { count: others.length, examples },
   };
 }
@@ -134,6 +155,58 @@ function addAlertingDependents(
     const distinct = new Map(alerting.map((target) => [toTargetKey(target), target]));
     return { ...finding, affected: [...finding.affected, ...distinct.values()] };
   });
+}
+
+/** Services between an alert and its cause often stay ready and silent. So without a nearer cause, any on the way counts. */
+function followDependencies(
+  { cluster, analyses }: StateAnalysis,
+  findings: readonly Finding[],
+  explains: (finding: Finding) => boolean,
+  objects: readonly KubeObject[],
+): readonly Finding[] {
+  const isCause = ({ rank }: Finding) => analyses.slice(rank - 1, rank).some((analysis) => !isSymptom(analysis));
+  if (findings.length === 0 || findings.some((finding) => explains(finding) && isCause(finding))) return findings;
+  const path = findDependencyPath(cluster, objects);
+  return findings.map((finding) => {
+    const isBehind = [finding.object, ...finding.affected].some((target) => isOnPath(cluster, path, target));
+    return isBehind && !explains(finding) && !getCause(finding.cause.id)?.yieldsToOtherCauses
+      ? { ...finding, affected: [...finding.affected, ...objects.map(toTarget)] }
+      : finding;
+  });
+}
+
+interface KnownFinding {
+  finding: Finding;
+  analysis: AnalysisResult;
+}
+
+/** Below this, a rule's cause may be an effect of a change that it does not know. */
+const certainConfidence = 0.8;
+
+/** Looks for a change from the alert's side. */
+function addBlamedChange(
+  { cluster }: StateAnalysis,
+  known: readonly KnownFinding[],
+  objects: readonly KubeObject[],
+  alerts: readonly Pick<Alert, 'severity' | 'startedAt'>[],
+): readonly KnownFinding[] {
+  const causes = known.filter(({ analysis }) => !isSymptom(analysis));
+  const isExplained =
+    known.some(({ analysis }) => analysis.suspects) ||
+    causes.some(({ analysis }) => analysis.confidence >= certainConfidence);
+  const blamed = isExplained
+    ? undefined
+    : explainAlert(cluster, objects, {
+        since: alerts.flatMap(({ startedAt }) => startedAt ?? []).sort()[0],
+        isSevere: alerts.some(({ severity }) => severity === 'critical' || severity === 'high'),
+        knownCause: causes.length > 0 ? 'release' : undefined,
+      });
+  if (blamed === undefined) return known;
+  const { analysis, affected } = blamed;
+  const { object, cause, confidence } = analysis;
+  const evidence = analysis.evidence.map((line) => ({ ...line, id: '' }));
+  const added = { analysis, finding: { rank: 0, object, cause, confidence, evidence, affected, actions: [] } };
+  return confidence >= likelySuspect ? [added, ...known] : [...known, added];
 }
 
 function renumber(findings: readonly Finding[], actions: readonly SuggestedAction[][]): Finding[] {

@@ -4,10 +4,12 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { UserRule } from '../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
+import { findOwningProject } from '../../contracts/tenancy/project.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
+import { listProjects } from '../access/tenancy/projects.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
 import { collectClusterState } from '../diagnosis/collect/collect.ts';
-import type { Scope } from '../diagnosis/scope.ts';
+import { getScopeNamespace, type Scope } from '../diagnosis/scope.ts';
 import { attachHistory, type Refresh } from '../history/evidence.ts';
 import { alarmDescriptionHint } from '../incidents/unlocated.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
@@ -96,7 +98,13 @@ async function openCluster(
     async collect(scope, { budgets, rules } = { budgets: 1, rules: [] }) {
       const { value } = await ports.settings.read(incident.tenant, 'diagnosis');
       const settings = { ...value, maxFollowUpQueries: value.maxFollowUpQueries * budgets };
-      return collectClusterState({ cluster, source, at, scope, settings, rules });
+      // The evidence is shown to the project that owns the scope.
+      const mayFollow = async (called: string) => {
+        const projects = await listProjects(ports.store, incident.tenant);
+        const findOwner = (namespace?: string) => findOwningProject(projects, { cluster: source, namespace });
+        return findOwner(called) === findOwner(getScopeNamespace(scope));
+      };
+      return collectClusterState({ cluster, source, at, scope, settings, rules, mayFollow });
     },
     readLive: (findings) => fetchPlanningState(cluster, findings, at),
   };

@@ -129,6 +129,7 @@ export async function diagnoseOffline(
     scope,
     settings: config.diagnosis,
     rules: config.rules.rules,
+    mayFollow: () => true,
     useClusterClock: true,
   });
   const { at } = clusterState;

@@ -5,6 +5,7 @@ import { listKnownCauses } from '../../../src/core/planning/cause-catalog.ts';
 import { admissionExamples } from './examples/admission.ts';
 import { awsExamples } from './examples/aws.ts';
 import { batchExamples } from './examples/batch.ts';
+import { changeExamples } from './examples/changes.ts';
 import { containerExamples } from './examples/container.ts';
 import { controlPlaneExamples } from './examples/control-plane.ts';
 import { dependencyExamples } from './examples/dependency.ts';
@@ -21,6 +22,7 @@ const examples: readonly Example[] = [
   ...admissionExamples,
   ...awsExamples,
   ...batchExamples,
+  ...changeExamples,
   ...containerExamples,
   ...controlPlaneExamples,
   ...dependencyExamples,

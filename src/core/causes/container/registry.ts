@@ -22,7 +22,6 @@ import { readinessFlapping } from './readiness-flapping.ts';
 import { referenceMissing } from './reference-missing.ts';
 import { podAddressesExhausted, sandboxFailed } from './sandbox-failed.ts';
 import { startErrorCauses } from './start-failed.ts';
-import { templateChangeCauses } from './template-changed.ts';
 import { variableMissing } from './variable-missing.ts';
 
 /** Causes for containers that fail to start, keep running or become ready. */
@@ -54,5 +53,4 @@ export const containerCauses: readonly Cause[] = [
   probeChanged,
   healthCheckFailing,
   readinessFlapping,
-  ...templateChangeCauses,
 ];

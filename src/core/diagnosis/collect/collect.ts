@@ -17,6 +17,7 @@ import { verificationKinds, workloadKinds } from '../../model/workloads/kinds.ts
 import type { Cluster } from '../../ports.ts';
 import { findCandidates } from '../candidates.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';
+import { listCalledNamespaces } from './called-namespaces.ts';
 import { mergeChanges } from './changes.ts';
 import { planFollowUpQueries } from './follow-up-queries.ts';
 import { createLogQueryResolver, type QueryContext, runQueries } from './run-queries.ts';
@@ -28,12 +29,17 @@ const largestKinds: readonly Kind[] = ['Event', 'Pod'];
 const largestFirst = (query: EvidenceQuery): number =>
   query.verb === 'list' && largestKinds.includes(query.kind) ? 0 : 1;
 
+/** Each costs as many requests as the scope itself. */
+const maxCalledNamespaces = 3;
+
 type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & {
   cluster: QueryContext['cluster'] & Pick<Cluster, 'toClusterTime'>;
   source: string;
   scope: Scope;
   /** The user's rules. Their evidence is collected too, and they are evaluated whenever the record is diagnosed. */
   rules?: readonly UserRule[];
+  /** Whether a namespace that the workloads in scope call may be read too. Without it, none is. */
+  mayFollow?: (namespace: string) => boolean | Promise<boolean>;
   /** Corrects for local clock skew. For read-only use: remediation compares evidence with its own local timestamps. */
   useClusterClock?: true;
   /** Leaves out the change history of the signal source, which is slow to read and rate-limited on AWS. */
@@ -46,6 +52,24 @@ type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & 
  * @returns A sanitized record with `reads` in request order. Failed reads are recorded as `unknown`.
  */
 export async function collectClusterState(options: CollectOptions): Promise<ClusterStateRecord> {
+  const { mayFollow } = options;
+  const namespace = getScopeNamespace(options.scope);
+  let record = await collectScope(options);
+  if (namespace === undefined || mayFollow === undefined) return record;
+  const namespaces = new Set([namespace]);
+  for (const caller of namespaces)
+    for (const called of listCalledNamespaces(createClusterState(record), caller)) {
+      if (namespaces.has(called) || namespaces.size > maxCalledNamespaces || !(await mayFollow(called))) continue;
+      namespaces.add(called);
+      const known = new Set(record.reads.map(({ query }) => formatQuery(query)));
+      const { reads } = await collectScope({ ...options, rules: [], scope: { namespace: called } });
+      const added = reads.filter(({ query }) => !known.has(formatQuery(query)));
+      record = { ...record, reads: [...record.reads, ...added], calledNamespaces: [...namespaces].slice(1) };
+    }
+  return record;
+}
+
+async function collectScope(options: CollectOptions): Promise<ClusterStateRecord> {
   const { source, scope, settings } = options;
   // Examples are left out of the record.
   const rules = (options.rules ?? []).map((rule) => UserRule.strip().parse(rule));

@@ -1,5 +1,5 @@
 import { type EvidenceQuery, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
-import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { Kind, type KubeObject, type Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Cause } from '../../causes/cause.ts';
 import { analyzedKinds, getCausesForKind } from '../../causes/registry.ts';
 import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
@@ -7,13 +7,13 @@ import { sampleDataStoreClients } from '../../model/dependencies/data-stores.ts'
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { extractLogSignals } from '../../model/logs/extract.ts';
 import { listPodsOnNode } from '../../model/nodes/node-pods.ts';
-import { buildLogQueries } from '../../model/pods/pod-state.ts';
+import { ageSeconds, buildLogQueries } from '../../model/pods/pod-state.ts';
 import { listPvcReferences } from '../../model/storage/pvcs.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
 import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import { findCandidates } from '../candidates.ts';
-import type { Scope } from '../scope.ts';
+import { getScopeNamespace, type Scope } from '../scope.ts';
 
 /** The number of unhealthy pods per workload whose logs are read. Replicas usually fail in the same way. */
 const maxUnhealthyPods = 3;
@@ -42,6 +42,7 @@ export function planFollowUpQueries(cluster: ClusterState, scope: Scope, hasLoca
   }
   for (const candidate of candidates) add(getUnhealthyPodLogQueries(cluster, candidate));
   for (const candidate of candidates) add(getPlanningQueries(cluster, candidate));
+  add(getChangeQueries(cluster, getScopeNamespace(scope), candidates));
   const workloads = candidates.filter((object) => isWorkloadKind(object.kind));
   const unhealthy = workloads.filter((object) => isUnhealthy(cluster, object));
   const healthy = workloads.filter((object) => !isUnhealthy(cluster, object));
@@ -125,6 +126,24 @@ function getPlanningQueries(cluster: ClusterState, candidate: KubeObject): Evide
   const names = pod.spec.initContainers.map(({ name }) => name);
   const logs = buildLogQueries(pod, true).filter(({ container }) => names.includes(container));
   return [...rollouts, ...logs.map((query): EvidenceQuery => ({ verb: 'logs', ...query }))];
+}
+
+/** Lists the kinds that have recorded changes, and the revisions of workloads whose pods are newer than a day. */
+function getChangeQueries(cluster: ClusterState, namespace: string | undefined, candidates: readonly KubeObject[]) {
+  const changes = cluster.signals('changes', namespace);
+  const changed = (changes.is === 'found' ? changes.items : []).flatMap(({ type, object }) =>
+    type && object.namespace ? (Kind.safeParse(object.kind).data ?? []) : [],
+  );
+  const isRevised = (object: KubeObject) =>
+    ['StatefulSet', 'DaemonSet'].includes(object.kind) &&
+    (object.metadata.generation ?? 1) > 1 &&
+    findView(cluster, object)?.pods.some(
+      ({ metadata }) => (ageSeconds(metadata.creationTimestamp, cluster.at) ?? 0) < 86_400,
+    );
+  const kinds = new Set<Kind>([...changed, ...(candidates.some(isRevised) ? (['ControllerRevision'] as const) : [])]);
+  return [...kinds].map(
+    (kind): EvidenceQuery => ({ verb: 'list', kind, ...(namespace !== undefined && { namespace }) }),
+  );
 }
 
 function getUnhealthyPodLogQueries(cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {

@@ -18,6 +18,7 @@ import { splitKubeletTimestamps } from '../../model/logs/timestamps.ts';
 import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
 import type { Cluster, EvidenceRedactor, LogPeriod } from '../../ports.ts';
 import { extractChanges } from './changes.ts';
+import { compareWithLastApplied } from './last-applied.ts';
 import { correctPodTimes } from './pod-times.ts';
 import { sanitizeLog, sanitizeObject, sanitizeSignals } from './sanitize.ts';
 
@@ -66,7 +67,7 @@ export interface QueryContext {
   settings: DiagnosisSettings;
   /** Limits the logs that are read. */
   logPeriod?: LogPeriod;
-  /** Called for each recent change found in the managed fields of listed objects. */
+  /** Called for each recent change found in the metadata of listed objects. */
   onChange?: (change: Change) => void;
 }
 
@@ -133,7 +134,11 @@ async function runQuery(
           omitManagedFields: highVolumeKinds.has(query.kind),
         });
         // Extract changes before sanitizing removes `managedFields`.
-        if (onChange !== undefined) for (const object of objects) extractChanges(object, at).forEach(onChange);
+        if (onChange !== undefined)
+          for (const object of objects)
+            [...extractChanges(object, at), compareWithLastApplied(object, at, sanitize) ?? []]
+              .flat()
+              .forEach(onChange);
         return { is: 'objects', objects: objects.map(sanitize) };
       }
       case 'custom-resources': {

@@ -1,10 +1,13 @@
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import { getOrigin, type Plan, type Precondition, type Target } from '../../../contracts/remediation/plan.ts';
+import { suspectChange } from '../../causes/changes/suspect-change.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { diagnose } from '../../diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
+import type { Scope } from '../../diagnosis/scope.ts';
 import { attachPullRequests } from '../../gitops/plan-pull-requests.ts';
 import { reviseActionCalls, selectBestPlan } from '../../learning/select.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
@@ -53,12 +56,15 @@ export async function rebuildFromFinding(
   const reader = await openTarget(ports, incident, { session: previous.id, at: now });
   const previousFinding = (await requireItem(ports.store, schemas.finding, getKey(previousId), 'finding')).value;
   const { object } = previousFinding.analysis;
-  const record = await reader.collect(object.namespace === undefined ? {} : { namespace: object.namespace });
+  // The callers of an object in another namespace are part of its diagnosis.
+  const namespace = object.namespace && (incident.namespace ?? object.namespace);
+  const scope = namespace === undefined ? {} : { namespace };
+  const record = await reader.collect(scope);
   const [precondition] = previous.plan.preconditions;
-  const latest =
-    precondition !== undefined && getOrigin(precondition) === 'llm'
-      ? reuseLlmFinding(previousFinding, precondition, record)
-      : diagnoseAgain(object, precondition, record, guardrails);
+  const isReused = precondition && (getOrigin(precondition) === 'llm' || precondition.analyzer === suspectChange.id);
+  const latest = isReused
+    ? reuseFinding(previousFinding, precondition, record)
+    : diagnoseAgain(object, precondition, record, scope, guardrails);
   if ('refused' in latest) return { ...latest, isCauseMissing: true };
   // Entered values must not give way to another plan. If the problem really has changed, revalidation stops this one.
   const current = chosen && losesInputs(chosen, previousFinding, latest) ? previousFinding : latest;
@@ -89,14 +95,18 @@ function losesInputs(chosen: Choice, before: FindingRecord, after: Pick<FindingR
   return asked !== undefined && !isJsonEqual([asked.target, asked.params], [askedNow?.target, askedNow?.params]);
 }
 
-/** Keeps an LLM's finding while its precondition holds. Rules do not take over: their plan could be auto-approved. */
-function reuseLlmFinding(
+/**
+ * Keeps an LLM's finding while its precondition holds. Rules do not take over: their plan could be auto-approved. A list
+ * of suspects is kept too, because the failed attempt has restarted pods and so erased the evidence for it.
+ */
+function reuseFinding(
   finding: FindingRecord,
   precondition: Precondition,
   clusterState: ClusterStateRecord,
 ): FindingRecord | Refusal {
   const result = revalidatePrecondition(precondition, clusterState);
-  if (result.is === 'valid') return finding;
+  // The other suspects remain if the last one has been undone or edited.
+  if (result.is === 'valid' || (result.is === 'changed' && finding.analysis.suspects)) return finding;
   return result.is === 'gone' && result.state === 'healthy'
     ? { refused: `withdrawn because the problem has resolved: ${result.message}`, isResolved: true }
     : { refused: `the LLM's finding can no longer be confirmed: ${result.message}` };
@@ -106,15 +116,16 @@ function diagnoseAgain(
   object: Target,
   precondition: Precondition | undefined,
   clusterState: ClusterStateRecord,
+  scope: Scope,
   guardrails: Guardrails,
 ): Omit<FindingRecord, 'id'> | Refusal {
-  const scope = object.namespace === undefined ? {} : { namespace: object.namespace };
   const { diagnosis, analyses } = diagnose(clusterState, scope, (analysis) =>
     suggestRemediations(analysis, guardrails, clusterState),
   );
-  const rank = analyses.findIndex(
-    (analysis) => analysis.object.kind === object.kind && analysis.object.name === object.name,
-  );
+  const isObject = ({ kind, name }: Target) => kind === object.kind && name === object.name;
+  const own = analyses.findIndex((analysis) => isObject(analysis.object));
+  const isBlamedChange = ({ cause, affected }: Finding) => cause.id === suspectChange.id && affected.some(isObject);
+  const rank = own >= 0 ? own : diagnosis.findings.findIndex(isBlamedChange);
   const analysis = analyses[rank];
   if (analysis === undefined) {
     const gap = diagnosis.evidenceGaps[0];

@@ -287,26 +287,6 @@ export const containerExamples: Example[] = [
     ...rollBack,
   },
   {
-    cause: 'pod.variables-changed',
-    evidence: cart(crashing(''), { change: { container: env({ PRICING_MODE: 'v2' }) } }),
-    ...rollBack,
-  },
-  {
-    cause: 'pod.command-changed',
-    evidence: cart(crashing(''), { change: { container: { args: ['migrate'] } } }),
-    ...rollBack,
-  },
-  {
-    cause: 'pod.security-changed',
-    evidence: cart(crashing(''), { change: { container: { securityContext: { runAsUser: 2000 } } } }),
-    ...rollBack,
-  },
-  {
-    cause: 'pod.volumes-changed',
-    evidence: cart(crashing(''), { change: withVolume({ emptyDir: {} }, '/app') }),
-    ...rollBack,
-  },
-  {
     cause: 'pod.local-storage-exceeded',
     evidence: cart(
       {

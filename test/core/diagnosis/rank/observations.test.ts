@@ -33,12 +33,12 @@ function collectEvidence() {
   });
   (healthy.spec as { nodeName: string }).nodeName = 'node-2';
   const objects = [
-    // Nothing shows that the first revision was available, so no bad revision is reported.
+    // Nothing shows that the first revision was available, and the second is too old to be blamed.
     ...deployment(
       'books',
       [
-        { number: 1, template: template('books', [older]), available: 0 },
-        { number: 2, template: template('books', [newer]) },
+        { number: 1, template: template('books', [older]), available: 0, age: 300_000 },
+        { number: 2, template: template('books', [newer]), age: 200_000 },
       ],
       { status: { conditions: [] } },
     ),

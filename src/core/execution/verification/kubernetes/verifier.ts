@@ -8,6 +8,7 @@ import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import { requireCluster } from '../../../access/tenancy/clusters.ts';
+import { suspectChange } from '../../../causes/changes/suspect-change.ts';
 import { getCause } from '../../../causes/registry.ts';
 import { collectClusterState } from '../../../diagnosis/collect/collect.ts';
 import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
@@ -124,7 +125,8 @@ type SubjectContext = CheckContext & { record: ClusterStateRecord; clusterState:
 async function checkSubject({ object: target, baseline }: Subject, context: SubjectContext): Promise<RecoveryCheck> {
   const { clusterState, startedAt, proposal } = context;
   const revalidation = proposal.plan.preconditions
-    .filter(({ object }) => isSameObject(object, target))
+    // That a change has been undone shows nothing: the affected objects and the symptoms do.
+    .filter(({ object, cause }) => isSameObject(object, target) && cause !== suspectChange.id)
     .flatMap((precondition) => {
       if (!isRuleCause(precondition.cause)) return revalidatePrecondition(precondition, context.record);
       // Earlier lines stay in a log after a fix, so only a new match counts.

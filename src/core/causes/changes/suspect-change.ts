@@ -1,0 +1,52 @@
+import * as z from 'zod';
+import { FieldDiff } from '../../../contracts/changes/change.ts';
+import { isRevertAction, revertActionIds } from '../../../contracts/changes/revert.ts';
+import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
+import { Json } from '../../../contracts/common/json.ts';
+import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import { type ActionCall, Target } from '../../../contracts/remediation/plan.ts';
+import { isJsonEqual } from '../../common/json.ts';
+import { toTargetKey } from '../../model/format.ts';
+import { defineCause } from '../cause.ts';
+import type { FixValues } from '../fix.ts';
+
+/** What a plan that undoes a change depends on. Without `fields`, the object was deleted. */
+export const ChangeFacts = z.object({ fields: z.array(FieldDiff).optional(), failing: z.array(Target).optional() });
+
+/** Lists the calls that undo the suspects of a finding, whatever its cause. A created object is left to a human. */
+export const listUndoCalls = ({ suspects = [] }: Pick<AnalysisResult, 'suspects'>): (FixValues & { id: string })[] =>
+  suspects.flatMap(({ object, confidence, at, by, fields, manifest }, index) => {
+    if (fields === undefined && manifest === undefined) return [];
+    return {
+      id: fields ? revertActionIds.revert : revertActionIds.recreate,
+      target: object,
+      params: JSON.parse(JSON.stringify({ fields, manifest, at, by })),
+      source: 'history',
+      reason: index === 0 ? 'Of the recent changes, this one fits the failure best.' : 'Another change fits better.',
+      ...((index > 0 || confidence < likelySuspect) && { isLastResort: true }),
+    };
+  });
+
+/** Returns the suspect that a call of a revert action undoes. */
+export const findSuspect = (
+  { suspects = [] }: Pick<AnalysisResult, 'suspects'>,
+  { id, target, params }: ActionCall,
+): Suspect | undefined =>
+  suspects.find(
+    ({ object, fields }) =>
+      isRevertAction(id) &&
+      target !== undefined &&
+      toTargetKey(object) === toTargetKey(target) &&
+      isJsonEqual(fields, params.fields),
+  );
+
+/** A failure that no rule explains, and a change does. It is found from a symptom, not on one object: see `diagnosis/changes`. */
+export const suspectChange = defineCause({
+  id: 'change.preceded-failure',
+  title: 'A recent change probably caused the failure',
+  kinds: [],
+  requiredKinds: [],
+  facts: { failing: z.array(Json) },
+  recommendations: ['escalate'],
+  detect: () => ({ is: 'healthy' }),
+});

@@ -1,0 +1,112 @@
+import canonicalize from 'canonicalize';
+import type { Change, FieldDiff } from '../../../contracts/changes/change.ts';
+import { parseInstant } from '../../../contracts/common/time.ts';
+import { Kind, type KubeObject, type PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { getRevisions, getTemplatePath } from '../../actions/workloads/workload.ts';
+import { diffObjects } from '../../model/changes/diff.ts';
+import { isInEffect } from '../../model/changes/revert.ts';
+import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
+import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
+import { toTarget } from '../../model/finding.ts';
+import { toTargetKey } from '../../model/format.ts';
+import { listWorkloadSummaries } from '../../model/network/services.ts';
+import { ageSeconds } from '../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+
+/** A change that is still in effect. For an update, `fields` has the parts that were not overwritten since. */
+export interface Difference extends Pick<Change, 'at' | 'notBefore' | 'by' | 'revision' | 'wasHealthy' | 'manifest'> {
+  type: NonNullable<Change['type']>;
+  target: Target;
+  /** The present object, if it exists and was read. */
+  object: KubeObject | undefined;
+  fields: FieldDiff[];
+  /** Set if it comes from a revision of a workload: whether that or a later revision has been available. */
+  hasWorked?: boolean;
+}
+
+/** An older change is not blamed, unless its rollout has not finished. */
+const maxAgeSeconds = 24 * 3600;
+/** The controller's default `revisionHistoryLimit`. */
+const maxRevisions = 10;
+
+/**
+ * Lists how a namespace differs from its recent past, oldest first: by the change history, and by the revisions of its
+ * workloads, which need no history and separate releases that came between two reads.
+ */
+export const listDifferences = memoizeByState((cluster, namespace: string | undefined): readonly Difference[] => {
+  const recorded = listRecorded(cluster, namespace);
+  const toKey = ({ target }: Difference, { path, before, after }: FieldDiff) =>
+    canonicalize([toTargetKey(target), path, before ?? null, after ?? null]);
+  const authors = new Map(recorded.flatMap((item) => item.fields.map((field) => [toKey(item, field), item])));
+  const revised = listWorkloadSummaries(cluster, namespace).flatMap(({ object }) =>
+    compareRevisions(cluster, object).map((item) => {
+      const { by, revision, wasHealthy } =
+        item.fields.flatMap((field) => authors.get(toKey(item, field)) ?? [])[0] ?? {};
+      return { ...item, by, revision, wasHealthy: item.wasHealthy ?? wasHealthy };
+    }),
+  );
+  // A failed revert and its rollback repeat a change. It counts once, at its first time.
+  const seen = new Set<unknown>();
+  const isFirst = (key: unknown) => !seen.has(key) && Boolean(seen.add(key));
+  return [...revised, ...recorded]
+    .map((item) => ({
+      ...item,
+      fields: item.fields.filter(
+        (field) => (item.object === undefined || isInEffect(item.object, field)) && isFirst(toKey(item, field)),
+      ),
+    }))
+    .filter(({ type, target, fields }) => (type === 'updated' ? fields.length > 0 : isFirst(toTargetKey(target))))
+    .sort((a, b) => compareStrings(a.at, b.at));
+});
+
+function listRecorded(cluster: ClusterState, namespace: string | undefined): Difference[] {
+  const changes = cluster.signals('changes', namespace);
+  const compared = (changes.is === 'found' ? changes.items : [])
+    .filter(({ type, at }) => type !== undefined && (ageSeconds(at, cluster.at) ?? 0) <= maxAgeSeconds)
+    .toSorted((a, b) => compareStrings(a.at, b.at));
+  const latest = new Map(compared.map((change) => [toTargetKey(change.object), change]));
+  return compared.flatMap((change): Difference[] => {
+    const { type = 'updated', diff = [], at, notBefore, by, revision, wasHealthy, manifest } = change;
+    const target = toTarget({ namespace: undefined, ...change.object });
+    const kind = Kind.safeParse(target.kind).data;
+    const found = kind && cluster.get({ ...target, kind });
+    const last = latest.get(toTargetKey(target));
+    const exists = found === undefined || found.is === 'unknown' ? last?.type !== 'deleted' : found.is === 'found';
+    if (type === 'deleted' ? exists || change !== last : !exists) return [];
+    const object = found?.is === 'found' ? found.object : undefined;
+    return [{ type, target, object, fields: diff, at, notBefore, by, revision, wasHealthy, manifest }];
+  });
+}
+
+function compareRevisions(cluster: ClusterState, object: KubeObject): Difference[] {
+  const parsed = normalizeWorkload(object);
+  if ('reason' in parsed) return [];
+  const workload = { object, normalized: parsed.value, template: parsed.value.spec.template };
+  const { current, earlier } = getRevisions(cluster, workload);
+  if (current === undefined) return [];
+  const revisions = [current, ...earlier.slice(0, maxRevisions)];
+  const serving = revisions.findLastIndex(({ availability }, index) => index > 0 && availability === 'now');
+  return revisions
+    .flatMap((revision, index): Difference[] => {
+      const previous = revisions[index + 1];
+      if (previous === undefined) return [];
+      // A rollback gives an old ReplicaSet a new number, so its time of creation can be too early.
+      const times = revisions.slice(index).flatMap(({ createdAt }) => parseInstant(createdAt) ?? []);
+      const at = times.sort().at(-1);
+      if (at === undefined || (index >= serving && (ageSeconds(at, cluster.at) ?? 0) > maxAgeSeconds)) return [];
+      const fields = diffObjects(strip(previous.template), strip(revision.template), [...getTemplatePath(object.kind)]);
+      const hasWorked = revisions.slice(1, index + 1).some(({ availability }) => availability !== 'unknown');
+      // While a revision serves, none of those after it has been healthy.
+      const wasHealthy = index < serving ? index + 1 === serving : undefined;
+      return [{ type: 'updated', target: toTarget(object), object, fields, at, hasWorked, wasHealthy }];
+    })
+    .reverse();
+}
+
+/** Removes what the controller adds to the template of a revision. */
+function strip({ metadata, spec }: PodTemplate) {
+  const labels = Object.entries(metadata?.labels ?? {}).filter(([key]) => !key.endsWith('pod-template-hash'));
+  return { metadata: { labels: Object.fromEntries(labels), annotations: metadata?.annotations ?? {} }, spec };
+}

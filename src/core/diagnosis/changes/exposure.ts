@@ -1,0 +1,87 @@
+// How much the failure of one part of a dependency path can be due to a changed object.
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { listReferences, readsKey } from '../../actions/consumers.ts';
+import { revertFields } from '../../model/changes/revert.ts';
+import { asRecord, parseServices } from '../../model/cluster-state/parse.ts';
+import type { Hop } from '../../model/dependencies/dependency-path.ts';
+import { toTargetKey } from '../../model/format.ts';
+import { matchesServiceSelector } from '../../model/network/services.ts';
+import { listPvcReferences } from '../../model/storage/pvcs.ts';
+import { matchesLabelSelector } from '../../model/workloads/label-selector.ts';
+import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import type { Difference } from './differences.ts';
+import type { Failure, Stage } from './failures.ts';
+
+const admissionKinds = /^(?:ResourceQuota|LimitRange|Namespace|PriorityClass|\w+WebhookConfiguration)$/;
+const accessKinds = /^(?:Cluster)?Role(?:Binding)?$/;
+
+/**
+ * Returns a weight from 0 to 1 for the link between a changed object and a hop. It is 0 if there is none.
+ *
+ * @param errors - What the path logs, in lowercase.
+ */
+export function weighLink(difference: Difference, hop: Hop, failure: Failure | undefined, errors: string): number {
+  const { target, type } = difference;
+  if (toTargetKey(target) === toTargetKey(hop.target)) return type === 'created' ? 0 : 1;
+  if (target.namespace !== undefined && target.namespace !== hop.target.namespace) return 0;
+  const versions = listVersions(difference);
+  if (hop.object?.kind === 'Service') return isFormerBackend(hop.object, difference, versions) ? 1 : 0;
+  if (failure === undefined) return 0;
+  const { view, stages } = failure;
+  const { spec, metadata } = view.template;
+  const isAt = (...wanted: Stage[]) => wanted.some((stage) => stages.has(stage));
+  const specs = versions.map((version) => asRecord(version.spec));
+  switch (target.kind) {
+    case 'ConfigMap':
+      return type !== 'created' && listReferences(spec, target.name).length > 0 ? 1 : 0;
+    case 'ServiceAccount':
+      return type !== 'created' && (spec.serviceAccountName ?? 'default') === target.name ? 1 : 0;
+    case 'PersistentVolumeClaim':
+      return type === 'deleted' && view.pods.flatMap(listPvcReferences).some(({ claim }) => claim === target.name)
+        ? 1
+        : 0;
+    case 'HorizontalPodAutoscaler':
+      return specs.some(({ scaleTargetRef }) => asRecord(scaleTargetRef).name === view.name) ? 0.2 : 0;
+    case 'NetworkPolicy': {
+      const selectors = specs.map(
+        ({ podSelector }) => (podSelector ?? {}) as Parameters<typeof matchesLabelSelector>[0],
+      );
+      const isSelected = selectors.some((selector) => matchesLabelSelector(selector, metadata?.labels));
+      return isSelected && isAt('crash', 'not-ready', 'requests') ? 1 : 0;
+    }
+    case 'Node':
+      if (isAt('scheduling')) return type === 'updated' ? 0.7 : 0;
+      return type === 'updated' && view.problems.some(({ pod }) => pod.spec.nodeName === target.name) ? 0.1 : 0;
+  }
+  if (admissionKinds.test(target.kind)) return isAt('creation') ? 1 : type !== 'deleted' && isAt('crash') ? 0.1 : 0;
+  if (accessKinds.test(target.kind) && type !== 'created')
+    return /forbidden|\b403\b/.test(errors) ? 1 : target.namespace && spec.serviceAccountName ? 0.3 : 0;
+  // A custom resource, which only the errors can link to the failure.
+  return !target.kind.match(/^(?:Service|Ingress|HTTPRoute|PodDisruptionBudget|\w+Set|Deployment|\w*Job)$/) &&
+    errors.includes(target.name.toLowerCase())
+    ? 0.3
+    : 0;
+}
+
+/** Lists the object as it is and as it was, as far as they are known. */
+function listVersions({ object, manifest, fields }: Difference): KubeObject[] {
+  const reverted = object && revertFields(object, fields);
+  return [object, manifest, reverted?.is === 'reverted' ? reverted.object : undefined].flatMap((item) => item ?? []);
+}
+
+/** Whether a Service selected a workload until that was deleted or got other labels. */
+function isFormerBackend(service: KubeObject, { type }: Difference, versions: readonly KubeObject[]): boolean {
+  const selected = versions.map((version) => {
+    const parsed = normalizeWorkload(version);
+    const labels = 'value' in parsed ? (parsed.value.spec.template.metadata?.labels ?? {}) : {};
+    return parseServices([service]).valid.some((item) => matchesServiceSelector(item, { labels }));
+  });
+  return selected.at(-1) === true && (type === 'deleted' || selected[0] === false);
+}
+
+/** Whether a workload reads a changed field of a ConfigMap. Fields of other kinds always apply. */
+export const usesField = ({ target }: Difference, { path }: FieldDiff, failure: Failure | undefined): boolean =>
+  target.kind !== 'ConfigMap' ||
+  path[0] !== 'data' ||
+  listReferences(failure?.view.template.spec, target.name).some((reference) => readsKey(reference, [String(path[1])]));

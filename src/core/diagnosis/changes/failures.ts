@@ -1,0 +1,103 @@
+import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
+import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { listKnownEvents } from '../../model/cluster-state/events.ts';
+import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
+import { type Evidence, formatPodRef } from '../../model/finding.ts';
+import { findNovelLogs } from '../../model/logs/novelty.ts';
+import type { Symptom } from '../../model/pods/health.ts';
+import {
+  ageSeconds,
+  buildLogQueries,
+  findCondition,
+  isSuspectContainer,
+  listContainers,
+} from '../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { isWorkloadKind } from '../../model/workloads/kinds.ts';
+import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+
+/** How far the pods of a workload get. `requests` means that they are ready, so that only their work can fail. */
+export type Stage = 'creation' | 'scheduling' | Symptom | 'requests';
+
+/** What shows on one workload. */
+export interface Failure {
+  view: WorkloadView;
+  stages: ReadonlySet<Stage>;
+  /** `pods` if they are unhealthy, and `errors` if they are ready but log something new. */
+  shows: 'pods' | 'errors' | 'nothing';
+  /** The containers that fail. Empty if that is not known. */
+  containers: ReadonlySet<string>;
+  /** The events and log lines that describe it, in lowercase. */
+  text: string;
+  /** The most telling of them. */
+  evidence: Evidence[];
+  /** A time at which it had begun. */
+  since: Instant | undefined;
+}
+
+const maxPods = 3;
+/** The reason for an exit is near the end of a log. The lines before are a banner that names many settings. */
+const finalLines = 12;
+/** Events outlive their problem by an hour. */
+const recentSeconds = 900;
+
+/** Describes how a workload fails. Undefined for other kinds, and for a workload that should have no pods. */
+export const describeFailure = memoizeByState((cluster, object: KubeObject): Failure | undefined => {
+  const result = isWorkloadKind(object.kind) ? getWorkloadView(cluster, object) : undefined;
+  if (result?.is !== 'found') return undefined;
+  const { view } = result;
+  const pods = view.problems.slice(0, maxPods).map(({ pod }) => pod);
+  const rejections = listKnownEvents(cluster, object).filter(
+    ({ reason, last }) => reason === 'FailedCreate' && (ageSeconds(last, cluster.at) ?? 0) <= recentSeconds,
+  );
+  const isShort = view.shortfall !== undefined || (rejections.length > 0 && view.pods.length === 0);
+  const stages: Stage[] = [
+    ...(isShort ? (['creation'] as const) : []),
+    ...view.problems.map(({ pod, symptom }) => (symptom === 'pending' && !pod.spec.nodeName ? 'scheduling' : symptom)),
+  ];
+  const novel = findNovelLogs(cluster, view).filter(({ isOngoing }) => isOngoing);
+  const text = [
+    view.shortfall,
+    ...[...view.problems.slice(0, maxPods), ...rejections].map(({ message }) => message),
+    ...pods.flatMap((pod) => listPodErrors(cluster, pod)),
+    ...novel.map(({ sample }) => sample),
+  ];
+  const conditions = [
+    ...view.problems.map(({ pod }) =>
+      findCondition(pod.status?.conditions, pod.spec.nodeName ? 'Ready' : 'PodScheduled'),
+    ),
+    findCondition(view.object.status?.conditions, 'Available'),
+  ];
+  const times = [
+    ...conditions.flatMap((item) => (stages.length > 0 && item?.status === 'False' ? [item.lastTransitionTime] : [])),
+    findCondition(view.object.status?.conditions, 'ReplicaFailure')?.lastTransitionTime,
+    ...novel.map(({ since }) => since),
+  ];
+  const started = pods.flatMap(listContainers).filter(({ status }) => status.restartCount > 0 || status.state?.running);
+  return {
+    view,
+    stages: new Set(stages.length > 0 ? stages : ['requests']),
+    shows: stages.length > 0 ? 'pods' : novel.length > 0 ? 'errors' : 'nothing',
+    containers: new Set(started.filter(isSuspectContainer).map(({ spec }) => spec.name)),
+    text: text.join('\n').toLowerCase(),
+    evidence: [
+      ...view.problems.slice(0, 1).map(({ pod, message }) => ({ from: formatPodRef(pod), message })),
+      ...novel.slice(0, 1).map(({ from, sample }) => ({ from, message: sample })),
+    ],
+    since: times.flatMap((time) => parseInstant(time) ?? []).sort()[0],
+  };
+});
+
+function listPodErrors(cluster: ClusterState, pod: Pod): unknown[] {
+  const events = listKnownEvents(cluster, pod).filter(({ type }) => type === 'Warning');
+  return [
+    // These repeat the names of the pod and container, and nothing else.
+    ...events.filter(({ message }) => !message.startsWith('Back-off restarting')).map(({ message }) => message),
+    ...listContainers(pod).flatMap(({ status: { state, lastState } }) =>
+      [state?.waiting, state?.terminated, lastState?.terminated].map((item) =>
+        item?.reason === 'CrashLoopBackOff' ? '' : `${item?.reason ?? ''} ${item?.message ?? ''}`,
+      ),
+    ),
+    ...buildLogQueries(pod).flatMap((query) => cluster.peekLog(query)?.text.split('\n').slice(-finalLines) ?? []),
+  ];
+}

@@ -1,0 +1,123 @@
+// How plausible it is that one changed field explains a failure. This knows what Kubernetes does with a field, and
+// nothing about applications or their messages.
+import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import type { Stage } from './failures.ts';
+
+const running: Stage[] = ['crash', 'not-ready', 'requests'];
+const placement: Stage[] = ['creation', 'scheduling'];
+const unlikely = 0.04;
+
+/** The stages at which a field of a workload has an effect. The first match counts. Other fields can affect any. */
+const effects: [field: RegExp, stages: Stage[]][] = [
+  [/\b(?:termination(?:Grace|Message)|preStop|revisionHistoryLimit|progressDeadline|minReady|JobsHistoryLimit)/, []],
+  [/^spec\.(?:strategy|updateStrategy)|\.resizePolicy/, []],
+  [/\.(?:nodeSelector|affinity|tolerations|topologySpread\w+|schedul\w+|priority\w*|resources\.requests)\b/, placement],
+  [/\.(?:(?:readiness|liveness|startup)Probe|readinessGates|postStart)\b/, ['crash', 'not-ready']],
+  [/\.imagePull(?:Policy|Secrets)\b/, ['image', 'creation']],
+  [/\]\.image$/, ['image', 'config', ...running]],
+  [/\.(?:env|envFrom|args|command|workingDir)\b/, ['config', ...running]],
+  [/\.resources\.limits\b/, [...placement, 'pending', 'config', 'crash', 'not-ready']],
+  [/\.(?:volumeMounts|securityContext|ports|hostAliases|dns\w+)\b/, [...placement, 'pending', 'config', ...running]],
+];
+
+/** Annotations that only make a workload roll out. */
+const restartAnnotation = /restart|checksum|hash|revision|timestamp|rollme|reloader/i;
+/** Controllers read annotations of their own domain. The others are notes. */
+const controllerAnnotation = /(?:kubernetes\.io|k8s\.\w+|amazonaws\.com|istio\.io|linkerd\.io|hashicorp\.com|\.org)\//;
+
+/** What is known about the place of a field. */
+export interface FieldContext {
+  kind: string;
+  stages: ReadonlySet<Stage>;
+  /** The containers that fail. Empty if that is not known. */
+  containers: ReadonlySet<string>;
+  /** The label keys that Services and NetworkPolicies select by. */
+  selectedLabels: ReadonlySet<string>;
+}
+
+/** Returns a weight from 0 to 1. An edit of a setting that can have the observed effect has 1. */
+export function weighField(field: FieldDiff, context: FieldContext): number {
+  const { path, before, after } = field;
+  const name = formatFieldPath(path);
+  const key = String(path.at(-1));
+  const isTemplate = path.includes('template');
+  if (path.at(-2) === 'labels' && path.at(-3) === 'metadata') {
+    if (context.kind === 'Node' || context.kind === 'Namespace') return 1;
+    return isTemplate && (context.selectedLabels.has(key) || key.endsWith('/inject')) ? 1 : unlikely / 4;
+  }
+  if (path.at(-2) === 'annotations') {
+    if (restartAnnotation.test(key) || /^(?:meta\.helm\.sh|argocd\.|kubernetes\.io\/change-cause)/.test(key)) return 0;
+    return controllerAnnotation.test(key) ? 0.7 : isTemplate ? unlikely : unlikely / 4;
+  }
+  if (field.context && stripComments(before) === stripComments(after)) return 0;
+  // Most new variables and keys belong to a feature that nothing uses yet.
+  const isNewSetting = (before === undefined && path[0] === 'data') || (before === undefined && path.at(-2) === 'env');
+  const weight = isNewSetting ? 0.12 : before === undefined || before === '' ? 0.7 : 1;
+  if (context.kind === 'ConfigMap')
+    return ['config', 'pending', ...running].some((stage) => context.stages.has(stage as Stage)) ? weight : unlikely;
+  if (name === 'spec.replicas') return after === 0 ? 1 : hasGrown(field) && isAt(context, placement) ? 0.7 : unlikely;
+  const stages =
+    /\.resources\./.test(name) && hasGrown(field) ? placement : effects.find(([test]) => test.test(name))?.[1];
+  const container = path.find((part, index) => typeof part === 'object' && /ontainers$/.test(String(path[index - 1])));
+  const isElsewhere =
+    typeof container === 'object' &&
+    container !== path.at(-1) &&
+    context.containers.size > 0 &&
+    !context.containers.has(String(container.value));
+  return weight * (stages === undefined || isAt(context, stages) ? 1 : unlikely) * (isElsewhere ? 0.3 : 1);
+}
+
+const isAt = ({ stages }: FieldContext, wanted: readonly Stage[]): boolean => wanted.some((stage) => stages.has(stage));
+
+function hasGrown({ path, before, after }: FieldDiff): boolean {
+  const [from, to] = [before, after].map((value) => parseQuantity(String(value)));
+  return from !== undefined && (to === undefined ? after === undefined && path.includes('limits') : to > from);
+}
+
+const stripComments = (text: unknown): string =>
+  String(text ?? '')
+    .replace(/^[ \t]*(?:#|\/\/).*$/gm, '')
+    .replace(/^\s*\n/gm, '');
+
+/** The words of Kubernetes itself and of any error message, which say nothing about one field. */
+const commonWords = new Set(
+  'name value key path port type true false null http https tcp the and not for error info spec data app server'.split(
+    ' ',
+  ),
+);
+
+/** Splits a value into lowercase words that are specific enough to be searched for. */
+export const toWords = (value: unknown): string[] =>
+  (JSON.stringify(value ?? '', (_, item) => (item && typeof item === 'object' ? Object.values(item) : item)) ?? '')
+    .slice(0, 2000)
+    .replace(/\\[nrt]/g, ' ')
+    .toLowerCase()
+    .match(/[\p{L}\d_][\p{L}\d_.-]+[\p{L}\d_]/gu)
+    ?.filter((word) => !commonWords.has(word)) ?? [];
+
+/** Whether a text in lowercase has a word that is not part of a longer one. */
+export function hasWord(text: string, word: string): boolean {
+  for (let index = text.indexOf(word); index >= 0; index = text.indexOf(word, index + 1))
+    if (!/[\w-]/.test(`${text[index - 1] ?? ''}${text[index + word.length] ?? ''}`)) return true;
+  return false;
+}
+
+/** Returns the changed value, or else the name of the setting, if errors mention it. */
+export function findMention({ path, before, after, context }: FieldDiff, errors: string) {
+  // Every failed pull names its image, whatever the reason.
+  if (path.at(-1) === 'image' && errors.includes('pull')) return undefined;
+  const [older, newer] = [toWords(before), toWords(after)];
+  const changed = [...newer.filter((word) => !older.includes(word)), ...older.filter((word) => !newer.includes(word))];
+  // A status code or a duration in any log line can equal a short number.
+  const value = changed.find((word) => !/^\d{3}$/.test(word) && hasWord(errors, word));
+  if (value !== undefined) return { word: value, isValue: true };
+  const last = path.findLast((part) => part !== 'value');
+  const container = path.at(-2) === 'containers' ? [] : [typeof last === 'object' ? last.value : last];
+  const variable = path.flatMap((part, index) =>
+    typeof part === 'object' && path[index - 1] === 'env' ? part.value : [],
+  );
+  const names = toWords([...container, ...variable, ...(context ? [newer[0], older[0]] : [])]);
+  const name = names.find((word) => word !== 'image' && hasWord(errors, word));
+  return name === undefined ? undefined : { word: name, isValue: false };
+}

@@ -1,0 +1,252 @@
+import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
+import { asRecord, parseServices } from '../../model/cluster-state/parse.ts';
+import type { Hop } from '../../model/dependencies/dependency-path.ts';
+import { toTargetKey } from '../../model/format.ts';
+import { getServiceSelector, listServicePods } from '../../model/network/services.ts';
+import { isReady, listContainers } from '../../model/pods/pod-state.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { type Difference, listDifferences } from './differences.ts';
+import { usesField, weighLink } from './exposure.ts';
+import { describeFailure, type Failure } from './failures.ts';
+import { findMention, hasWord, toWords, weighField } from './field-weight.ts';
+
+/** What is known about a failure besides the state of the objects on its path. */
+export interface Clues {
+  /** A time at which it had begun, such as that of its alert. */
+  since?: Instant | undefined;
+  /** What rules say about it. */
+  text: string;
+  /** Set if a rule names a cause: one that a `release` can bring, or one that comes from `elsewhere`. */
+  knownCause?: 'release' | 'elsewhere' | undefined;
+}
+
+/** A change that may explain a failure. */
+export interface RankedChange {
+  difference: Difference;
+  /** The fields of an update that may be at fault. */
+  fields: FieldDiff[];
+  /** The other fields that can have an effect. */
+  otherFields: FieldDiff[];
+  /** The probability that this is the cause, rather than another change or none. */
+  confidence: number;
+  /** The route, Service or workload through which it has its effect. */
+  hop: Hop;
+  /** A word of the change that the errors contain. */
+  mention: string | undefined;
+  /** When the failure had begun. */
+  onset: Instant | undefined;
+}
+
+/** The weight of "no change is to blame". A plausible edit of a failing workload, just before it failed, has 1. */
+const noChangeWeight = { unknown: 0.12, release: 0.2, elsewhere: 1.2 };
+const minWeight = 0.06;
+const mentionFactor = { value: 6, name: 3 };
+/** Clocks differ, and Kubernetes rounds times down to a second. */
+const clockSeconds = 3;
+
+/**
+ * Ranks the changes along a dependency path, most likely first. The weight of a field is the product of where the
+ * failure shows, what the field can affect, when it took effect, and whether errors mention it.
+ */
+export function rankChanges(cluster: ClusterState, path: ReadonlyMap<string, Hop>, clues: Clues): RankedChange[] {
+  const hops = [...path.values()];
+  const namespaces = new Set(hops.map(({ target }) => target.namespace));
+  const differences = [...namespaces].flatMap((namespace) => listDifferences(cluster, namespace));
+  if (differences.length === 0) return [];
+  const failures = new Map(hops.map((hop) => [hop, hop.object && describeFailure(cluster, hop.object)]));
+  const onset = [clues.since, ...[...failures.values()].map((failure) => failure?.since)].filter(Boolean).sort()[0];
+  const errors = [clues.text.toLowerCase(), ...[...failures.values()].map((failure) => failure?.text)].join('\n');
+  const selectedLabels = listSelectedLabels(cluster, namespaces);
+  const context = { cluster, failures, errors, onset, selectedLabels };
+  const weighed = differences
+    .flatMap((difference) => hops.flatMap((hop) => weighChange(difference, hop, context) ?? []))
+    .sort((a, b) => b.weight - a.weight);
+  // A cluster-scoped change is listed for each namespace.
+  const byChange = Map.groupBy(weighed, ({ difference: { target, at, fields } }) =>
+    JSON.stringify([toTargetKey(target), at, fields[0]?.path]),
+  );
+  const best = [...byChange.values()].flatMap(([first]) => first ?? []);
+  const isRelease = best[0]?.fields.some(({ path }) => path.includes('template'));
+  const noChange =
+    noChangeWeight[clues.knownCause === undefined ? 'unknown' : isRelease ? clues.knownCause : 'release'];
+  const total = best.reduce((sum, { weight }) => sum + weight, noChange);
+  return best
+    .filter(({ weight }) => weight >= minWeight)
+    .map(({ weight, ...change }) => ({
+      ...change,
+      fields: [...change.fields, ...listSameRelease(change, differences)],
+      onset,
+      confidence: Math.floor((100 * weight) / total) / 100,
+    }));
+}
+
+/** A pipeline may set the images of one release with several commands. */
+const releaseSeconds = 300;
+
+const listSameRelease = (
+  { difference, fields }: Pick<RankedChange, 'difference' | 'fields'>,
+  all: readonly Difference[],
+) =>
+  all
+    .filter(
+      ({ target, at }) =>
+        toTargetKey(target) === toTargetKey(difference.target) &&
+        Math.abs(secondsBetween(at, difference.at)) <= releaseSeconds,
+    )
+    .flatMap((other) => (other === difference ? [] : other.fields))
+    .filter((field) => field.path.at(-1) === 'image' && fields.some((chosen) => isSameEdit(chosen, field)));
+
+const isSameEdit = (a: FieldDiff, b: FieldDiff): boolean =>
+  typeof a.after === 'string' && a.after === b.after && a.before === b.before;
+
+interface Context {
+  cluster: ClusterState;
+  failures: ReadonlyMap<Hop, Failure | undefined>;
+  errors: string;
+  onset: Instant | undefined;
+  selectedLabels: ReadonlySet<string>;
+}
+
+function weighChange(difference: Difference, hop: Hop, context: Context) {
+  const failure = context.failures.get(hop);
+  const link = weighLink(difference, hop, failure, context.errors);
+  if (link === 0) return undefined;
+  const base = link * weighHop(hop, context) * weighTime(difference, failure, context);
+  const { type, target } = difference;
+  if (type !== 'updated') {
+    const mention = toWords(target.name).find((word) => hasWord(context.errors, word));
+    const weight = base * (type === 'deleted' ? 2 : 0.7) * (mention ? mentionFactor.name : 1);
+    return { difference, hop, fields: [], otherFields: [], mention, weight };
+  }
+  const fieldContext = {
+    kind: target.kind,
+    stages: failure?.stages ?? new Set(['requests'] as const),
+    containers: failure?.containers ?? new Set<string>(),
+    selectedLabels: context.selectedLabels,
+  };
+  const fields = difference.fields
+    .filter((field) => usesField(difference, field, failure))
+    .map((field) => {
+      const mention = findMention(field, context.errors);
+      const factor = mention === undefined ? 1 : mentionFactor[mention.isValue ? 'value' : 'name'];
+      return { field, mention: mention?.word, weight: weighField(field, fieldContext) * factor };
+    })
+    .filter(({ weight }) => weight > 0);
+  const [top] = fields.toSorted((a, b) => b.weight - a.weight);
+  if (top === undefined) return undefined;
+  const likely = fields.filter(({ weight }) => weight >= top.weight / 2).map(({ field }) => field);
+  const { chosen = [], others = [] } = Object.groupBy(
+    fields.map(({ field }) => field),
+    (field) => (likely.some((other) => other === field || areCoupled(other, field)) ? 'chosen' : 'others'),
+  );
+  return { difference, hop, fields: chosen, otherFields: others, mention: top.mention, weight: base * top.weight };
+}
+
+/** Whether two fields of a change belong together, so that the object would be invalid or inconsistent with only one. */
+function areCoupled(a: FieldDiff, b: FieldDiff): boolean {
+  const others = listGroups(b);
+  return isSameEdit(a, b) || listGroups(a).some((group) => others.includes(group));
+}
+
+/**
+ * A volume goes with its mounts, a request with its limit, and the fields of a union with each other. So do the images
+ * and init containers of a release: a new version must not start without its migration.
+ */
+function listGroups({ path, before, after }: FieldDiff): string[] {
+  const name = formatFieldPath(path);
+  const value = asRecord(after ?? before);
+  const volumes = /\.volume(?:s|Mounts)\[[^\]]*\]$/.test(name) ? [value] : [value.volumeMounts ?? []].flat();
+  return [
+    ...volumes.map((volume) => `volume ${asRecord(volume).name}`),
+    ...(/\]\.image(?:PullPolicy)?$|\.initContainers\[[^\]]*\]$/.test(name) ? ['version'] : []),
+    ...(path.includes('resources') ? [name.replace(/\.(?:limits|requests)\./, '.')] : []),
+    ...(/^.*?(?:[sS]trategy|Probe(?=\.(?:httpGet|exec|tcpSocket|grpc)$)|\.env\[[^\]]*\]|\.volumes\[[^\]]*\])(?=\.)/.exec(
+      name,
+    ) ?? []),
+    ...(/^spec\.(?:type|external\w+|ports.*nodePort)$/.test(name) ? ['exposure'] : []),
+    ...(/\.serviceAccount(?:Name)?$|\.dns(?:Policy|Config)/.exec(name)?.map((match) => match.slice(0, 4)) ?? []),
+  ];
+}
+
+/** A fault is where the failure begins: at the last part of the path that shows it, or just behind that. */
+function weighHop(hop: Hop, context: Context): number {
+  const failure = context.failures.get(hop);
+  const own = showsFailure(hop, context);
+  const canBeVictim = ['crash', 'not-ready', 'requests'].some((stage) => failure?.stages.has(stage as never) ?? true);
+  const behind = listWorkloads(hop, 'dependencies', context).map((next) => showsFailure(next, context));
+  const isVictim = canBeVictim && behind.some((shown) => shown !== 'nothing');
+  const isCalledInVain = listWorkloads(hop, 'callers', context).some(
+    (next) => showsFailure(next, context) !== 'nothing',
+  );
+  const weight = { pods: 1, errors: 0.8, nothing: isCalledInVain ? 0.45 : 0.3 }[own];
+  return weight * (isVictim ? 0.35 : 1) * 0.95 ** hop.distance;
+}
+
+/** Lists the neighbors of a hop. Services and routes that work are passed through. */
+const listWorkloads = (hop: Hop, direction: 'callers' | 'dependencies', context: Context): Hop[] =>
+  hop[direction].flatMap((next) => (context.failures.get(next) ? [next] : [next, ...next[direction]]));
+
+/** Says how a hop fails. A missing object, a Service without pods and a workload without replicas fail like pods do. */
+export function showsFailure(hop: Hop, { cluster }: Pick<Context, 'cluster'>): Failure['shows'] {
+  const { object, target } = hop;
+  if (object === undefined) return cluster.get({ ...target, kind: 'Service' }).is === 'absent' ? 'pods' : 'nothing';
+  if (object.kind !== 'Service') {
+    const isStopped = asRecord(object.spec).replicas === 0 && hop.callers.some((caller) => hasNoPods(cluster, caller));
+    return describeFailure(cluster, object)?.shows ?? (isStopped ? 'pods' : 'nothing');
+  }
+  return hop.dependencies.length === 0 && hasNoPods(cluster, hop) ? 'pods' : 'nothing';
+}
+
+const hasNoPods = (cluster: ClusterState, { object }: Hop): boolean =>
+  parseServices(object?.kind === 'Service' ? [object] : []).valid.some((service) => {
+    const selected = listServicePods(cluster, service);
+    const isExternal = service.spec.type === 'ExternalName';
+    return (
+      !isExternal && getServiceSelector(service).length > 0 && selected.is === 'found' && !selected.pods.some(isReady)
+    );
+  });
+
+function weighTime(difference: Difference, failure: Failure | undefined, { cluster, onset }: Context): number {
+  const { at, notBefore = at, target, type, wasHealthy, hasWorked } = difference;
+  const end = onset ?? cluster.at;
+  if (secondsBetween(end, notBefore) > clockSeconds) return 0.08;
+  const arePodsFailing = failure?.shows === 'pods';
+  let weight = (wasHealthy === false ? 0.4 : 1) * (hasWorked && arePodsFailing ? 0.25 : 1);
+  let effectiveAt = at;
+  if (failure !== undefined && toTargetKey(target) !== toTargetKey(failure.view)) {
+    // Pods read their configuration, and pass admission, when they start.
+    const { pods, olderPods } = failure.view;
+    const starts = pods.flatMap(({ metadata }) => parseInstant(metadata.creationTimestamp) ?? []);
+    const restarts = pods
+      .flatMap(listContainers)
+      .flatMap(({ status }) => parseInstant(status.state?.running?.startedAt) ?? []);
+    const loads = [...starts, ...restarts].filter((time) => secondsBetween(notBefore, time) >= -clockSeconds).sort();
+    effectiveAt = loads.findLast((time) => time <= end) ?? (failure.stages.has('creation') ? end : at);
+    if (target.kind === 'ConfigMap' && loads.length === 0 && !arePodsFailing) weight *= type === 'deleted' ? 0.02 : 0.2;
+    const hasRunWithIt = olderPods.some(
+      (pod) => isReady(pod) && (parseInstant(pod.metadata.creationTimestamp) ?? '') > at,
+    );
+    if (arePodsFailing && hasRunWithIt) weight *= 0.1;
+  }
+  // Of a change that is only known to lie within a long period, neither a recent nor an early time can be assumed.
+  const undated = Math.max(0.4, decay(secondsBetween(notBefore, at) / 2));
+  return weight * decay(secondsBetween(effectiveAt, end)) * undated;
+}
+
+/** Falls slowly, because a leak or a cache can delay the effect of a change by hours. */
+const decay = (seconds: number): number => 1 / Math.sqrt(1 + Math.max(0, seconds) / 120);
+
+function listSelectedLabels(cluster: ClusterState, namespaces: ReadonlySet<string | undefined>): Set<string> {
+  const specs = [...namespaces].flatMap((namespace) =>
+    (['Service', 'NetworkPolicy'] as const).flatMap((kind) => {
+      const listed = cluster.list(kind, namespace);
+      return listed.is === 'found' ? listed.objects.map(({ spec }) => spec) : [];
+    }),
+  );
+  const listKeys = (value: unknown): string[] =>
+    Object.entries(value !== null && typeof value === 'object' ? value : {}).flatMap(([name, inner]) =>
+      name === 'selector' || name === 'matchLabels' ? Object.keys(asRecord(inner)) : listKeys(inner),
+    );
+  return new Set(specs.flatMap(listKeys));
+}

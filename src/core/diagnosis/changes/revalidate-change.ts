@@ -1,0 +1,31 @@
+import { Kind } from '../../../contracts/kubernetes/core.ts';
+import type { Precondition, Target } from '../../../contracts/remediation/plan.ts';
+import { describeTarget, findTarget } from '../../actions/edit.ts';
+import { ChangeFacts } from '../../causes/changes/suspect-change.ts';
+import { isInEffect } from '../../model/changes/revert.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { describeFailure } from './failures.ts';
+
+/** Checks that a change is still in effect, and that the workloads that it broke have not recovered without a fix. */
+export function revalidateChange({ object: target, facts }: Precondition, cluster: ClusterState) {
+  const { fields, failing = [] } = ChangeFacts.parse(facts);
+  if (failing.length > 0 && failing.every((workload) => hasRecovered(cluster, workload)))
+    return { is: 'gone', state: 'healthy', message: `${failing.map(describeTarget).join(', ')} recovered` } as const;
+  const kind = Kind.safeParse(target.kind).data;
+  const found = kind && cluster.get({ kind, namespace: target.namespace, name: target.name });
+  // The write itself tests each field, and a creation fails if the object exists.
+  if (found === undefined || found.is === 'unknown') return { is: 'valid' } as const;
+  const isUnchanged = fields
+    ? found.is === 'found' && fields.every((field) => isInEffect(found.object, field))
+    : found.is === 'absent';
+  if (isUnchanged) return { is: 'valid' } as const;
+  return { is: 'changed', message: `${describeTarget(target)} has changed again since the diagnosis` } as const;
+}
+
+function hasRecovered(cluster: ClusterState, target: Target): boolean {
+  const found = findTarget({ cluster, target });
+  const failure = 'object' in found ? describeFailure(cluster, found.object) : undefined;
+  if (failure?.shows !== 'nothing') return false;
+  const { pods, unready, olderPods } = failure.view;
+  return pods.length > 0 && unready.length + olderPods.length === 0;
+}

@@ -1,0 +1,21 @@
+import { NamespaceName } from '../../../contracts/tenancy/project.ts';
+import { clusterDns, failsToResolveNames } from '../../model/dependencies/dependency-path.ts';
+import { getDependencyEdges } from '../../model/dependencies/edges.ts';
+import { isKnownNamespace } from '../../model/network/resolve.ts';
+import { listWorkloadSummaries } from '../../model/network/services.ts';
+import type { ClusterState } from '../../model/types.ts';
+
+/** Lists the other namespaces that the workloads of one call, including that of the cluster DNS if it does not answer. */
+export function listCalledNamespaces(cluster: ClusterState, namespace: string): string[] {
+  const called = listWorkloadSummaries(cluster, namespace).flatMap(({ object }) => [
+    ...(failsToResolveNames(cluster, object) ? [clusterDns.namespace ?? ''] : []),
+    ...getDependencyEdges(cluster, object).flatMap(({ address }) => {
+      const labels = address.host.split('.');
+      const svc = labels.indexOf('svc', 2);
+      const name = (svc > 0 ? labels[svc - 1] : labels.length === 2 ? labels[1] : undefined) ?? '';
+      // `example.com` has the form of `service.namespace`.
+      return NamespaceName.safeParse(name).success && (svc > 0 || isKnownNamespace(cluster, name)) ? name : [];
+    }),
+  ]);
+  return [...new Set(called)].filter((name) => name !== namespace);
+}

@@ -1,0 +1,102 @@
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { memoizeByState } from '../cluster-state/list-cache.ts';
+import { parseServices } from '../cluster-state/parse.ts';
+import { toTarget } from '../finding.ts';
+import { toObjectKey, toTargetKey } from '../format.ts';
+import { getLogSignals } from '../logs/workload-signals.ts';
+import { getCallerName, parseCallee } from '../metrics/traces.ts';
+import { getServicesByName } from '../network/resolve.ts';
+import { getRouteBackends } from '../network/routes.ts';
+import { listSelectedWorkloads, matchesServiceSelector } from '../network/services.ts';
+import type { ClusterState } from '../types.ts';
+import { isWorkloadKind } from '../workloads/kinds.ts';
+import { getWorkloadView } from '../workloads/workload-view.ts';
+import { getDependencyEdges } from './edges.ts';
+import { getLoggedEdges } from './inferred-edges.ts';
+
+/** A route, Service or workload that requests pass through. */
+export interface Hop {
+  target: Target;
+  /** Absent if it does not exist or was not read. */
+  object: KubeObject | undefined;
+  /** The number of links from the nearest start. */
+  distance: number;
+  callers: Hop[];
+  dependencies: Hop[];
+}
+
+/** Bounds the work in a namespace where everything calls everything. */
+const maxHops = 200;
+/** The Service name is the same in every distribution, whichever server is behind it. */
+export const clusterDns: Target = { kind: 'Service', namespace: 'kube-system', name: 'kube-dns' };
+
+/** Follows routes, selectors and calls from some objects as far as they go. The result is in order of distance, by key. */
+export function findDependencyPath(cluster: ClusterState, starts: readonly (KubeObject | Target)[]): Map<string, Hop> {
+  const hops = new Map<string, Hop>();
+  function visit(item: KubeObject | Target, distance: number): Hop {
+    const object = 'metadata' in item ? item : undefined;
+    const target = 'metadata' in item ? toTarget(item) : item;
+    const hop = hops.get(toTargetKey(target)) ?? { target, object, distance, callers: [], dependencies: [] };
+    hops.set(toTargetKey(target), hop);
+    return hop;
+  }
+  for (const start of starts.slice(0, maxHops)) visit(start, 0);
+  for (const hop of hops.values())
+    for (const item of hop.object === undefined || hops.size > maxHops ? [] : listDependencies(cluster, hop.object)) {
+      const next = visit(item, hop.distance + 1);
+      if (hop.dependencies.includes(next)) continue;
+      hop.dependencies.push(next);
+      next.callers.push(hop);
+    }
+  return hops;
+}
+
+const listDependencies = memoizeByState((cluster, object: KubeObject): (KubeObject | Target)[] => {
+  const { namespace, name } = object.metadata;
+  const findService = (target: Omit<Target, 'kind'>) =>
+    getServicesByName(cluster, target.namespace)?.get(target.name) ?? { kind: 'Service', ...target };
+  if (object.kind === 'Ingress' || object.kind === 'HTTPRoute')
+    return getRouteBackends(object).map(({ service }) => findService({ namespace, name: service }));
+  if (object.kind === 'Service')
+    return parseServices([object]).valid.flatMap((service) =>
+      listSelectedWorkloads(cluster, service).map((workload) => workload.object),
+    );
+  const result = isWorkloadKind(object.kind) ? getWorkloadView(cluster, object) : undefined;
+  if (result?.is !== 'found') return [];
+  const traced = cluster.signals('calls', namespace);
+  const called = [
+    ...[...getDependencyEdges(cluster, object), ...getLoggedEdges(cluster, object)].flatMap(({ destination }) => {
+      if (destination.to === 'unresolved') return [];
+      return destination.to === 'service' ? destination.service.metadata : destination;
+    }),
+    ...(traced.is === 'found' ? traced.items : []).filter((call) => getCallerName(call) === name).map(parseCallee),
+    ...(failsToResolveNames(cluster, object) ? [clusterDns] : []),
+  ].map((service) => findService({ namespace: service.namespace ?? namespace, name: service.name }));
+  const labels = result.view.template.metadata?.labels ?? {};
+  // The peers of a replicated server call each other through its own Service.
+  return called.filter(
+    (item) =>
+      !('metadata' in item && item.metadata.namespace === namespace && matchesServiceSelector(item, { labels })),
+  );
+});
+
+/** Whether a workload logs that a DNS server does not answer. */
+export function failsToResolveNames(cluster: ClusterState, workload: KubeObject): boolean {
+  const result = getWorkloadView(cluster, workload);
+  if (result.is !== 'found') return false;
+  return [{}, { healthy: true as const }].some(
+    (options) => getLogSignals(cluster, result.view, { ...options, kinds: ['lookup-failed'] }).signals.length > 0,
+  );
+}
+
+/** Whether an object is on a path, or is a ConfigMap that defines an address on it. */
+export const isOnPath = (cluster: ClusterState, path: ReadonlyMap<string, Hop>, target: Target): boolean =>
+  path.has(toTargetKey(target)) ||
+  (target.kind === 'ConfigMap' &&
+    [...path.values()].some(
+      ({ object }) =>
+        object !== undefined &&
+        isWorkloadKind(object.kind) &&
+        getDependencyEdges(cluster, object).some(({ definedIn }) => toObjectKey(definedIn) === toTargetKey(target)),
+    ));

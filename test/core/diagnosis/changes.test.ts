@@ -1,0 +1,251 @@
+import { describe, expect, it } from 'vitest';
+import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
+import type { Alert } from '../../../src/contracts/alerts/alert.ts';
+import type { Change } from '../../../src/contracts/changes/change.ts';
+import { toInstant } from '../../../src/contracts/common/time.ts';
+import type { RecordedQuery } from '../../../src/contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
+import { compareWithLastApplied } from '../../../src/core/diagnosis/collect/last-applied.ts';
+import { revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.ts';
+import { getDesiredState } from '../../../src/core/model/changes/desired-state.ts';
+import { diffObjects } from '../../../src/core/model/changes/diff.ts';
+import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
+import { toTarget } from '../../../src/core/model/finding.ts';
+import { selectPlan } from '../../../src/core/planning/select-plan.ts';
+import { suggestRemediations, toPlanningFields } from '../../../src/core/planning/suggestions.ts';
+import { analyzeRecord, selectFindings } from '../../../src/core/targets/findings.ts';
+import { timedLog } from './builders/logs.ts';
+import { app, cluster, configMap, object } from './builders/network.ts';
+import { ago, collectedAt, service } from './builders/objects.ts';
+import { appWithService, crashingApp } from './builders/signals.ts';
+
+const { guardrails } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
+const at = (seconds: number) => toInstant(Date.parse(ago(seconds)));
+
+/** Records that an object got its present state some seconds ago. `undo` turns a copy into the earlier state. */
+// biome-ignore lint/suspicious/noExplicitAny: tests edit fields at any depth.
+function updated(now: KubeObject, seconds: number, undo: (earlier: any) => void): Change {
+  const earlier = structuredClone(now);
+  undo(earlier);
+  const diff = diffObjects(earlier, now);
+  return { type: 'updated', object: toTarget(now), at: at(seconds), by: 'helm', message: 'changed', diff };
+}
+const deleted = (gone: KubeObject, seconds: number): Change => ({
+  type: 'deleted',
+  object: toTarget(gone),
+  at: at(seconds),
+  message: 'deleted',
+  manifest: getDesiredState(gone),
+});
+function find(objects: readonly KubeObject[], kind: string, name: string): KubeObject {
+  const found = objects.find((item) => item.kind === kind && item.metadata.name.startsWith(name));
+  if (found === undefined) throw new Error(`no ${kind} ${name}`);
+  return found;
+}
+
+interface Situation {
+  objects: KubeObject[];
+  changes?: Change[];
+  reads?: RecordedQuery[];
+  alert?: Pick<Alert, 'severity' | 'startedAt'>;
+}
+
+/** Diagnoses an alert on Service `front`, which began five minutes ago. */
+function investigate({ objects, changes = [], reads = [], alert = { severity: 'critical' } }: Situation) {
+  const history: RecordedQuery = {
+    query: { verb: 'signals', of: 'changes' },
+    result: { is: 'changes', items: changes },
+  };
+  const record = cluster(objects, { reads: [...reads, history] });
+  const { diagnosis, analyses } = selectFindings(
+    analyzeRecord(record),
+    [{ kind: 'Service', namespace: 'shop', name: 'front' }],
+    (analysis) => suggestRemediations(analysis, guardrails, record),
+    [{ startedAt: at(300), ...alert }],
+  );
+  const [finding] = diagnosis.findings;
+  const [analysis] = analyses;
+  const selected =
+    analysis &&
+    selectPlan({
+      finding: { analysis, ...toPlanningFields(finding) },
+      cluster: createClusterState(record),
+      guardrails,
+      demo: false,
+    });
+  const fixes = diagnosis.findings.flatMap(({ actions }) => actions.filter(({ executable }) => executable));
+  const plan = selected && 'plan' in selected ? selected.plan : undefined;
+  return { finding, plan, fixes: fixes.map(({ message }) => message) };
+}
+
+const readsSettings = { container: { envFrom: [{ configMapRef: { name: 'settings' } }] } };
+const settings = configMap('settings', { WÄHRUNG: 'EUR', POOL_SIZE: '0', RETRIES: '3' });
+const callers = [
+  ...appWithService('front', { env: { ORDERS_URL: 'http://orders:80' } }),
+  ...appWithService('orders', { env: { PRICES_URL: 'http://prices:80' } }),
+];
+const silent = [...callers, ...appWithService('prices', readsSettings), ...appWithService('wiki'), settings];
+const frontErrors = timedLog(find(silent, 'Pod', 'front'), [
+  ['GET /orders/# 200', 590, 340],
+  ['ERROR GET /orders/# 502', 330, 1],
+]);
+const poolChange = (seconds: number) =>
+  updated(settings, seconds, ({ data }) => {
+    data.POOL_SIZE = '10';
+  });
+
+describe('the change that explains a failure', () => {
+  it('is found two silent services behind the alert, and its consumers are restarted', () => {
+    const { finding, plan } = investigate({ objects: silent, changes: [poolChange(610)], reads: [frontErrors] });
+    expect(finding).toMatchObject({ cause: { id: 'change.preceded-failure' }, object: { name: 'settings' } });
+    expect(finding?.evidence[0]?.message).toMatch(/^data.POOL_SIZE changed from "10" to "0" \(at .*, by helm/);
+    expect(plan?.steps.map(({ ref }) => `${ref.kind} ${ref.name}`)).toEqual([
+      'ConfigMap settings',
+      'Deployment prices',
+    ]);
+  });
+
+  it('is not a later note, label, restart or change to an unrelated workload', () => {
+    const objects = structuredClone(silent);
+    const [front, wiki] = [find(objects, 'Deployment', 'front'), find(objects, 'Deployment', 'wiki')];
+    front.metadata.annotations = { ...front.metadata.annotations, owner: 'blue' };
+    const changes = [
+      poolChange(610),
+      updated(front, 400, ({ metadata }) => delete metadata.annotations.owner),
+      updated(wiki, 350, ({ spec }) => {
+        spec.template.spec.containers[0].image = 'wiki:1';
+      }),
+    ];
+    expect(investigate({ objects, changes, reads: [frontErrors] }).fixes).toEqual([
+      'Revert data.POOL_SIZE of ConfigMap settings',
+    ]);
+  });
+
+  it('is not one that came after the failure began, or that was overwritten', () => {
+    const overwritten = updated(configMap('settings', { RETRIES: '9' }), 610, ({ data }) => {
+      data.RETRIES = '1';
+    });
+    expect(
+      investigate({ objects: silent, changes: [poolChange(100), overwritten], reads: [frontErrors] }).fixes,
+    ).toEqual([]);
+  });
+
+  it.each([
+    ['Ungültiger Wert für POOL_SIZE', 'POOL_SIZE'],
+    ['通貨 EUR は使えません', 'WÄHRUNG'],
+  ])('is the field of a release that the error "%s" mentions', (line, key) => {
+    const prices = crashingApp('prices', line, readsSettings);
+    const both = updated(settings, 610, ({ data }) => Object.assign(data, { WÄHRUNG: 'USD', POOL_SIZE: '10' }));
+    const { fixes } = investigate({
+      objects: [...callers, ...prices.objects, settings],
+      reads: prices.reads,
+      changes: [both],
+    });
+    expect(fixes[0]).toBe(`Revert data.${key} of ConfigMap settings`);
+  });
+
+  it('is not a probe, a larger limit or a node selector while all pods are ready', () => {
+    const changes = [
+      updated(find(silent, 'Deployment', 'prices'), 400, ({ spec: { template } }) => {
+        template.spec.nodeSelector = { pool: 'old' };
+        template.spec.containers[0].readinessProbe.periodSeconds = 9;
+        template.spec.containers[0].resources.limits.memory = '128Mi';
+      }),
+    ];
+    expect(investigate({ objects: silent, changes, reads: [frontErrors] }).fixes).toEqual([]);
+  });
+
+  it('names the other candidate when it is close, and offers it next', () => {
+    const release = updated(find(silent, 'Deployment', 'prices'), 340, ({ spec }) => {
+      spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
+    });
+    const { finding, fixes } = investigate({
+      objects: silent,
+      changes: [poolChange(610), release],
+      reads: [frontErrors],
+    });
+    expect(fixes).toEqual([
+      'Revert containers[app].image of Deployment prices',
+      'Revert data.POOL_SIZE of ConfigMap settings',
+    ]);
+    expect(finding?.evidence.at(-1)?.message).toMatch(/^possibly \(\d+%\): data.POOL_SIZE/);
+  });
+
+  it('can be the deletion of a workload, which only its Service links to the alert', () => {
+    const gone = find(app('prices'), 'Deployment', 'prices');
+    const { plan } = investigate({ objects: [...callers, service('prices')], changes: [deleted(gone, 320)] });
+    expect(plan?.steps).toMatchObject([{ type: 'kubernetes.create', ref: { kind: 'Deployment', name: 'prices' } }]);
+  });
+
+  it('is not a deletion that has been undone', () => {
+    expect(investigate({ objects: silent, changes: [deleted(settings, 610)], reads: [frontErrors] }).fixes).toEqual([]);
+  });
+});
+
+describe('an alert that nothing in the cluster confirms', () => {
+  const release = updated(find(silent, 'Deployment', 'orders'), 320, ({ spec }) => {
+    spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
+  });
+
+  it('gets a plan with a low confidence if it is severe', () => {
+    expect(investigate({ objects: silent, changes: [release] }).plan?.confidence).toBeLessThan(0.5);
+  });
+
+  it('otherwise only names the change', () => {
+    const { finding, fixes } = investigate({ objects: silent, changes: [release], alert: { severity: 'medium' } });
+    expect(finding?.object.name).toBe('orders');
+    expect(fixes).toEqual([]);
+  });
+
+  it('has no finding if nothing changed', () => {
+    expect(investigate({ objects: silent }).finding).toBeUndefined();
+  });
+});
+
+it("leads an alert to a rule's cause two services away", () => {
+  const stopped = [...app('prices', { spec: { replicas: 0 }, pod: 'none' }), service('prices')];
+  expect(investigate({ objects: [...callers, ...stopped] }).finding?.object.name).toBe('prices');
+});
+
+it('does not run a revert after the same field was edited again', () => {
+  const [precondition] = investigate({ objects: silent, changes: [poolChange(610)] }).plan?.preconditions ?? [];
+  const check = (data: Record<string, string>) =>
+    precondition && revalidatePrecondition(precondition, cluster([configMap('settings', data)])).is;
+  expect(check({ POOL_SIZE: '0', RETRIES: '7' })).toBe('valid');
+  expect(check({ POOL_SIZE: '5' })).toBe('changed');
+});
+
+describe('without a history', () => {
+  const compare = (kind: 'Service' | 'Deployment', applied: object, live: object) => {
+    const text = JSON.stringify(object(kind, 'front', { spec: applied }));
+    const metadata = { annotations: { 'kubectl.kubernetes.io/last-applied-configuration': text } };
+    return compareWithLastApplied(object(kind, 'front', { metadata, spec: live }), collectedAt, (item) => item)?.diff;
+  };
+
+  it('finds an edit since the last apply', () => {
+    const live = { type: 'ClusterIP', ports: [{ port: 80, protocol: 'TCP', targetPort: 81 }] };
+    expect(compare('Service', { ports: [{ port: 80, targetPort: 8080 }] }, live)).toEqual([
+      { path: ['spec', 'ports', { key: 'port', value: 80 }, 'targetPort'], before: 8080, after: 81 },
+    ]);
+  });
+
+  it('takes neither defaults, canonical quantities nor scaling for an edit', () => {
+    const applied = { replicas: 2, paused: false, template: { limits: { cpu: 0.5, memory: '1024Mi' }, env: [] } };
+    const live = {
+      replicas: 7,
+      strategy: { type: 'RollingUpdate' },
+      template: { limits: { cpu: '500m', memory: '1Gi' } },
+    };
+    expect(compare('Deployment', applied, live)).toBeUndefined();
+  });
+
+  it('says what only the failing workload has, but takes no value from its siblings', () => {
+    const front = crashingApp('front', 'Abbruch', { container: { workingDir: '/srv' } });
+    const siblings = ['wiki', 'blog', 'mail'].flatMap((name) => app(name));
+    const { finding, fixes } = investigate({ objects: [...front.objects, ...siblings], reads: front.reads });
+    expect(finding?.evidence.at(-1)?.message).toBe(
+      'containers[main].workingDir is "/srv", but not set in 3 healthy Deployments of the namespace',
+    );
+    expect(fixes).toEqual([]);
+  });
+});
