@@ -2,7 +2,16 @@ import { recordChanges } from '../src/core/steps/record-changes.ts';
 import { createConcurrentScheduleHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { clusters } from '../src/runtime/aws/ports/clusters.ts';
 import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
-import { clock, inventory } from '../src/runtime/aws/ports/system.ts';
+import { alerts } from '../src/runtime/aws/ports/messaging.ts';
+import { clock, ids, inventory } from '../src/runtime/aws/ports/system.ts';
 
-/** Records the changes in connected clusters, with the reader identity. */
-export const handler = createConcurrentScheduleHandler(recordChanges, { clock, store, settings, inventory, clusters });
+/** Records the changes in connected clusters, with the reader identity. It can queue alerts, but cannot access incidents. */
+export const handler = createConcurrentScheduleHandler(recordChanges, {
+  clock,
+  ids,
+  store,
+  settings,
+  inventory,
+  clusters,
+  alerts,
+});

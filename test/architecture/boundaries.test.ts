@@ -20,6 +20,7 @@ const coreFeatures = [
   'planning',
   'gitops',
   'history',
+  'detection',
   'runbooks',
   'llm',
   'probes',

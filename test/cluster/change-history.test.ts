@@ -92,6 +92,7 @@ async function install(namespace: string, history: Partial<HistorySettings> = {}
     settings: createSettingsReader(store, { ...config, history: { ...config.history, ...history } }),
     inventory: { clusters: [{ id: 'prod' }], isMultiTenant: false },
     clusters: { open: async () => reader },
+    ids: { next: () => 'id', secret: () => 'secret' },
     alerts: { send: async () => undefined },
   };
   return {

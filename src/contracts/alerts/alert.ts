@@ -21,8 +21,8 @@ export const AlertSource = z.enum(Object.keys(alertSources) as (keyof typeof ale
 export type AlertSource = z.infer<typeof AlertSource>;
 nameSchema({ AlertSource }, 'A supported alert source.');
 
-/** Who can queue alerts: a monitoring system, or Mendgate's own scheduled probes. */
-export const DeliverySource = z.enum([...AlertSource.options, 'probe']);
+/** Who can queue alerts: a monitoring system, or Mendgate's own scheduled probes and cluster reads. */
+export const DeliverySource = z.enum([...AlertSource.options, 'probe', 'detection']);
 export type DeliverySource = z.infer<typeof DeliverySource>;
 
 /** The definition of a CloudWatch alarm, as far as its notification states it. */

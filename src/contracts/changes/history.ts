@@ -3,6 +3,7 @@ import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { KubeObject } from '../kubernetes/core.ts';
 import { Change } from './change.ts';
+import { DetectionSettings } from './detection.ts';
 
 const text = z.string();
 
@@ -16,6 +17,8 @@ export const HistorySettings = z.strictObject({
   customResources: z
     .array(text.regex(/^[a-z0-9]{1,63}(\.[a-z0-9][a-z0-9-]{0,62}){2,8}$/, 'must be like certificates.cert-manager.io'))
     .max(50),
+  /** Opens incidents for stuck rollouts, crash loops and failed Jobs, without an alert rule. */
+  detection: DetectionSettings,
 });
 export type HistorySettings = z.infer<typeof HistorySettings>;
 nameSchema({ HistorySettings }, 'What the change history records, how often and for how long.');

@@ -3,7 +3,7 @@ import type { Json } from '../common/json.ts';
 import { formatResource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { truncateText } from '../common/text.ts';
-import { Instant } from '../common/time.ts';
+import { compareByTime, Instant } from '../common/time.ts';
 import { type Change, type FieldDiff, formatFieldName } from './change.ts';
 
 /** A field's values as text. One is absent if the field did not exist, and both if the source reports no values. */
@@ -99,7 +99,7 @@ export function buildChangeReport(
   limits: { items: number; length: number },
 ): ChangeReport {
   const sorted = changes.toSorted(
-    (a, b) => Number(b.isInFinding ?? false) - Number(a.isInFinding ?? false) || b.at.localeCompare(a.at),
+    (a, b) => Number(b.isInFinding ?? false) - Number(a.isInFinding ?? false) || compareByTime(b, a),
   );
   const items: ChangeView[] = [];
   let length = 0;

@@ -144,7 +144,7 @@ export const stepWiring = {
   'websocket-default': ['websockets'],
   'handle-failed-execution': ['store', 'workflows'],
   sweep: ['probeJobs', 'ids', 'objects', ...outboxPorts],
-  'record-changes': ['clock', 'store', 'settings', 'inventory', 'clusters'],
+  'record-changes': ['clock', 'ids', 'store', 'settings', 'inventory', 'clusters', 'alerts'],
   'process-knowledge-job': [
     'parser',
     'clock',

@@ -1,7 +1,8 @@
 import * as z from 'zod';
-import { type Alert, Delivery } from '../../contracts/alerts/alert.ts';
+import { type Alert, Delivery, type ParsedDelivery } from '../../contracts/alerts/alert.ts';
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Queue } from '../ports.ts';
 import { deriveId } from '../store/hash.ts';
 
 /** The webhook that alarms from the stack's EventBridge rule are attributed to. It need not exist. */
@@ -18,6 +19,18 @@ export const QueuedDelivery = Delivery.extend({
   subscription: z.strictObject({ topic: z.string(), messageId: z.string(), active: z.boolean() }).optional(),
 });
 export type QueuedDelivery = z.infer<typeof QueuedDelivery>;
+
+/** Queues alerts that Mendgate raises itself like a webhook delivery. `deliveryId` is the same only for a retry. */
+export async function queueAlerts(
+  queue: Queue,
+  origin: Pick<QueuedDelivery, 'id' | 'tenant' | 'webhook' | 'source' | 'cluster' | 'receivedAt'>,
+  deliveryId: string,
+  alerts: Alert[],
+): Promise<void> {
+  const body: ParsedDelivery = { deliveryId, alerts, ignored: [] };
+  const bytes = Buffer.from(JSON.stringify(body)).toString('base64');
+  await queue.send(JSON.stringify({ ...origin, contentType: 'application/json', bytes } satisfies QueuedDelivery));
+}
 
 /** The parsed alerts of a webhook delivery or API request. Their clusters are already resolved. */
 export interface AlertDelivery {

@@ -102,7 +102,7 @@ export interface RawDelivery {
   mapping?: string | undefined;
 }
 function parsePayload({ source, bytes, contentType, mapping }: RawDelivery, fallbackId: string): ParsedDelivery {
-  if (source === 'probe') return ParsedDelivery.parse(parseUntrustedJson(bytes, alertLimits));
+  if (source === 'probe' || source === 'detection') return ParsedDelivery.parse(parseUntrustedJson(bytes, alertLimits));
   const parser = sourceParsers[source];
   checkContentType(contentType, parser.contentTypes);
   const payload = parseUntrustedJson(convertFormToJson(bytes, contentType), alertLimits);

@@ -11,7 +11,7 @@ import type { Ports } from '../ports.ts';
 import { commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
+import { createItem, schemas, upsertItem } from '../store/schemas.ts';
 import { createChangeItem } from './list-changes.ts';
 
 /** Per UTC day and cluster. A diagnosis reads 500 changes, and reports must not displace the recorded ones. */
@@ -20,23 +20,31 @@ const quotas = { namespace: 100, project: 1000 };
 /**
  * Adds a reported deployment to the history. `project` owns its namespace.
  *
- * @throws MendgateError `Throttled` if the day's quota is used up.
+ * @throws MendgateError `Throttled` if the day's quota is used up, or `Conflict` if the history is turned off.
  */
 export async function recordDeployment(
-  { store, clock, ids }: Pick<Ports, 'store' | 'clock' | 'ids'>,
+  { store, clock, ids, settings }: Pick<Ports, 'store' | 'clock' | 'ids' | 'settings'>,
   caller: Principal,
   { cluster, project, ...report }: DeploymentReport & { cluster: string; project: string | undefined },
 ): Promise<Change> {
   const { tenant } = caller;
+  const { enabled, intervalSeconds, retentionDays } = (await settings.read(tenant, 'history')).value;
+  if (!enabled)
+    throw new MendgateError('Conflict', 'the change history is turned off', 'Set enabled in the history settings.');
   const { namespace, workload } = report;
   const [id, at] = [ids.next(), clock.now()];
   const change = toChange(report, caller, at);
   const key = keys.deploymentUsage(tenant, cluster, project);
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await loadItem(store, schemas.deploymentUsage, key);
+    // Retention finds a cluster's history through its recording, which is missing if the cluster was never read.
+    const recordingKey = keys.recording(tenant, cluster);
+    const recording = { tenant, cluster, intervalSeconds, retentionDays, partialReads: [], openGaps: [] };
+    const isFirst = (await store.get(recordingKey)) === undefined;
     return {
       output: null,
       writes: [
+        ...(isFirst ? [createItem(schemas.recording, recordingKey, recording)] : []),
         upsertItem(schemas.deploymentUsage, key, stored, countDeployment(stored?.value, namespace, at)),
         createChangeItem({ tenant, cluster }, id, change),
       ],

@@ -33,8 +33,6 @@ export const changeHandlers = defineHandlers('changes', {
   },
   'report-deployment': async (ports, { user, body }) => {
     const { cluster, project } = await authorizeCluster(ports, user, body);
-    if (!(await ports.settings.read(user.tenant, 'history')).value.enabled)
-      throw new MendgateError('Conflict', 'the change history is turned off', 'Set enabled in the history settings.');
     return { status: 201, body: await recordDeployment(ports, user, { ...body, cluster, project }) };
   },
 });

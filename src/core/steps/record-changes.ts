@@ -3,6 +3,7 @@ import type { HistorySettings } from '../../contracts/changes/history.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import { listConnectedClusters } from '../access/tenancy/clusters.ts';
+import { detectProblems } from '../detection/detect.ts';
 import { isBeingRead, isRecordable, type ReadResult, recordCluster } from '../history/record-cluster.ts';
 import type { InventoryCluster } from '../ports.ts';
 import { keys } from '../store/keys.ts';
@@ -11,8 +12,8 @@ import { schemas } from '../store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 /**
- * Records the changes in each of a tenant's clusters that is due. `periodSeconds` is how often the
- * caller runs it. Runs may overlap, so that a slow cluster does not delay the others.
+ * Records the changes in each of a tenant's clusters that is due, and raises alerts for the problems that it sees.
+ * `periodSeconds` is how often the caller runs it. Runs may overlap, so that a slow cluster does not delay the others.
  */
 export const recordChanges = defineStep({
   id: 'record-changes',
@@ -20,7 +21,7 @@ export const recordChanges = defineStep({
   input: z.strictObject({ tenant: z.string(), periodSeconds: z.number().default(60) }),
   async run(ports, { tenant, periodSeconds }) {
     const settings = (await ports.settings.read(tenant, 'history')).value;
-    const clusters = settings.enabled ? await listConnectedClusters(ports, tenant) : [];
+    const clusters = await listConnectedClusters(ports, tenant);
     const results = await Promise.allSettled(
       clusters.map((cluster) => recordIfDue(ports, { tenant, periodSeconds, settings }, cluster)),
     );
@@ -40,6 +41,10 @@ async function recordIfDue(
   { tenant, periodSeconds, settings }: { tenant: string; periodSeconds: number; settings: HistorySettings },
   { id: cluster, namespaces }: InventoryCluster,
 ): Promise<ReadResult | undefined> {
+  if (!settings.enabled) {
+    await detectProblems(ports, { tenant, cluster }, undefined);
+    return undefined;
+  }
   const recording = await loadItem(ports.store, schemas.recording, keys.recording(tenant, cluster));
   const now = ports.clock.now();
   const { scheduledAt } = recording?.value ?? {};
@@ -52,5 +57,8 @@ async function recordIfDue(
   if (!isRecordable(client)) return undefined;
   const request = { tenant, cluster, client, settings, recording, namespaces, isForIncident: false };
   const result = await recordCluster(ports, request);
-  return result === 'busy' ? undefined : result;
+  if (result === 'busy') return undefined;
+  const read = { client, namespaces, settings: settings.detection, unsettled: result.unsettled };
+  await detectProblems(ports, { tenant, cluster }, settings.detection.enabled ? read : undefined);
+  return result;
 }

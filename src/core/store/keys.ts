@@ -93,6 +93,7 @@ export const keys = {
     buildKey(historyPartition(tenant, cluster), `${prefixes.gap(namespace)}${to}#${id}`),
   deploymentUsage: (tenant: string, cluster: string, project = '') =>
     buildKey(historyPartition(tenant, cluster), `REPORTED#${project}`),
+  trackedProblems: (tenant: string, cluster: string) => buildKey(historyPartition(tenant, cluster), 'PROBLEMS'),
   circuit: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `${prefixes.circuit}${id}`),
   setting: (tenant: string, name: string, version: number) =>
     buildKey(`${tenant}#SETTING#${name}`, `V#${padSequence(version)}`),

@@ -3,6 +3,7 @@ import { Silence, SuppressedAlert } from '../../contracts/alerts/suppression.ts'
 import { Webhook } from '../../contracts/alerts/webhook.ts';
 import { Ticket, Token } from '../../contracts/auth/token.ts';
 import { Invitation, OidcIdentity, Owners, User, UserEmail } from '../../contracts/auth/user.ts';
+import { TrackedProblems } from '../../contracts/changes/detection.ts';
 import {
   Baseline,
   DeploymentUsage,
@@ -141,6 +142,7 @@ export const schemas = {
     order: `${gap.to}#${id}`,
   })),
   deploymentUsage: defineSchema('DEPLOYMENTUSAGE', DeploymentUsage),
+  trackedProblems: defineSchema('PROBLEMS', TrackedProblems),
   circuit: defineSchema('CIRCUIT', OpenCircuit),
   evidence: defineSchema('EVIDENCE', EvidenceRecord),
   incidentChanges: defineSchema('INCCHANGES', ChangeReport),

@@ -62,6 +62,7 @@ export function createRecorder(namespaces?: string[]) {
     settings: createSettingsReader(store, config),
     inventory: { clusters: [{ id: ref.cluster, namespaces }], isMultiTenant: false },
     clusters: { open: async () => client },
+    ids: { next: () => 'id', secret: () => 'secret' },
     alerts: { send: async () => undefined },
   };
   const advance = (seconds: number) => {

@@ -1,11 +1,11 @@
-import type { Alert, ParsedDelivery } from '../../../contracts/alerts/alert.ts';
+import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { ManifestStatus } from '../../../contracts/api/services.ts';
 import { normalizeLine, normalizeText } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Issue, ProbeReport, ServiceResult } from '../../../contracts/probes/report.ts';
 import { FailureLevel, manifestLocationPrefix, type ServiceFailure } from '../../../contracts/probes/schedule.ts';
 import { computeFingerprint } from '../../alerts/fingerprint.ts';
-import type { QueuedDelivery } from '../../alerts/incoming.ts';
+import { queueAlerts } from '../../alerts/incoming.ts';
 import { alertLimits } from '../../alerts/normalize.ts';
 import { type ProbeCause, probeCauses } from '../../causes/services/causes.ts';
 import type { Queue, Store } from '../../ports.ts';
@@ -129,19 +129,14 @@ export async function sendAlerts(
   at: Instant,
 ): Promise<void> {
   if (alerts.length === 0) return;
+  const cluster = manifestLocationPrefix + manifest;
   // A retried run probes again and can have other alerts.
-  const body: ParsedDelivery = { deliveryId: `${run}/${at}`, alerts, ignored: [] };
-  const delivery: QueuedDelivery = {
-    id: run,
-    tenant,
-    webhook,
-    source: 'probe',
-    cluster: manifestLocationPrefix + manifest,
-    receivedAt: at,
-    contentType: 'application/json',
-    bytes: Buffer.from(JSON.stringify(body)).toString('base64'),
-  };
-  await queue.send(JSON.stringify(delivery));
+  await queueAlerts(
+    queue,
+    { id: run, tenant, webhook, source: 'probe', cluster, receivedAt: at },
+    `${run}/${at}`,
+    alerts,
+  );
 }
 
 /** Finds the incident of each firing alert. A silenced alert has none. */
