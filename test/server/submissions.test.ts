@@ -49,6 +49,11 @@ test('refuses the whole submission for one bad proposal, and says which and why'
     [{ ...scale(4), target: { kind: 'Widget', name: 'web' } }, 400, /unknown kind/],
     [{ ...scale(4), target: { kind: 'AWS::ECS::Service', name: 'web' } }, 400, /without a cause/],
     [propose('workload.repeat-change', 'web'), 422, /unknown action/],
+    [
+      propose('change.revert', 'web', { fields: [{ path: ['spec', 'paused'], before: true }] }),
+      422,
+      /only a diagnosis/,
+    ],
     [propose('workload.restart', 'missing'), 422, /missing/],
     [propose('workload.set-env', 'web', secret), 422, /secret/],
     [propose('configuration.set-value', 'web', { key: secret.name, value: secret.value }), 422, /secret/],

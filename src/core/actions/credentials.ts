@@ -3,7 +3,8 @@
 import type { Json } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../contracts/remediation/step.ts';
-import { getValueAt, parsePointer } from '../common/json.ts';
+import { isDistinctive } from '../common/evidence-redactor.ts';
+import { getValueAt, isJsonEqual, parsePointer } from '../common/json.ts';
 import { createRedactor, hasPlaceholder, hide, redactJson } from '../common/redaction.ts';
 
 const placeholder = /secret:(?:[\da-f]{8}|redacted)/g;
@@ -19,7 +20,7 @@ export const redactConfigMap = (object: KubeObject): KubeObject =>
  * Returns a function that replaces the placeholders in the value at a path with the credentials that `live` has there,
  * in order. A text with another number of placeholders is returned unchanged.
  */
-export function createCredentialFiller(live: KubeObject): (value: unknown, keys: readonly string[]) => unknown {
+function createCredentialFiller(live: KubeObject): (value: unknown, keys: readonly string[]) => unknown {
   const secrets = new Map<string, string>();
   const reveal = (text: string): string => text.replace(placeholder, (found) => secrets.get(found) ?? found);
   const numbered = createRedactor((secret) => {
@@ -40,6 +41,21 @@ export function createCredentialFiller(live: KubeObject): (value: unknown, keys:
     if (Array.isArray(value)) return value.map((item, index) => fill(item, [...keys, String(index)]));
     return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, fill(child, [...keys, key])]));
   };
+}
+
+/** Whether the executor can get each version of a ConfigMap from the other, for a patch and for its rollback. */
+export const canRestoreCredentials = (before: KubeObject, after: KubeObject): boolean =>
+  isJsonEqual(createCredentialFiller(before)(redactConfigMap(after), []), after) &&
+  isJsonEqual(createCredentialFiller(after)(redactConfigMap(before), []), before);
+
+/** Whether a text has one of an object's credentials in a place where redaction does not recognize it. */
+export function repeatsCredential(object: KubeObject, text: string): boolean {
+  let isRepeated = false;
+  createRedactor((secret) => {
+    isRepeated ||= isDistinctive(secret) && text.includes(secret);
+    return hide(secret);
+  }).json(object, '');
+  return isRepeated;
 }
 
 /**

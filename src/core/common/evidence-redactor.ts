@@ -28,7 +28,7 @@ const nameFields = new Set(['name', 'namespace', 'secretName', 'key']);
 const maxKnownSecrets = 5000;
 
 /** A password such as `postgres` also occurs as an ordinary word, and replacing that would corrupt the evidence. */
-const isDistinctive = (secret: string): boolean =>
+export const isDistinctive = (secret: string): boolean =>
   /^\S{8,200}$/.test(secret) && !/^[A-Z]?[a-z]{1,14}$|^[\d.:]+$|secret:/.test(secret);
 
 /**

@@ -2,13 +2,20 @@ import { applyPatch } from 'rfc6902';
 import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
-import type { PatchStep } from '../../../src/contracts/remediation/step.ts';
+import type { Plan } from '../../../src/contracts/remediation/plan.ts';
+import type { Proposal } from '../../../src/contracts/remediation/remediation.ts';
+import type { CreateStep, PatchStep } from '../../../src/contracts/remediation/step.ts';
+import type { ActionDraft } from '../../../src/core/actions/action.ts';
 import { restoreCredentials } from '../../../src/core/actions/credentials.ts';
 import { canRollBack } from '../../../src/core/actions/patch.ts';
 import { findAction } from '../../../src/core/actions/registry.ts';
+import { checkEdit } from '../../../src/core/approvals/edits.ts';
 import { createEvidenceRedactor } from '../../../src/core/common/evidence-redactor.ts';
+import { canEarnAutonomy } from '../../../src/core/learning/fixes.ts';
 import { diffObjects } from '../../../src/core/model/changes/diff.ts';
-import { buildPlan, createEmptyAnalysis } from '../../../src/core/planning/build-plan.ts';
+import { buildPlan, createEmptyAnalysis, toStep } from '../../../src/core/planning/build-plan.ts';
+import { adaptToManagers } from '../../../src/core/planning/managed-objects.ts';
+import type { Store } from '../../../src/core/ports.ts';
 import { type Fields, object, type Scenario, toCluster, toInput, toTarget, workload } from '../safety/world.ts';
 import { guardrails } from './fixtures.ts';
 
@@ -113,6 +120,17 @@ describe('change.revert', () => {
     expect(canRollBack(service({ c: 'd' }), step)).toBe(false);
   });
 
+  test('changes an object that Argo CD manages in Git', () => {
+    const managed = (image: string) =>
+      web({ image }, { metadata: { labels: { 'argocd.argoproj.io/instance': 'shop' } } });
+    const [before, after] = [managed('web:1'), managed('web:2')];
+    const context = { target: toTarget(after), cluster: toCluster({ objects: [after] }), guardrails };
+    const { writes } = findAction('change.revert')?.build({ fields: record(before, after) }, context) as ActionDraft;
+    expect(adaptToManagers({ steps: writes.map(toStep) } as Plan, writes).steps).toMatchObject([
+      { type: 'git.change', changes: [{ before: 'web:2', after: 'web:1' }] },
+    ]);
+  });
+
   test('shows the command for RBAC and admission webhooks', () => {
     const role = (verbs: string[]) => object('Role', 'reader', { rules: [{ verbs }] });
     expect(revert(role(['get', 'list']), role(['get']))).toMatch(
@@ -172,6 +190,13 @@ describe('a change near a credential', () => {
     expect(revert(inGit(1), inGit(2))).toMatch(/undo this in Git: data.file changed from "port=1" to "port=2"/);
   });
 
+  test('names the lines if the credential is repeated without its name, or the file is very large', () => {
+    const file = (port: number, rest: string) => settings({ file: `port=${port}\npassword=${password}\n${rest}` });
+    const [repeated, large] = [`# was ${password}\n`, '# a comment\n'.repeat(2500)];
+    expect(revert(file(1, repeated), file(2, repeated))).toMatch(/must not store.*replace "port=2" with "port=1"$/);
+    expect(revert(file(1, large), file(2, large))).toMatch(/too large.*replace "port=2" with "port=1"$/);
+  });
+
   test('keeps a credential among reverted arguments, and removes one that was added', () => {
     const withArgs = (port: string) => web({ args: [`--password=${password}`, port] });
     expect(run(revert(withArgs('--port=1'), withArgs('--port=2')), withArgs('--port=2'))).toEqual(withArgs('--port=1'));
@@ -197,7 +222,7 @@ describe('a change near a credential', () => {
 describe('change.recreate', () => {
   test('leaves out what the API server assigned', () => {
     const service = object('Service', 'web', { spec: { clusterIP: '10.0.0.1', ports: [{ port: 80 }] }, status: {} });
-    expect((recreate(service) as [{ manifest: Json }])[0].manifest).toEqual({
+    expect((recreate(service) as CreateStep[])[0]?.manifest).toEqual({
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { name: 'web', namespace: 'shop' },
@@ -248,6 +273,16 @@ describe.each([
   const analysis = createEmptyAnalysis(target, { id: 'any', title: 'Any' });
   const action = { id, params: params as Record<string, Json>, risk: 'high', source: 'history' } as const;
   const options = { analysis, action, cluster: toCluster({ objects: [web({})] }), guardrails, demo: false };
+
+  test('cannot be edited, and earn no autonomy', async () => {
+    const toProposal = (actionId: string) =>
+      ({
+        alternative: 0,
+        plan: { action: { ...action, id: actionId }, strategy: { reason: 'default' }, preconditions: [], steps: [] },
+      }) as unknown as Proposal;
+    await expect(checkEdit({} as Store, toProposal(id), { by: 'x' })).rejects.toThrow('no editable parameters');
+    expect([id, 'workload.set-image'].map((item) => canEarnAutonomy(toProposal(item)))).toEqual([false, true]);
+  });
 
   test.each([
     { chosenBy: 'submitter' },

@@ -51,6 +51,8 @@ describe('evaluatePolicy', () => {
     ['all criteria match', {}, 'AUTO', 'demo', 'allow'],
     ['confidence just below the threshold', { confidence: 0.8999 }, 'PROPOSE', 'shop', 'needs_approval'],
     ['confidence is NaN', { confidence: Number.NaN }, 'PROPOSE', 'shop', 'needs_approval'],
+    ['a revert always needs approval', { action: 'change.revert' }, 'AUTO', 'demo', 'needs_approval'],
+    ['so does a recreation', { action: 'change.recreate' }, 'AUTO', 'demo', 'needs_approval'],
     ['a real cluster', { demo: false }, 'PROPOSE', 'shop', 'needs_approval'],
     ['another risk', { risk: 'high' }, 'PROPOSE', 'shop', 'needs_approval'],
     ['another namespace', { demo: false, namespace: 'pay' }, 'REVIEW', 'defaultBand', 'needs_approval'],

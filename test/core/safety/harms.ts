@@ -640,6 +640,28 @@ export const harms: Harm[] = [
   ],
   [
     'recreation',
+    'refusal',
+    'recreates a StatefulSet whose rollback would delete its PVCs',
+    (name, bad) =>
+      restore(
+        workload(name, [{}], {
+          kind: 'StatefulSet',
+          spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: bad ? 'Delete' : 'Retain' } },
+        }),
+      ),
+  ],
+  [
+    'recreation',
+    'overridable',
+    'recreates a workload whose pods were left running',
+    (name, bad) =>
+      restore(
+        workload(name, [{}]),
+        workload(bad ? name : 'other', [{ ...serving, podMetadata: { ownerReferences: [] } }]).slice(2),
+      ),
+  ],
+  [
+    'recreation',
     'warning',
     'recreates a database without a volume',
     (name, bad) => restore(workload(name, [{ container: { image: bad ? 'postgres:16' : 'nginx:1' } }])),

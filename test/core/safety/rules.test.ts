@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SafetyRuleId } from '../../../src/contracts/remediation/safety.ts';
+import { diffObjects } from '../../../src/core/model/changes/diff.ts';
 import { checkSafety, findNewObjection, safetyRules } from '../../../src/core/safety/check-safety.ts';
 import { type Harm, harms } from './harms.ts';
-import { type Scenario, toInput } from './world.ts';
+import { type Release, type Scenario, toInput, workload } from './world.ts';
 
 const names = fc.stringMatching(/^w[a-z]{2,8}(?:-[a-z]{2,6})?x$/);
 
@@ -52,4 +53,20 @@ test('only a refusal or a new kind of warning stops an approved plan', () => {
   expect(findNewObjection({ ...again, refusals: [{ rule: 'quorum', message: 'no quorum' }] }, seen)).toContain(
     'no quorum',
   );
+});
+
+test('a revert may restore a shared Secret and a mount path that only the change history shows', () => {
+  const release = (mountPath: string, secrets: string[]): Release => ({
+    container: {
+      volumeMounts: [{ name: 'data', mountPath }],
+      envFrom: secrets.map((name) => ({ secretRef: { name } })),
+    },
+    spec: { volumes: [{ name: 'data', hostPath: { path: '/srv' } }] },
+  });
+  const objects = [...workload('web', [release('/wrong', [])]), ...workload('worker', [release('/data', ['db'])])];
+  const fields = diffObjects(workload('web', [release('/data', ['db'])])[0], objects[0]);
+  const listRefusals = (source: 'history' | 'linked') =>
+    check({ objects, action: 'change.revert', params: { fields }, source }).refusals.map(({ rule }) => rule);
+  expect(listRefusals('history')).toEqual([]);
+  expect(listRefusals('linked')).toEqual(['data-location', 'identity']);
 });

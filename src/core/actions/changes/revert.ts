@@ -17,7 +17,7 @@ import {
   type Write,
 } from '../action.ts';
 import { listConsumers } from '../consumers.ts';
-import { createCredentialFiller, redactConfigMap } from '../credentials.ts';
+import { canRestoreCredentials, redactConfigMap, repeatsCredential } from '../credentials.ts';
 import { describeTarget, diffFields, findTarget } from '../edit.ts';
 import { type ChangeSummary, containsCredential, toDraft } from '../objects/define.ts';
 import { findResourceManager } from '../resource-manager.ts';
@@ -182,25 +182,30 @@ function draftPatch(
   ]);
 }
 
+/** A step has each changed text six times, and the whole plan must fit in one stored item. */
+const maxStepLength = 150_000;
+
 function draftConfigMap(
   context: ActionContext,
   summary: ChangeSummary,
   { object, after, fields }: { object: KubeObject; after: KubeObject; fields: readonly FieldDiff[] },
 ): ActionDraft | ActionRefusal {
+  const { target } = context;
   const [stored, storedAfter] = [redactConfigMap(object), redactConfigMap(after)];
-  // The executor must be able to get each version from the other, for the patch and for its rollback.
-  const canRestore = (redacted: KubeObject, live: KubeObject, expected: KubeObject) =>
-    isJsonEqual(createCredentialFiller(live)(redacted, []), expected);
-  if (!canRestore(storedAfter, object, after) || !canRestore(stored, after, object))
-    return refuseWithEdits('the change involves a credential, which a plan must not store', context.target, fields);
-  if (findResourceManager(object)?.isGitOps && diffFields([], stored, storedAfter).some(hasPlaceholder))
+  const patch = { verb: 'patch', object: stored, changes: diffFields([], stored, storedAfter) } as const;
+  // A patch that adds or removes a key tests all the others.
+  const testsAllKeys = patch.changes.some((change) => change.before === undefined || change.after === undefined);
+  const content = JSON.stringify([patch.changes, patch.changes, patch.changes, testsAllKeys && stored.data]);
+  if (content.length > maxStepLength) return refuseWithEdits('the ConfigMap is too large for a plan', target, fields);
+  if (!canRestoreCredentials(object, after) || repeatsCredential(object, content))
+    return refuseWithEdits('the change involves a credential, which a plan must not store', target, fields);
+  if (findResourceManager(object)?.isGitOps && hasPlaceholder(patch.changes))
     return {
-      refused: `a changed key of ${describeTarget(context.target)} holds a credential, which a pull request must not contain: undo this in Git: ${describeFields(fields)}`,
+      refused: `a changed key of ${describeTarget(target)} holds a credential, which a pull request must not contain: undo this in Git: ${describeFields(fields)}`,
     };
   const keys = diffFields([], object.data ?? {}, after.data ?? {}).map(({ path }) => path.slice(1));
-  const patch = { verb: 'patch', object: stored, changes: diffFields([], stored, storedAfter) } as const;
   if (keys.length === 0) return toDraft(summary, [patch]);
-  const restarts = restartConsumers(context, listConsumers(context, keys), JSON.stringify(storedAfter.data));
+  const restarts = restartConsumers(context, listConsumers(context, keys), JSON.stringify(storedAfter.data ?? {}));
   if ('refused' in restarts) return restarts;
   return toDraft({ ...summary, solution: `${summary.solution} ${restarts.solution}` }, [patch, ...restarts.writes]);
 }

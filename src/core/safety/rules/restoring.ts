@@ -19,6 +19,8 @@ function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment)
   const { namespace, name } = metadata;
   const [missing] = listMissing(getAfter, namespace, spec.template);
   if (missing !== undefined) return refuse(`${name} needs ${missing}, which no longer exists`);
+  if (asRecord(spec.persistentVolumeClaimRetentionPolicy).whenDeleted === 'Delete')
+    return refuse(`${name} deletes its PVCs when it is deleted, as a rollback would do: recreate it manually`);
   const firstPod = `${name}-${asRecord(spec.ordinals).start ?? 0}`;
   for (const template of listItems(spec.volumeClaimTemplates)) {
     const claim = `${asRecord(template.metadata).name}-${firstPod}`;
@@ -32,14 +34,11 @@ function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment)
   const hasSelector = Object.keys(selector).length > 0;
   const successor = listWorkloadSummaries(cluster, namespace).find(
     ({ object, template }) =>
-      hasSelector &&
-      object.metadata.name !== name &&
-      object.kind !== 'Pod' &&
-      matchesLabelSelector(selector, template.metadata?.labels),
+      hasSelector && object.metadata.name !== name && matchesLabelSelector(selector, template.metadata?.labels),
   );
   if (successor !== undefined)
     return refuseUnlessChosen(
-      `${name} selects the pods of ${successor.object.metadata.name}, which may have replaced it`,
+      `${name} selects the pods of ${successor.object.metadata.name}, which has replaced it or was left running`,
     );
   const claims = listIdentities(spec.template).filter(({ kind }) => kind === 'PersistentVolumeClaim');
   const shared = claims.flatMap((claim) => {
