@@ -274,11 +274,16 @@ test("a server's incident and snapshot have a change that was made after the las
   const report = await pollUntil('the diagnosis', readChanges, { timeoutMs: 120_000, intervalMs: 250 });
   expect(JSON.stringify(report)).toMatch(/LOG_LEVEL.*info.*trace/);
 
-  const folder = `${server.data}-snapshot`;
-  const args = ['snapshot', folder, ...source, '--namespace', 'server', `--data=${server.data}`];
-  await promisify(execFile)(process.execPath, [launcher, ...args]);
-  expect(JSON.parse(readFileSync(`${folder}/changes.json`, 'utf8'))).toMatchObject({
+  const takeSnapshot = async (folder: string) => {
+    const args = ['snapshot', folder, ...source, '--namespace', 'server', `--data=${server.data}`];
+    await promisify(execFile)(process.execPath, [launcher, ...args]);
+    return JSON.parse(readFileSync(`${folder}/changes.json`, 'utf8'));
+  };
+  const expected = {
     incomplete: expect.stringContaining('recording had not begun'),
     changes: [{ by: 'kubectl-edit', wasHealthy: true, diff: [{ before: 'info', after: 'trace' }] }],
-  });
+  };
+  expect(await takeSnapshot(`${server.data}-running`)).toMatchObject(expected);
+  await server.kill('SIGTERM');
+  expect(await takeSnapshot(`${server.data}-stopped`)).toMatchObject(expected);
 });

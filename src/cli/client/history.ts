@@ -2,9 +2,10 @@ import type { Change } from '../../contracts/changes/change.ts';
 import { type HistoryGap, summarizeGaps } from '../../contracts/changes/history.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
+import { isServerRunning } from '../../runtime/local/server-discovery.ts';
 import type { Session } from '../session.ts';
 
-/** The period that a diagnosis looks at. */
+/** The period that a diagnosis looks at, which is also the server's default. */
 const recentSeconds = 24 * 3600;
 
 /** Cluster-scoped changes and gaps are listed with every namespace. */
@@ -13,25 +14,26 @@ const deduplicate = <T>(items: readonly T[]): T[] => [
 ];
 
 /**
- * Reads the past day's changes from the server, or from the local data directory.
+ * Reads the past day's changes from the server, or from the data directory if no local server is running.
  *
  * @throws MendgateError `NotFound` if the cluster has no history there, and the errors of the server or database.
  */
 export async function readRecentChanges(
-  session: Session,
+  session: Pick<Session, 'isLocal' | 'data' | 'client'>,
   cluster: string,
   namespaces: readonly (string | undefined)[] = [undefined],
 ): Promise<{ items: Change[]; incomplete: string | undefined }> {
   const to = new Date().toISOString();
-  const period = { cluster, from: addSeconds(to, -recentSeconds), to };
+  const period = { from: addSeconds(to, -recentSeconds), to };
   const { openStoredHistory } = await import('../../runtime/local/stored-history.ts');
-  const stored = session.isLocal ? openStoredHistory(session.data) : undefined;
+  const isOffline = session.isLocal && !isServerRunning(session.data);
+  const stored = isOffline ? openStoredHistory(session.data) : undefined;
   const lists: { changes: Change[]; gaps: HistoryGap[] }[] = [];
   try {
     for (const namespace of namespaces) {
-      const query = { ...period, ...(namespace !== undefined && { namespace }) };
-      const list = session.isLocal
-        ? await stored?.list(query)
+      const query = { cluster, ...(namespace !== undefined && { namespace }) };
+      const list = isOffline
+        ? await stored?.list({ ...query, ...period })
         : await session.client.call('list-changes', { query }).then(({ items, gaps }) => ({ changes: items, gaps }));
       if (list === undefined)
         throw new MendgateError(
