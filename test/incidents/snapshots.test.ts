@@ -20,6 +20,14 @@ interface Answer {
 
 const answers: Record<string, Answer | 'healthy'> = {
   'bundle-with-side-files': 'healthy',
+  'one-replica-writes-to-demoted-database': {
+    object: 'Deployment catalog-writer',
+    cause: 'workload.pods-stuck',
+    only: true,
+  },
+  'one-restart-just-after-boot': 'healthy',
+  'slow-caller': { object: 'Deployment flight-plans', only: true, affected: ['weather', 'runways'] },
+  'undated-errors-in-an-old-pod': 'healthy',
   'canary-of-a-rollout-crashes': {
     object: 'Rollout checkout',
     cause: 'workload.bad-revision',

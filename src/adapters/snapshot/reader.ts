@@ -3,7 +3,7 @@ import { type Instant, toInstant } from '../../contracts/common/time.ts';
 import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatObjectRef, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
-import { splitKubeletTimestamps } from '../../core/model/logs/timestamps.ts';
+import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
 import type { Cluster } from '../../core/ports.ts';
 import { expandArchives } from './archives.ts';
 import { createCoverage, parseCollectionErrors } from './coverage.ts';

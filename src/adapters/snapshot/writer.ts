@@ -7,7 +7,7 @@ import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
 import { highVolumeKinds, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
-import { splitKubeletTimestamps } from '../../core/model/logs/timestamps.ts';
+import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
 import type { Cluster, EvidenceRedactor, RecordedHistory } from '../../core/ports.ts';
 import { getApiVersion, getListFileName } from './kinds.ts';
 import { beginSnapshot, finishSnapshot, manifestFile, type SnapshotManifest } from './manifest.ts';

@@ -27,6 +27,9 @@ const labelWidth = 12;
 const hangingIndent = 2;
 const maxEvidenceLines = 4;
 const maxEvidenceLength = 220;
+/** Cloud APIs end their errors with IDs that only their support can use. */
+const requestIdPattern =
+  /[,;]? ?\b[\w-]{0,20}(?:request|correlation|trace|operation|host)[ _-]?id"?[ :=]{1,3}"?[\w+/=-]{12,200}"?/gi;
 const maxAffected = 6;
 const maxActions = 3;
 
@@ -96,7 +99,9 @@ export function formatEvidence({ evidence, object }: ResourceEvidence, { at, ver
 }
 
 /** Truncates the middle of long text, because wrapped errors start with the operation and end with the cause. */
-function truncateMiddle(text: string): string {
+function truncateMiddle(message: string): string {
+  if (message.length <= maxEvidenceLength) return message;
+  const text = message.replace(requestIdPattern, '').replace(/ ?\(\)/g, '');
   if (text.length <= maxEvidenceLength) return text;
   const head = text.slice(0, maxEvidenceLength / 3).replace(/\s\S*$/, '');
   const tail = text.slice(-(maxEvidenceLength * 2) / 3).replace(/^\S*\s/, '');

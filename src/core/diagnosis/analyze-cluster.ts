@@ -15,6 +15,7 @@ import { isWorkloadKind } from '../model/workloads/kinds.ts';
 import { analyzeCandidate, type CandidateReport } from './analyze-candidate.ts';
 import { findCandidates } from './candidates.ts';
 import { blameChanges } from './changes/explain.ts';
+import { listNewErrorGaps } from './rank/observations.ts';
 import { rankFindings } from './rank/rank.ts';
 import { createScopeFilter, getScopeNamespace, type Scope } from './scope.ts';
 import { describeStarting } from './starting.ts';
@@ -57,6 +58,13 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
     .filter((item) => filter.has(item.object))
     .map(({ object: _, ...item }) => item);
   const allGaps = [...gaps.filter((item) => filter.hasGap(item)), ...filter.missing, ...candidateGaps, ...unexplained];
+  if (analyses.length === 0)
+    allGaps.push(
+      ...listNewErrorGaps(
+        cluster,
+        reports.filter(filter.hasReport).map(({ candidate }) => candidate),
+      ),
+    );
   const reported = new Set(
     analyses.flatMap((item) => [item.object, ...(ranked.affected.get(item) ?? [])]).map(toTargetKey),
   );

@@ -22,9 +22,9 @@ export interface ClusterState {
   list(kind: Kind, namespace: string | undefined): { is: 'found'; objects: KubeObject[] } | UnknownResult;
   /** Gets one object. `fetchedDirectly` is set if it came from a separate request made after the lists. */
   get(ref: ObjectRef): { is: 'found'; object: KubeObject; fetchedDirectly?: true } | { is: 'absent' } | UnknownResult;
-  logs(query: LogQuery): { is: 'found'; text: string } | { is: 'absent' } | UnknownResult;
-  /** Returns a log if it was collected, with the age of each line if known. A missing log is not an evidence gap. */
-  peekLog(query: LogQuery): { text: string; ages?: readonly number[] | undefined } | undefined;
+  logs(query: LogQuery): ({ is: 'found' } & CollectedLog) | { is: 'absent' } | UnknownResult;
+  /** Returns a log if it was collected. A missing log is not an evidence gap. */
+  peekLog(query: LogQuery): CollectedLog | undefined;
   /** Whether any log of this pod was requested. A cheap way to skip most pods in a large cluster. */
   hasLogQuery(pod: Pick<KubeObject['metadata'], 'namespace' | 'name'>): boolean;
   /** Returns `absent` if no source is configured for this signal type, which is not an evidence gap. */
@@ -42,6 +42,12 @@ export interface UnknownResult {
   source: string;
   reason: string;
 }
+/** The end of a container's log. `ages` has each line's age in seconds, if the kubelet's timestamps were read. */
+interface CollectedLog {
+  text: string;
+  ages?: readonly number[] | undefined;
+}
+
 /** Identifies the log of a container's current or previous instance. */
 export interface LogQuery {
   namespace: string;

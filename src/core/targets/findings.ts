@@ -17,6 +17,7 @@ import { findCandidates } from '../diagnosis/candidates.ts';
 import { explainAlert } from '../diagnosis/changes/explain.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
+import { listNewErrorGaps } from '../diagnosis/rank/observations.ts';
 import type { Inventory, Subject } from '../diagnosis/subjects.ts';
 import { interpretEvidence } from '../diagnosis/target-kinds.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
@@ -125,6 +126,12 @@ export function selectFindings(
       source: 'alert',
       reason: 'the alert names no resource to examine; add the labels namespace and workload to it',
     });
+  // The diagnosis lists new log errors only if it has no findings at all.
+  if (own.length === 0 && others.length > 0) {
+    const isAlerting = (object: KubeObject) =>
+      subjects.some(({ isExplainedBy }) => isExplainedBy({ object: toTarget(object), affected: [], evidence: [] }));
+    unexamined.push(...listNewErrorGaps(state.cluster, state.workloads.filter(isAlerting)));
+  }
   const evidenceGaps = orderGaps(state.diagnosis.evidenceGaps, unexamined, distinct).slice(0, maxGaps);
   const starting = state.diagnosis.starting?.filter(({ object }) =>
     subjects.some(({ isExplainedBy }) => isExplainedBy({ object, affected: [], evidence: [] })),

@@ -229,6 +229,12 @@ test('reads a past period of a log by the timestamps of the kubelet', async () =
   expect(requests[0]?.url.search).toMatch(/^(?!.*tailLines).*timestamps=true.*sinceSeconds=3600/);
 });
 
+test("asks for the kubelet's timestamps", async () => {
+  const { cluster, requests } = await connectToFakeServer(() => ({ body: '' }));
+  await cluster.logs({ ...logs, timestamps: true });
+  expect(requests[0]?.url.searchParams.get('timestamps')).toBe('true');
+});
+
 test('sends log limits and keeps the end of a long log', async () => {
   const { cluster, requests } = await connectToFakeServer(() => ({ body: `${'x'.repeat(2_000_000)}\nfinal line\n` }));
   expect(await cluster.logs(logs)).toBe('final line\n');

@@ -270,3 +270,17 @@ async function createTempDir(): Promise<string> {
   onTestFinished(() => rm(dir, { recursive: true }));
   return dir;
 }
+
+test("keeps the kubelet's timestamps, and redacts a secret that spans lines", async () => {
+  const dir = await createTempDir();
+  const key = 'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7';
+  const lines = ['-----BEGIN PRIVATE KEY-----', key, '-----END PRIVATE KEY-----', 'ready'];
+  const log = lines.map((line, index) => `2026-03-09T08:14:0${index}.000000000Z ${line}\n`).join('');
+  const request = { namespace: 'shop', pod: 'web-1', container: 'app', previous: false };
+  const selectLogs = async () => [request];
+  await writeSnapshot(createStubCluster([], log), dir, { redactor: createEvidenceRedactor(), at, selectLogs });
+  expect(await readFile(join(dir, 'shop/web-1/app.log'), 'utf8')).not.toContain(key);
+  const { cluster } = await loadSnapshot(dir);
+  expect(await cluster.logs({ ...request, lines: 1, timestamps: true })).toBe('2026-03-09T08:14:03.000000000Z ready\n');
+  expect(await cluster.logs({ ...request, lines: 1 })).toBe('ready\n');
+});

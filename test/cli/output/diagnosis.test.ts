@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { formatDiagnosis } from '../../../src/cli/output/diagnosis.ts';
+import { formatEvidence } from '../../../src/cli/output/finding.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import { kubeletStoppedCondition, node } from '../../core/diagnosis/builders/nodes.ts';
 import {
@@ -135,4 +136,16 @@ test('reports a node shared by unexplained failures once', () => {
     /unhealthy with no known cause\n {3}All unhealthy pods run on node node-1\. Check that node first\.\n/,
   );
   expect(text).not.toContain('also unhealthy');
+});
+
+test.each([
+  '(status 403, request id 7b1e0c52-93aa-4f0e-8c41-5d27e6f0a9b3, correlation id 2f6d8a10-c4b7-41d9-b3e5-90a7c1d4e862)',
+  'status code: 400, RequestID: 7b1e0c52-93aa-4f0e-8c41-5d27e6f0a9b3, HostID: c4b741d9b3e590a7c1d4e8622f6d8a10c4b741d9b3e5',
+  'x-ms-request-id=7b1e0c52-93aa-4f0e-8c41-5d27e6f0a9b3; x-ms-correlation-id=2f6d8a10-c4b7-41d9-b3e5-90a7c1d4e862',
+])('a long cloud error keeps its reason and loses %s', (ids) => {
+  const reason = 'AddressQuotaReached: this project may hold 8 public addresses and holds 8.';
+  const message = `Error syncing load balancer: failed to ensure load balancer: could not create the listener: ${reason} Ask for more. ${ids}`;
+  const object = { kind: 'Service', namespace: 'shop', name: 'web' };
+  const evidence = [{ from: 'service/shop/web', message }];
+  expect(formatEvidence({ evidence, object }, { at: collectedAt, width: 80, verbose: false })[0]).toContain(reason);
 });

@@ -4,6 +4,7 @@ import type { Container } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber } from '../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listItems } from '../../actions/workloads/workload.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
 import type { Recommendation } from '../../model/finding.ts';
 import type { LogSignalKind } from '../../model/logs/signal.ts';
 import { listOngoingSignals } from '../../model/logs/workload-signals.ts';
@@ -200,6 +201,25 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
         ? []
         : [{ kind: 'Node', name: podContainer.pod.spec.nodeName }];
     },
+    fixes: [
+      {
+        action: 'workload.restart',
+        derive: onWorkload((context) => {
+          const { template, container } = context;
+          // The error rarely names a path, so no other volume may be writable.
+          const mounts = listItems(container.volumeMounts)
+            .flatMap(({ mountPath }) => findMount(template, container, String(mountPath)) ?? [])
+            .filter(
+              ({ readOnly, source }) => !readOnly && !/^(?:configMap|secret|projected|downwardAPI)$/.test(source),
+            );
+          const isLimited = (name: string) =>
+            listItems(template.spec.volumes).some((item) => item.name === name && asRecord(item.emptyDir).sizeLimit);
+          return mounts.length > 0 && mounts.every(({ volume }) => isLimited(volume))
+            ? restartPods(context, 'New pods start with empty volumes, which may fill up again.')
+            : undefined;
+        }),
+      },
+    ],
   },
   {
     id: 'pod.handles-exhausted',

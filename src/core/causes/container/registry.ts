@@ -18,6 +18,7 @@ import { probeMismatch } from './probe-mismatch.ts';
 import { probeNeverPassed, probeTooAggressive } from './probe-too-aggressive.ts';
 import { probeWrongPort } from './probe-wrong-port.ts';
 import { processExits } from './process-exits.ts';
+import { processKilled } from './process-killed.ts';
 import { readinessFlapping } from './readiness-flapping.ts';
 import { referenceMissing } from './reference-missing.ts';
 import { podAddressesExhausted, sandboxFailed } from './sandbox-failed.ts';
@@ -27,6 +28,7 @@ import { variableMissing } from './variable-missing.ts';
 /** Causes for containers that fail to start, keep running or become ready. */
 export const containerCauses: readonly Cause[] = [
   memoryLimitExceeded,
+  processKilled,
   nodeOutOfMemory,
   localStorageExceeded,
   imageNotFound,

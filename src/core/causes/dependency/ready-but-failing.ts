@@ -3,6 +3,7 @@ import type { Target } from '../../../contracts/remediation/plan.ts';
 import { failedCallKinds } from '../../model/dependencies/attribution.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { findDependencyErrors } from '../../model/dependencies/errors.ts';
+import { findStuckPods } from '../../model/dependencies/stuck-pods.ts';
 import { toTarget } from '../../model/finding.ts';
 import { listVisibleServices } from '../../model/network/resolve.ts';
 import { listBackendWorkloads } from '../../model/network/services.ts';
@@ -30,6 +31,7 @@ export const readyButFailing = defineServerCause({
     // One client with an unknown address is more likely to be misconfigured.
     (new Set(errors.map(({ client }) => client)).size > 1 ||
       errors.some(({ signal }) => signal.inferredFrom !== 'protocol')) &&
+    !errors.every(({ client }) => hasStuckPods(cluster, client)) &&
     isStablyReady(cluster, candidate) &&
     !hasDeeperCause(cluster, candidate),
   findRootCauses: (cluster, candidate, errors) => [
@@ -66,6 +68,11 @@ export const readyButFailing = defineServerCause({
   ],
 });
 
+function hasStuckPods(cluster: ClusterState, workload: KubeObject): boolean {
+  const result = getWorkloadView(cluster, workload);
+  return result.is === 'found' && findStuckPods(cluster, result.view) !== undefined;
+}
+
 /** The workload's own failing dependencies are possible root causes. */
 const listFailingTargets = (cluster: ClusterState, candidate: KubeObject): Target[] =>
   listFailingDependencies(cluster, candidate).map(toTarget);
@@ -77,7 +84,7 @@ function listFailingDependencies(cluster: ClusterState, candidate: KubeObject): 
 }
 
 /** Proxies call pod IPs taken from a Service, so the Service can be the cause even if no log mentions it. */
-const listSelectingServices = (cluster: ClusterState, candidate: KubeObject): Target[] =>
+export const listSelectingServices = (cluster: ClusterState, candidate: KubeObject): Target[] =>
   listVisibleServices(cluster, candidate.metadata.namespace)
     .filter(
       (service) =>

@@ -14,6 +14,7 @@ import { externalDependencyDown, licenseInvalid, rateLimited } from './external.
 import { localhostRefused } from './localhost-refused.ts';
 import { proxyRouteWrong } from './proxy-route.ts';
 import { readyButFailing } from './ready-but-failing.ts';
+import { podsStuck } from './stuck-pods.ts';
 import { certificateExpired, certificateVerificationFailed, protocolMismatch } from './tls.ts';
 import { dataStoreAddressSuspect } from './unverified-address.ts';
 
@@ -36,6 +37,7 @@ export const dependencyCauses: readonly Cause[] = [
   rateLimited,
   externalDependencyDown,
   readyButFailing,
+  podsStuck,
   dataStoreFailing,
   dataStoreAddressSuspect,
   callsFailing,

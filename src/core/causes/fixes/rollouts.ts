@@ -88,5 +88,9 @@ export const avoidSurge: Fix = {
 /** Restarts pods whose fault is in the state of the process, unless a restart has already failed to help. */
 export function restartPods({ pods }: WorkloadContext, reason: string): FixValues | undefined {
   const hasRestarted = pods.flatMap(listContainers).some(({ status }) => !status.ready && status.restartCount > 0);
-  return hasRestarted ? undefined : { params: {}, source: 'estimate', reason };
+  return hasRestarted ? undefined : { params: {}, source: 'estimate', reason: describeMitigation(reason) };
 }
+
+/** Tells the approver what replacing pods does and does not do. */
+export const describeMitigation = (reason: string): string =>
+  `This is a mitigation: it does not remove the cause, and it discards what the pods hold in memory and in emptyDir volumes. ${reason}`;

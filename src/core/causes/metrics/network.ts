@@ -16,6 +16,9 @@ import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 import { vacateNode } from '../fixes/nodes.ts';
+import { findSubjectView } from '../fixes/objects.ts';
+import { restartPods } from '../fixes/rollouts.ts';
+import { onWorkload } from '../fixes/workloads.ts';
 
 /** Detects packet loss on a workload, or latency that nothing but the network explains. */
 export const networkDegraded = defineCause({
@@ -24,7 +27,7 @@ export const networkDegraded = defineCause({
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},
-  recommendations: ['pod.delete', 'escalate'],
+  recommendations: ['workload.restart', 'escalate'],
   detect: forDegradedWorkload((cluster, degraded) => {
     const cause = classifyDegradation(cluster, degraded);
     if (cause !== 'network' && cause !== 'latency') return { is: 'healthy' };
@@ -48,8 +51,8 @@ export const networkDegraded = defineCause({
       causedBy: cause === 'latency' ? [...relatedObjects, ...indirectCauses] : relatedObjects,
       recommendations: [
         {
-          id: 'pod.delete',
-          message: `Delete the slow pods of ${view.name}. Their replacements get a new network interface and possibly a different node`,
+          id: 'workload.restart',
+          message: `Restart the slow pods of ${view.name}. Their replacements get a new network interface and possibly a different node`,
         },
         {
           id: 'escalate',
@@ -58,6 +61,21 @@ export const networkDegraded = defineCause({
       ],
     });
   }),
+  fixes: [
+    {
+      action: 'workload.restart',
+      derive: onWorkload((context) => {
+        const view = findSubjectView(context);
+        // A StatefulSet stops each pod before replacing it, which turns slowness into an outage.
+        if (view === undefined || view.kind === 'StatefulSet') return undefined;
+        // Traces alone do not rule out that the application is busy.
+        const { hasCpuMetrics, network } = getDegradation(context.cluster, view);
+        return hasCpuMetrics || network.length > 0
+          ? restartPods(context, 'New pods get a new network interface, and possibly another node.')
+          : undefined;
+      }),
+    },
+  ],
 });
 
 /** Measured packet loss is direct evidence. Unexplained latency points to the network only by elimination. */

@@ -23,6 +23,7 @@ const maxUnhealthyPods = 3;
  */
 const fullScanLogLimit = 150;
 const healthyLogSampleSize = 40;
+const maxReplicas = 3;
 
 /**
  * Plans the next collection round: analyzer queries first, then logs of unhealthy workloads, then logs of healthy ones.
@@ -64,6 +65,10 @@ export function planFollowUpQueries(cluster: ClusterState, scope: Scope, hasLoca
   }
   for (const [candidate, samplePod] of samplePods)
     add(getCurrentLogQueries(findConfirmationPod(cluster, candidate, samplePod)));
+  // One bad replica shows only next to the others. A larger scope gets only the samples.
+  const replicas = workloads.flatMap((object) => findView(cluster, object)?.pods.slice(0, maxReplicas) ?? []);
+  if (scope.object === undefined && replicas.length <= healthyLogSampleSize)
+    add(replicas.flatMap(getCurrentLogQueries));
   return [...queries.values()];
 }
 
@@ -72,7 +77,8 @@ function findConfirmationPod(cluster: ClusterState, candidate: KubeObject, sampl
   const endsWithError = buildLogQueries(samplePod, true).some((query) => {
     const log = cluster.hasLogQuery(samplePod.metadata) ? cluster.logs(query) : undefined;
     return (
-      log?.is === 'found' && extractLogSignals(log.text, cluster.at).some(({ finalLevel }) => finalLevel === 'error')
+      log?.is === 'found' &&
+      extractLogSignals(log.text, cluster.at, log.ages).some(({ finalLevel }) => finalLevel === 'error')
     );
   });
   const view = endsWithError ? findView(cluster, candidate) : undefined;

@@ -11,10 +11,10 @@ import {
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
 import { highVolumeKinds, type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { splitKubeletTimestamps } from '../../../contracts/kubernetes/log-timestamps.ts';
 import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import { redactText } from '../../common/redaction.ts';
 import { parsePods } from '../../model/cluster-state/parse.ts';
-import { splitKubeletTimestamps } from '../../model/logs/timestamps.ts';
 import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
 import type { Cluster, EvidenceRedactor, LogPeriod } from '../../ports.ts';
 import { extractChanges } from './changes.ts';

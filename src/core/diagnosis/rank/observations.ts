@@ -1,21 +1,24 @@
-import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
+import { buildUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
-import { type Evidence, formatObjectRef } from '../../model/finding.ts';
-import { listFrequentErrors, normalizeLogLine } from '../../model/logs/search.ts';
+import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
+import { findNovelLogs, toNovelEvidence } from '../../model/logs/novelty.ts';
 import { selectsWorkload } from '../../model/network/services.ts';
-import { buildLogQueries, listContainers } from '../../model/pods/pod-state.ts';
+import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
+import { isWorkloadKind } from '../../model/workloads/kinds.ts';
 import { describeTemplateChanges } from '../../model/workloads/template-diff.ts';
-import { listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
 
 const maxLogLines = 2;
+const maxNewErrorGaps = 10;
 const maxChanges = 5;
 const maxRelatedWorkloads = 3;
 
 /**
- * Collects observed facts about an unhealthy workload with no known cause: frequent log errors, the latest change,
+ * Collects observed facts about an unhealthy workload with no known cause: new log errors, the latest change,
  * differences between its healthy and unhealthy pods, and related unhealthy workloads.
  */
 export function collectObservations(
@@ -26,7 +29,7 @@ export function collectObservations(
   if (view === undefined) return [];
   const others = unhealthy.filter((report) => report.candidate !== candidate);
   return [
-    ...describeFrequentErrors(cluster, view),
+    ...describeNewErrors(cluster, view),
     ...describeLatestChange(view),
     ...describePodDifferences(view),
     ...describeRelatedWorkloads(cluster, candidate, view, others),
@@ -35,33 +38,26 @@ export function collectObservations(
 
 const getUnhealthyPods = (view: WorkloadView): Pod[] => view.problems.map(({ pod }) => pod);
 
-/** Reports the most frequent errors of unhealthy pods, preferring those that healthy pods do not log. */
-function describeFrequentErrors(cluster: ClusterState, view: WorkloadView): Evidence[] {
-  const readLogs = (pods: readonly Pod[], includeReady?: true) =>
-    pods
-      .flatMap((pod) => buildLogQueries(pod, includeReady))
-      .flatMap((query) => {
-        const log = cluster.logs(query);
-        return log.is === 'found' ? [{ from: formatQuery({ verb: 'logs', ...query }), text: log.text }] : [];
-      });
-  const baseline = new Set(
-    readLogs(listHealthyPods(view), true).flatMap(({ text }) =>
-      listFrequentErrors(text, cluster.at).map((entry) => normalizeLogLine(entry.line)),
-    ),
-  );
-  const seen = new Set<string>();
-  return readLogs(getUnhealthyPods(view))
-    .flatMap(({ from, text }) =>
-      listFrequentErrors(text, cluster.at).map((entry) => ({ ...entry, from, shape: normalizeLogLine(entry.line) })),
-    )
-    .sort((a, b) => Number(baseline.has(a.shape)) - Number(baseline.has(b.shape)) || b.count - a.count)
-    .filter(({ shape }) => !seen.has(shape) && seen.add(shape))
+/**
+ * Reports workloads that keep logging new errors, for when no finding explains anything. They are evidence gaps, so that
+ * the result is not "healthy" and nothing is planned.
+ */
+export const listNewErrorGaps = (cluster: ClusterState, workloads: readonly KubeObject[]): EvidenceGap[] =>
+  workloads
+    .flatMap((workload) => {
+      const result = isWorkloadKind(workload.kind) ? getWorkloadView(cluster, workload) : undefined;
+      const observations = result?.is === 'found' ? describeNewErrors(cluster, result.view) : [];
+      if (result?.is !== 'found' || observations.length === 0 || !result.view.pods.some(isReady)) return [];
+      const gap = buildUnexplainedGap(toTarget(workload), 'its ready pods log errors that are new or surging');
+      return { ...gap, observations: [...observations, ...describeLatestChange(result.view)] };
+    })
+    .slice(0, maxNewErrorGaps);
+
+const describeNewErrors = (cluster: ClusterState, view: WorkloadView): Evidence[] =>
+  findNovelLogs(cluster, view)
+    .filter(({ isOngoing }) => isOngoing)
     .slice(0, maxLogLines)
-    .map(({ from, line, count, shape }) => {
-      const qualifier = baseline.size > 0 && !baseline.has(shape) ? ', only by unhealthy pods' : '';
-      return { from, message: `logged${count > 1 ? ` ${count} times` : ''}${qualifier}: ${line}` };
-    });
-}
+    .map(toNovelEvidence);
 
 function describeLatestChange({ namespace, current, earlier: [previous] }: WorkloadView): Evidence[] {
   if (current === undefined || previous === undefined) return [];

@@ -96,7 +96,7 @@ export function createClusterState(
   function logs(query: LogQuery): ReturnType<ClusterState['logs']> {
     const source = formatQuery({ verb: 'logs', ...query } satisfies EvidenceQuery);
     const result = results.get(source);
-    if (result?.is === 'text') return { is: 'found', text: result.text };
+    if (result?.is === 'text') return { ...result, is: 'found' };
     if (result?.is === 'absent') return { is: 'absent' };
     if (result === undefined) return unknownResult(source, 'not collected');
     return unknownResult(source, result.is === 'unknown' ? result.reason : 'unexpected result type');

@@ -75,6 +75,11 @@ export function parseLogEntries(log: string, collectedAt: Instant, ages?: readon
   return entries;
 }
 
+const monitoringPath = /\/[_-]{0,2}(?:health|ready|readi|live|metrics|ping)[a-z_-]{0,10}\/?$/i;
+/** Whether an entry is a health check or scrape. They succeed while real requests fail, and arrive without any traffic. */
+export const isMonitoring = ({ request, line }: LogEntry): boolean =>
+  request !== undefined && (monitoringPath.test(request.path) || line.includes('kube-probe/'));
+
 /** After a timestamped error or warning, lines without a timestamp are its exception message or stack trace. */
 const continuesEntry = ({ at, level }: LogEntry, line: string, collectedAt: Instant): boolean =>
   at !== undefined &&

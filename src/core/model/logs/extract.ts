@@ -6,19 +6,22 @@ import { createLineMatcher, type LogMatch, matchLogEntry } from './matcher.ts';
 import { findResolvedSignals, isDependencySignal } from './resolved.ts';
 import type { LogSignal, LogSignalKind } from './signal.ts';
 
-const cache = new LRUCache<string, { collectedAt: Instant; signals: readonly LogSignal[] }>({ max: 200 });
+const cache = new LRUCache<string, { collectedAt: Instant; ages: unknown; signals: readonly LogSignal[] }>({
+  max: 200,
+});
 
 /**
  * Extracts the signals from a container log. Results are cached by log text.
  *
  * @param collectedAt - When the log was collected.
+ * @param ages - Each line's age in seconds, if known.
  * @returns Errors, then warnings, then incidental signals, each group in log order.
  */
-export function extractLogSignals(text: string, collectedAt: Instant): readonly LogSignal[] {
+export function extractLogSignals(text: string, collectedAt: Instant, ages?: readonly number[]): readonly LogSignal[] {
   const cached = cache.get(text);
-  if (cached?.collectedAt === collectedAt) return cached.signals;
-  const signals = scanLog(text, collectedAt);
-  cache.set(text, { collectedAt, signals });
+  if (cached?.collectedAt === collectedAt && cached.ages === ages) return cached.signals;
+  const signals = scanLog(text, collectedAt, ages);
+  cache.set(text, { collectedAt, ages, signals });
   return signals;
 }
 
@@ -63,8 +66,8 @@ const maxSignals = 300;
 /** A process that lacks a variable exits during startup, so its log is short. */
 const variableScanChars = 100_000;
 
-function scanLog(log: string, collectedAt: Instant): LogSignal[] {
-  const entries = parseLogEntries(log, collectedAt);
+function scanLog(log: string, collectedAt: Instant, ages: readonly number[] | undefined): LogSignal[] {
+  const entries = parseLogEntries(log, collectedAt, ages);
   const tallies = new Map<string, Tally>();
   const matchLine = createLineMatcher();
   entries.forEach((entry, index) => {

@@ -1,12 +1,16 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
-import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { memoizeByState } from '../cluster-state/list-cache.ts';
-import { ageSeconds, findCondition, isReady, listContainers, type PodContainer } from '../pods/pod-state.ts';
+import type { Evidence } from '../finding.ts';
+import { ageSeconds, findCondition, isReady } from '../pods/pod-state.ts';
 import type { ClusterState } from '../types.ts';
 import type { WorkloadView } from '../workloads/workload-view.ts';
-import { type LogEntry, parseLogEntries } from './entries.ts';
-import { findStatus, toLogTemplate } from './template.ts';
+import {
+  type ContainerLog,
+  getLongestPause,
+  type LogLine,
+  listUsualTemplates,
+  readContainerLogs,
+} from './container-log.ts';
 
 /** A log message that is new or surging in a workload. */
 export interface NovelLog {
@@ -21,35 +25,23 @@ export interface NovelLog {
   /** When it began. Absent if the log has no timestamps or starts later than that. */
   since?: Instant;
   isOngoing: boolean;
+  /** Logged at warning level, and not about a failed request. */
+  isWarning: boolean;
   /** The names of the pods that log it. */
   pods: string[];
 }
 
-interface Line extends LogEntry {
-  index: number;
-  status: number | undefined;
-}
-interface Log {
-  container: PodContainer;
-  from: string;
-  length: number;
-  startsAt: Instant | undefined;
-  /** The lines of each template, oldest first. */
-  templates: ReadonlyMap<string, readonly Line[]>;
-  /** The container is not ready, and this is the log of its last failed run. */
-  hasExited: boolean;
-}
-
-const limits = { pods: 8, entries: 1000, results: 10, sampleChars: 400 };
-const minOccurrences = 3;
-/** A message with this many occurrences is part of the usual work, not of a startup banner. */
-const minUsualOccurrences = 5;
+const limits = { results: 10, sampleChars: 400 };
+/** Healthy software logs a few errors in a row now and then. */
+const minOccurrences = 5;
 /** A message surges if its rate is this many times the earlier one. */
 const surgeFactor = 5;
 /** A lower share of failed requests is normal. */
 const minFailedShare = 0.1;
 /** Shorter bursts and pauses are noise, such as the errors while a dependency restarts. */
 const briefSeconds = 15;
+/** A message that begins this soon after its pod became ready is part of how that release starts. */
+const startupSeconds = 10;
 const maxPauseSeconds = 600;
 /** A few undated lines in a container that is older than this may be from any time. */
 const undated = { recentSeconds: 1800, minOccurrences: 10 };
@@ -60,19 +52,13 @@ const finalEntries = 3;
  * The baselines are the earlier part of the same log, the other replicas and the pods of older revisions.
  *
  * A message that every replica has logged since it started counts only if it reports failed requests, has replaced the
- * usual messages, or precedes an exit. So a release that only logs more is not reported.
+ * usual messages, or comes from an unhealthy pod. So a release that only logs more is not reported.
  *
  * @returns At most 10 messages: ongoing ones first, then by count. Only logs that were collected are read.
  */
 export const findNovelLogs = memoizeByState((cluster, view: WorkloadView): readonly NovelLog[] => {
-  const read = (pods: readonly Pod[]) =>
-    pods
-      .filter(({ metadata }) => cluster.hasLogQuery(metadata))
-      .slice(0, limits.pods)
-      .flatMap(listContainers)
-      .flatMap((container) => readLog(cluster, container) ?? []);
-  const logs = [...read(view.pods), ...read(view.olderPods)];
-  const isOlder = ({ container }: Log) => view.olderPods.includes(container.pod);
+  const logs = readContainerLogs(cluster, view);
+  const isOlder = ({ container }: ContainerLog) => view.olderPods.includes(container.pod);
   const found = logs.flatMap((log) => {
     const { pod, spec } = log.container;
     const peers = logs.filter(
@@ -80,12 +66,21 @@ export const findNovelLogs = memoizeByState((cluster, view: WorkloadView): reado
     );
     const replicas = peers.filter((peer) => isOlder(peer) === isOlder(log));
     const baselines = { replicas, all: isOlder(log) ? replicas : peers };
-    return [...log.templates.keys()].flatMap((template) => assessTemplate(cluster, log, template, baselines) ?? []);
+    const isUnhealthy = view.problems.some((problem) => problem.pod === pod);
+    return [...log.templates.keys()].flatMap(
+      (template) => assessTemplate(cluster, log, template, { ...baselines, isUnhealthy }) ?? [],
+    );
   });
   return [...Map.groupBy(found.sort(compareLogs), ({ template }) => template).values()]
     .flatMap(([first, ...rest]) => (first === undefined ? [] : mergeLogs(first, rest)))
     .sort(compareLogs)
     .slice(0, limits.results);
+});
+
+/** Quotes a message as evidence. */
+export const toNovelEvidence = ({ from, sample, count, since }: NovelLog): Evidence => ({
+  from,
+  message: `logged${count > 1 ? ` ${count} times` : ''}${since ? ` since ${since}` : ''}: ${sample}`,
 });
 
 const compareLogs = (a: NovelLog, b: NovelLog): number =>
@@ -98,88 +93,61 @@ function mergeLogs(first: NovelLog, rest: readonly NovelLog[]): NovelLog {
   return { ...first, count, pods: [...new Set(all.flatMap(({ pods }) => pods))], ...(since && { since }) };
 }
 
-function readLog(cluster: ClusterState, container: PodContainer): Log | undefined {
-  const { pod, spec, status } = container;
-  const hasExited = !status.ready && (status.state?.terminated ?? status.lastState?.terminated)?.exitCode;
-  const previous = Boolean(hasExited) && status.state?.terminated === undefined;
-  const query = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name, container: spec.name, previous };
-  const log = cluster.peekLog(query);
-  if (log === undefined) return undefined;
-  const lines = parseLogEntries(log.text, cluster.at, log.ages)
-    .slice(-limits.entries)
-    .map((entry, index): Line => ({ ...entry, index, status: findStatus(entry) }));
-  return {
-    container,
-    from: formatQuery({ verb: 'logs', ...query }),
-    length: lines.length,
-    startsAt: lines.find(({ at }) => at !== undefined)?.at,
-    templates: Map.groupBy(lines, toLogTemplate),
-    hasExited: Boolean(hasExited),
-  };
-}
-
 function assessTemplate(
   cluster: ClusterState,
-  log: Log,
+  log: ContainerLog,
   template: string,
-  baselines: Record<'replicas' | 'all', readonly Log[]>,
+  baselines: Record<'replicas' | 'all', readonly ContainerLog[]> & { isUnhealthy: boolean },
 ): NovelLog | undefined {
   const all = log.templates.get(template) ?? [];
   const last = all.at(-1);
   if (last === undefined || template === '') return undefined;
   const { level, status = 0 } = last;
   if (status > 0 ? status < 400 && level !== 'error' : level === 'info') return undefined;
-  const report = (lines: readonly Line[], since: Instant | undefined, isOngoing: boolean): NovelLog => ({
+  const report = (lines: readonly LogLine[], since: Instant | undefined, isOngoing: boolean): NovelLog => ({
     template,
     sample: [last.line.trim(), ...last.texts.slice(1).slice(-1)].join(' ').slice(0, limits.sampleChars),
     from: log.from,
     count: lines.length,
     ...(since && { since }),
     isOngoing,
+    isWarning: level === 'warn' && status < 500,
     pods: [log.container.pod.metadata.name],
   });
-  const lacking = (peers: readonly Log[]) => peers.filter((peer) => !peer.templates.has(template));
-  if (log.hasExited && last.index >= log.length - finalEntries)
+  const lacking = (peers: readonly ContainerLog[]) => peers.filter((peer) => !peer.templates.has(template));
+  if (
+    log.hasExited
+      ? last.index >= log.length - finalEntries
+      : baselines.isUnhealthy && level === 'error' && isOngoing(cluster, log, all)
+  )
     return lacking(baselines.all).length === baselines.all.length ? report(all, undefined, true) : undefined;
 
   const onset = findOnset(log, all);
   const lines = all.slice(onset ?? 0);
   const [first, , third] = lines;
-  if (first === undefined || third === undefined) return undefined;
+  if (first === undefined || third === undefined || lines.length < minOccurrences) return undefined;
   const isError = level === 'error' || status >= 500;
   // A replica that logs little may not have had the occasion.
-  const isActive = (peer: Log) => listUsual(peer, peer.length).length > 0;
+  const isActive = (peer: ContainerLog) => listUsualTemplates(peer).length > 0;
   const hasStopped = (usual: string) => (log.templates.get(usual)?.at(-1)?.index ?? -1) < third.index;
   const isNovel =
-    (status >= 400 && isError && lines.length >= minFailedShare * (log.length - first.index)) ||
-    (onset !== undefined && (isError || level === 'warn' || listUsual(log, first.index).some(hasStopped))) ||
-    (isError && lines.length >= minUsualOccurrences && lacking(baselines.replicas).some(isActive)) ||
-    (lines.length >= minUsualOccurrences &&
-      lacking(baselines.all).some((peer) => isActive(peer) && listUsual(peer, peer.length).every(hasStopped)));
+    (status >= 500 && lines.length >= minFailedShare * (log.length - first.index)) ||
+    (onset !== undefined && (isError || level === 'warn' || listUsualTemplates(log, first.index).some(hasStopped))) ||
+    (isError && lacking(baselines.replicas).some(isActive)) ||
+    lacking(baselines.all).some((peer) => isActive(peer) && listUsualTemplates(peer).every(hasStopped));
   if (!isNovel) return undefined;
   return report(lines, onset === undefined ? undefined : first.at, !log.hasExited && isOngoing(cluster, log, lines));
 }
 
-/** Lists the templates that a log repeats before an entry, up to shortly before it. */
-const listUsual = (log: Log, end: number): string[] =>
-  [...log.templates].flatMap(([template, lines]) => {
-    const before = lines.filter(({ index }) => index < end);
-    const [first, last] = [before[0], before.at(-1)];
-    if (first === undefined || last === undefined || before.length < minUsualOccurrences) return [];
-    const isBurst = first.at && last.at && last.index < bannerEntries && secondsBetween(first.at, last.at) < 2;
-    return last.index >= end / 2 && !isBurst && last.level !== 'error' && last.level !== 'warn' ? template : [];
-  });
-const bannerEntries = 50;
-
 /** Returns the position of each line in its log: in seconds if all are dated, and otherwise in entries. */
-function locate({ startsAt }: Log, lines: readonly Line[]): { positions: number[]; isDated: boolean } {
+function locate({ startsAt }: ContainerLog, lines: readonly LogLine[]): { positions: number[]; isDated: boolean } {
   const seconds = lines.flatMap(({ at }) => (at && startsAt ? secondsBetween(startsAt, at) : []));
   const isDated = seconds.length === lines.length;
   return { positions: isDated ? seconds : lines.map(({ index }) => index), isDated };
 }
 
 /** Returns the occurrence at which a message began or surged, if the log shows the container at work before that. */
-function findOnset(log: Log, lines: readonly Line[]): number | undefined {
+function findOnset(log: ContainerLog, lines: readonly LogLine[]): number | undefined {
   const { positions } = locate(log, lines);
   const end = positions.at(-1) ?? 0;
   let best: { onset: number; score: number } | undefined;
@@ -196,15 +164,15 @@ function findOnset(log: Log, lines: readonly Line[]): number | undefined {
   const { pod, status } = log.container;
   const readyAt = isReady(pod) ? findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime : undefined;
   const uptime = line.at === undefined ? undefined : ageSeconds(readyAt ?? status.state?.running?.startedAt, line.at);
-  const wasWorking = uptime === undefined ? listUsual(log, line.index).length > 0 : uptime >= briefSeconds;
+  const wasWorking = uptime === undefined ? listUsualTemplates(log, line.index).length > 0 : uptime >= startupSeconds;
   return wasWorking ? best?.onset : undefined;
 }
 
 /** Whether a message has lasted longer than a burst, and its present pause is no longer than its earlier ones. */
-function isOngoing(cluster: ClusterState, log: Log, lines: readonly Line[]): boolean {
+function isOngoing(cluster: ClusterState, log: ContainerLog, lines: readonly LogLine[]): boolean {
   const { positions, isDated } = locate(log, lines);
   const [first = 0, last = 0] = [positions[0], positions.at(-1)];
-  const pause = 2 * Math.max(...positions.slice(-10).map((position, i, all) => position - (all[i - 1] ?? position)));
+  const pause = 2 * getLongestPause(positions);
   if (isDated) {
     const age = ageSeconds(lines.at(-1)?.at, cluster.at) ?? 0;
     // The lines that were read of a busy log may cover only seconds.

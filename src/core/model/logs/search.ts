@@ -2,7 +2,7 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Evidence } from '../finding.ts';
-import { ageSeconds, buildLogQueries } from '../pods/pod-state.ts';
+import { ageSeconds, buildLogQueries, listContainers } from '../pods/pod-state.ts';
 import type { ClusterState, LogQuery } from '../types.ts';
 import type { WorkloadView } from '../workloads/workload-view.ts';
 import { type LogEntry, parseLogEntries } from './entries.ts';
@@ -89,9 +89,10 @@ export function listFrequentErrors(log: string, collectedAt: Instant): RepeatedE
 }
 
 const recentSeconds = 1800;
+const minUndatedOccurrences = 10;
 
 /**
- * Searches the last 30 minutes of a pod's logs. Entries without a timestamp count as recent.
+ * Searches the last 30 minutes of a pod's logs. Undated entries count only if the container is that new or they are frequent.
  *
  * @returns The number of matches and the last matching line, or undefined if there are none.
  */
@@ -104,8 +105,11 @@ export function findRecentLogLines(
   const matches = buildLogQueries(pod, true).flatMap((query) => {
     const log = cluster.logs(query);
     if (log.is !== 'found') return [];
-    return parseLogEntries(log.text, cluster.at)
-      .filter((entry) => (ageSeconds(entry.at, cluster.at) ?? 0) <= recentSeconds && predicate(entry))
+    const entries = parseLogEntries(log.text, cluster.at, log.ages).filter(predicate);
+    const { status } = listContainers(pod).find(({ spec }) => spec.name === query.container) ?? {};
+    const startedAt = entries.length < minUndatedOccurrences ? status?.state?.running?.startedAt : undefined;
+    return entries
+      .filter(({ at }) => (ageSeconds(at ?? startedAt, cluster.at) ?? 0) <= recentSeconds)
       .map(({ line }) => ({ from: formatQuery({ verb: 'logs', ...query }), message: line.trim().slice(0, 300) }));
   });
   const line = matches.at(-1);

@@ -87,7 +87,7 @@ function readSignals(cluster: ClusterState, view: WorkloadView, healthy: boolean
     if (log.is !== 'found') continue;
     if (log.text.trim() !== '') containersWithOutput.add(`${query.pod}/${query.container}`);
     const from = formatQuery({ verb: 'logs', ...query });
-    for (const signal of extractLogSignals(log.text, cluster.at))
+    for (const signal of extractLogSignals(log.text, cluster.at, log.ages))
       signals.push({
         ...signal,
         ...inferHost(cluster, view, signal, log.text),

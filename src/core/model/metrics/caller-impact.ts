@@ -56,6 +56,19 @@ export function findDegradedCalls(cluster: ClusterState, view: WorkloadView): Tr
   });
 }
 
+/** Whether a workload's calls are slow to several callees that all answer other callers quickly. */
+export function hasSlowEgress(cluster: ClusterState, view: WorkloadView): boolean {
+  const isSlow = listCallees(cluster, view).flatMap((callee) => {
+    const calls = 'view' in callee ? listTracedCalls(cluster, callee.view) : [];
+    const { own = [], others = [] } = Object.groupBy(calls, ({ caller }) => (caller === view ? 'own' : 'others'));
+    const latency = own[0]?.call.p90Milliseconds;
+    const usual = others.flatMap(({ call }) => call.p90Milliseconds ?? []);
+    if (latency === undefined) return [];
+    return usual.length > 0 && latency > Math.max(...usual) * slowCallFactor + slowCallMinDelayMs;
+  });
+  return isSlow.length > 1 && isSlow.every(Boolean) && getDegradation(cluster, view).symptoms.length > 0;
+}
+
 /** Returns the lowest baseline latency among degraded callers: an upper bound on how long their calls used to take. */
 function getCallerBaselineLatency(cluster: ClusterState, view: WorkloadView): number | undefined {
   const latencies = listEffectiveCallers(cluster, view)

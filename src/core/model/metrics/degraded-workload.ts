@@ -15,6 +15,7 @@ import { type Callee, listCalledServices, listCallees, listCallers, listConfigur
 import {
   findDegradedCalls,
   getDegradationWithCallerImpact,
+  hasSlowEgress,
   isOnlySharedDependency,
   listEffectiveCallers,
 } from './caller-impact.ts';
@@ -236,6 +237,10 @@ function findDegradedDependencies(cluster: ClusterState, view: WorkloadView): Ta
         (caller) => caller.problems.length > 0 || hasOnlyLostTraffic(getDegradation(cluster, caller)),
       ),
     ).map(toTarget);
+  // A delay on a caller's network also counts towards the latency that its callees measure.
+  if (hasSlowEgress(cluster, view)) return [];
+  const slowCallers = listCallers(cluster, view).filter((caller) => hasSlowEgress(cluster, caller));
+  if (slowCallers.length > 0) return slowCallers.map(toTarget);
   const followsRelease = findPrecedingRelease(cluster, view, getDegradation(cluster, view).symptoms) !== undefined;
   return traverse(view, (workload) =>
     listEffectiveCallees(cluster, workload).filter(

@@ -11,6 +11,8 @@ import { ageSeconds, findCondition, isReady, listContainers } from './pod-state.
 
 /** A new node gets its labels and loses its startup taints within this time. */
 const nodeJoinSeconds = 300;
+/** The kubelet starts the containers of existing pods within this time of reporting its node ready. */
+const bootSeconds = 30;
 /** Containers that exit this close together were stopped by the same event. */
 const simultaneousSeconds = 5;
 /** The exit code that runtimes record for a container that was running when its node went down. */
@@ -107,7 +109,7 @@ function listVisiblePods(cluster: ClusterState, namespace: string | undefined): 
   return listed.is === 'found' ? parsePods(listed.objects).valid : [];
 }
 
-/** Whether the pod's containers last exited just before a reboot of their node, or together with those of another workload on the same node. */
+/** Whether the pod's containers last exited around a reboot of their node, or together with those of another workload on it. */
 function wasRestartedWithNode(cluster: ClusterState, pod: Pod): boolean {
   const listExits = (item: Pod) => listContainers(item).flatMap(({ status }) => status.lastState?.terminated ?? []);
   const getAge = ({ finishedAt }: { finishedAt?: unknown }) => ageSeconds(finishedAt, cluster.at) ?? Number.NaN;
@@ -119,6 +121,17 @@ function wasRestartedWithNode(cluster: ClusterState, pod: Pod): boolean {
   );
   const delays = exits.map((exit) => getAge(exit) - getAge({ finishedAt: reboot?.last }));
   if (delays.every((seconds) => seconds >= -simultaneousSeconds && seconds <= nodeJoinSeconds)) return true;
+  // The first run after a boot can fail because what it needs is not up yet.
+  const node = cluster.list('Node', undefined);
+  const { status } =
+    parseNodes(node.is === 'found' ? node.objects : []).valid.find(
+      ({ metadata }) => metadata.name === pod.spec.nodeName,
+    ) ?? {};
+  const bootAge = getAge({ finishedAt: findCondition(status?.conditions, 'Ready')?.lastTransitionTime });
+  const isFirstRun = (exit: (typeof exits)[number]) =>
+    Math.abs(bootAge - getAge({ finishedAt: exit.startedAt })) <= bootSeconds &&
+    bootAge - getAge(exit) <= nodeJoinSeconds;
+  if (exits.every(isFirstRun)) return true;
   const neighbors = listVisiblePods(cluster, pod.metadata.namespace)
     .filter((other) => other.spec.nodeName === pod.spec.nodeName && getOwner(other) !== getOwner(pod))
     .flatMap(listExits)

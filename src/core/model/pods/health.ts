@@ -1,4 +1,4 @@
-import type { Instant } from '../../../contracts/common/time.ts';
+import { type Instant, parseInstant, secondsBetween, toInstant } from '../../../contracts/common/time.ts';
 import type { Container, Pod } from '../../../contracts/kubernetes/core.ts';
 import {
   ageSeconds,
@@ -33,6 +33,24 @@ export function isStandby(pod: Pod, siblings: readonly Pod[], at: Instant): bool
     siblings.some(isReady)
   );
 }
+
+/** Returns when the last of a pod's running containers started, or else when the pod was created. */
+export function getStartTime(pod: Pod): Instant {
+  const times = listContainers(pod).flatMap(({ status }) => parseInstant(status.state?.running?.startedAt) ?? []);
+  return times.sort().at(-1) ?? parseInstant(pod.metadata.creationTimestamp) ?? toInstant(0);
+}
+
+/** Whether a pod's containers are all running, and the pod became unready after they had started. */
+export function hasLostReadiness(pod: Pod): boolean {
+  const ready = findCondition(pod.status?.conditions, 'Ready');
+  const statuses = listContainers(pod).flatMap(({ init, status }) => (init ? [] : status));
+  // A readiness gate can make a pod unready although its containers are ready.
+  const isRunning = statuses.every(({ state }) => state?.running) && statuses.some((status) => !status.ready);
+  const unreadyAt = ready?.status === 'False' ? parseInstant(ready.lastTransitionTime) : undefined;
+  return isRunning && unreadyAt !== undefined && secondsBetween(getStartTime(pod), unreadyAt) >= minReadySeconds;
+}
+/** The Ready condition of a restarted container can be set a moment after it has started. */
+const minReadySeconds = 10;
 
 /** The broad category of a pod's failure. */
 export type Symptom = 'image' | 'config' | 'crash' | 'not-ready' | 'pending';

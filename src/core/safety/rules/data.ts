@@ -4,6 +4,7 @@ import { listItems } from '../../actions/workloads/workload.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { getPodOwner, isDaemonOrStaticPod } from '../../model/nodes/node-pods.ts';
+import { hasLostReadiness } from '../../model/pods/health.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { getPodConstraints, matchesNodeConstraints } from '../../model/scheduling/constraints.ts';
 import { listNodeInfos } from '../../model/scheduling/node-resources.ts';
@@ -106,8 +107,9 @@ const ephemeralData: SafetyRule = {
         const volumes = listMounts(pod, container).map(({ volume }) => volume);
         if (type === undefined || volumes.some(isPersistent) || !hasRun([pod], container.image)) return [];
         // An emptyDir outlasts a crash, but the container's own files do not.
-        if (!isReady(pod) && !volumes.some((volume) => 'emptyDir' in volume)) return [];
-        const isServing = type === 'database' && isReady(pod) && !expendable.includes(pod);
+        const isIntact = isReady(pod) || hasLostReadiness(pod);
+        if (!isIntact && !volumes.some((volume) => 'emptyDir' in volume)) return [];
+        const isServing = type === 'database' && isIntact && !expendable.includes(pod);
         return (isServing ? refuseUnlessChosen : warn)(
           `${getPodOwner(pod).name} has no persistent volume, so replacing ${formatPod(pod)} deletes its data`,
         );

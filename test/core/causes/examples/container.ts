@@ -1,6 +1,6 @@
 import { configMap } from '../../diagnosis/builders/network.ts';
 import { ago, crashLoopStatus, event, pod, running, terminatedState } from '../../diagnosis/builders/objects.ts';
-import { repeatEveryMinute, type UnknownRecord } from '../../diagnosis/scenarios/fixtures.ts';
+import { repeatEveryMinute, type UnknownRecord, workloadFixtures } from '../../diagnosis/scenarios/fixtures.ts';
 import {
   cart,
   crashing,
@@ -249,11 +249,25 @@ export const containerExamples: Example[] = [
   },
   { cause: 'pod.data-corrupted', evidence: cart(crashing('sqlite3.DatabaseError: database disk image is malformed')) },
   {
+    cause: 'pod.process-killed',
+    evidence: workloadFixtures('shop/cart', { logs: 'starting worker\nKilled\n'.repeat(6) }),
+    action: 'workload.set-resources',
+  },
+  {
     cause: 'pod.disk-full',
     evidence: cart(
       crashing("OSError: [Errno 28] No space left on device: '/data/cart.db'"),
       withVolume({ emptyDir: { medium: 'Memory', sizeLimit: '64Mi' } }),
     ),
+  },
+  {
+    cause: 'pod.disk-full',
+    evidence: workloadFixtures('shop/cart', {
+      container: { volumeMounts: [{ name: 'spool', mountPath: '/spool' }] },
+      spec: { volumes: [{ name: 'spool', emptyDir: { sizeLimit: '1Gi' } }] },
+      logs: repeatEveryMinute('ERROR write /spool/7: no space left on device'),
+    }),
+    action: 'workload.restart',
   },
   {
     cause: 'pod.file-system-read-only',

@@ -459,7 +459,11 @@ export const recordedExamples: Example[] = [
     params: { revision: 1 },
     target: 'Deployment orders',
   },
-  { cause: 'workload.network-degraded', evidence: fromRecording('069-zones-network-latency') },
+  {
+    cause: 'workload.network-degraded',
+    evidence: fromRecording('069-zones-network-latency'),
+    action: 'workload.restart',
+  },
   {
     cause: 'workload.outside-limit-range',
     evidence: fromRecording('096-limit-range-rejects-balances'),

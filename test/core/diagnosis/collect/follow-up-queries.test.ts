@@ -44,9 +44,10 @@ const requestedLogs = (objects: KubeObject[], scope: Parameters<typeof planFollo
 
 const all = [...healthyWorkload('cart'), crash, ...healthyWorkload('mail')];
 
-test('requests logs of unhealthy pods, then a healthy replica, then other workloads', () => {
-  expect(requestedLogs(all, { namespace: 'shop' })).toEqual(['cart-x previous', 'cart-x', 'cart-a', 'mail-a']);
-  expect(requestedLogs(all, { namespace: 'shop' }, true)).toEqual(['cart-x previous', 'cart-x', 'cart-a', 'mail-a']);
+test('requests logs of unhealthy pods, then a healthy replica, then other workloads and replicas', () => {
+  const expected = ['cart-x previous', 'cart-x', 'cart-a', 'mail-a', 'cart-b', 'mail-b'];
+  expect(requestedLogs(all, { namespace: 'shop' })).toEqual(expected);
+  expect(requestedLogs(all, { namespace: 'shop' }, true)).toEqual(expected);
 });
 
 test('samples healthy workloads in a large cluster, starting with three clients per database', () => {

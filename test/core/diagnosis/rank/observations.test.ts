@@ -62,8 +62,7 @@ describe('observations about an unhealthy workload with no known cause', () => {
       '1 of 2 ready',
       'container app CrashLoopBackOff, exit 1, 4 restarts',
       `last line: ${newError} 18`,
-      `logged 2 times, only by unhealthy pods: ${newError} 17`,
-      `logged 3 times: ${baselineError}`,
+      `logged 2 times: ${newError} 18`,
       expect.stringMatching(
         /^last changed in revision 2 at \S+: env A \(removed\) of container app; env B \(added\) of container app; image of container app: \S+:1 to \S+:2$/,
       ),

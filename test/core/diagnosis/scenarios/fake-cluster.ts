@@ -1,4 +1,5 @@
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { formatQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { SignalType } from '../../../../src/contracts/diagnosis/signals.ts';
 import type { Kind, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
@@ -6,6 +7,7 @@ import type { collectClusterState } from '../../../../src/core/diagnosis/collect
 import type { Cluster } from '../../../../src/core/ports.ts';
 import { object } from '../builders/network.ts';
 import { node } from '../builders/nodes.ts';
+import { collectedAt } from '../builders/objects.ts';
 import { type Fixture, isObject } from './fixtures.ts';
 
 export interface ClusterContents {
@@ -43,7 +45,13 @@ export function createFakeCluster(
       (await list(kind, namespace)).find(({ metadata }) => metadata.name === name),
     logs: async (query) => {
       const result = logs.get(formatQuery({ verb: 'logs', ...query }));
-      return result?.is === 'text' ? result.text : undefined;
+      if (result?.is !== 'text') return undefined;
+      const { text, ages } = result;
+      if (!query.timestamps || ages === undefined) return text;
+      const lines = text.split('\n');
+      return ages
+        .map((age, index) => `${addSeconds(collectedAt, -age).replace('Z', '000000Z')} ${lines[index]}\n`)
+        .join('');
     },
     ...(signals && { signals: { read: async (type: SignalType) => signals[type] ?? [] } as never }),
   };

@@ -87,7 +87,7 @@ describeScenarios('misleading log errors', {
     ],
   },
   'ignores an expired end-user token during a database timeout': {
-    expected: ['Deployment/orders-db workload.ready-but-failing'],
+    expected: ['Deployment/orders-db workload.pods-stuck'],
     fixtures: [
       ...workloadFixtures('shop/orders-db'),
       serviceFixture('shop/orders-db', 5432),

@@ -41,7 +41,7 @@ describeScenarios('ignores harmless server log messages', {
     ],
   },
   'nginx missing favicon alongside an upstream timeout': {
-    expected: ['Deployment/orders workload.ready-but-failing'],
+    expected: ['Deployment/orders workload.pods-stuck'],
     fixtures: [
       ...orders,
       ...workloadFixtures('shop/web', {

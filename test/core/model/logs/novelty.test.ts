@@ -75,6 +75,7 @@ test('reports when a message began, how often it was logged and by which pods', 
       count: 50,
       since: new Date(ago(96)).toISOString(),
       isOngoing: true,
+      isWarning: false,
       pods: ['cart-a', 'cart-b'],
     },
   ]);

@@ -224,6 +224,9 @@ const examples: Partial<Record<LogSignalKind, Row[]>> = {
     ['error: Dirty database version 12. Fix and force version.', { name: '12' }],
   ],
   'command-missing': [
+    ['/bin/sh: 1: exec: gunicorn: not found', { name: 'gunicorn' }],
+    ['sh: node: not found', { name: 'node' }],
+    ['./start: line 3: /opt/run: not found', { name: '/opt/run' }],
     ['/entrypoint.sh: line 12: envsubst: command not found', { name: 'envsubst' }],
     ['exec /usr/local/bin/app: exec format error', { name: '/usr/local/bin/app' }],
   ],
@@ -289,4 +292,12 @@ test.each([
   '  --retry-on string   retry when connection refused (default "never")',
 ])('finds no signal in: %s', (line) => {
   expect(extractLogSignals(line, collectedAt)).toEqual([]);
+});
+
+test.each([
+  'urllib.error.HTTPError: HTTP Error 404: Not Found',
+  'ERROR could not load tenant acme: not found',
+  'Error: fetching /feeds/7: 404: not found',
+])('"%s" is not a missing command', (line) => {
+  expect(extractLogSignals(line, '2026-03-03T10:00:00.000Z').map(({ kind }) => kind)).not.toContain('command-missing');
 });

@@ -5,6 +5,7 @@ import { isRuleCause } from '../../../../contracts/diagnosis/user-rules.ts';
 import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { Symptom, SymptomRecord } from '../../../../contracts/remediation/symptom.ts';
+import { podsStuck } from '../../../causes/dependency/stuck-pods.ts';
 import { toTarget } from '../../../model/finding.ts';
 import { toTargetKey } from '../../../model/format.ts';
 import { getWorkloadMetrics } from '../../../model/metrics/lookup.ts';
@@ -167,7 +168,7 @@ const findFullVolume = (cluster: ClusterState, object: Resource): Symptom[] =>
     ? [{ type: 'full_volume', object, samples: [] }]
     : [];
 
-const isRestart = ({ action }: Plan): boolean => action.id === 'workload.restart';
+const isRestart = ({ action, pattern }: Plan): boolean => action.id === 'workload.restart' || pattern === podsStuck.id;
 
 /** Returns the factor by which a plan enlarges a volume, if it does. */
 function getAddedCapacity({ steps }: Plan): number | undefined {

@@ -2,7 +2,7 @@ import { formatResource, type Resource } from '../../../../contracts/common/reso
 import { normalizeLine } from '../../../../contracts/common/text.ts';
 import { formatDuration, type Instant } from '../../../../contracts/common/time.ts';
 import type { Symptom, SymptomOf, WatchedWorkload } from '../../../../contracts/remediation/symptom.ts';
-import { type LogEntry, parseLogEntries } from '../../../model/logs/entries.ts';
+import { isMonitoring, type LogEntry, parseLogEntries } from '../../../model/logs/entries.ts';
 import { createLineMatcher, type LogMatch, matchLogEntry } from '../../../model/logs/matcher.ts';
 import { ended, type SymptomStatus, toOpen, unchangedShare } from './status.ts';
 
@@ -17,11 +17,6 @@ export interface LogSummary {
 }
 /** A summary, or why the logs could not be read. */
 export type LogReading = LogSummary | { reason: string };
-
-/** Health checks and scrapes succeed while real requests fail, and arrive without any traffic. */
-const monitoringPath = /\/[_-]{0,2}(?:health|ready|readi|live|metrics|ping)[a-z_-]{0,10}\/?$/i;
-const isMonitoring = ({ request, line }: LogEntry): boolean =>
-  request !== undefined && (monitoringPath.test(request.path) || line.includes('kube-probe/'));
 
 const templateWords = 8;
 const maxErrors = 5;

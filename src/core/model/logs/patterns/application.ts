@@ -48,7 +48,9 @@ export const applicationPatterns: readonly LogPattern[] = [
   ),
   ...defineLocalPatterns(
     'command-missing',
-    /exec: "(?<name>[^"]{1,200})": (?:executable file not found|stat|no such file)|(?:^|[:\s])(?<name2>[\w./-]{1,200}): (?:command )?not found$|executable file not found|command not found:? ?(?<name3>[\w./-]{0,100})/i,
+    // A shell starts the line with its own name or that of the script. Others end errors with "not found" too.
+    /(?:^|\s)(?:\S{0,200}sh|\S{0,200}\/\S{1,200}): (?:(?:line )?\d{1,6}: |exec: |eval: ){0,3}(?<name>(?!\d+:)[\w./-]{1,200}): not found$|(?:^|[:\s])(?<name2>[\w./-]{1,200}): command not found$/,
+    /exec: "(?<name>[^"]{1,200})": (?:executable file not found|stat|no such file)|executable file not found|command not found:? ?(?<name3>[\w./-]{0,100})/i,
     /exec user process caused|exec (?<name>\/[^\s:]{1,200}): (?:no such file|exec format error)|argument list too long|can't open '?(?<name2>\/[^\s':]{1,200})'?: no such file/i,
   ),
   ...defineLocalPatterns(
