@@ -148,7 +148,7 @@ function toReason(error: unknown): string {
 }
 
 async function readCluster(ports: RecordingPorts, request: ReadRequest, recording: Recording, startedAt: Instant) {
-  const { client, settings, only } = request;
+  const { client, settings } = request;
   const context = await createContext(ports, request, recording, startedAt);
   const failures: Failure[] = [];
   const errors: unknown[] = [];
