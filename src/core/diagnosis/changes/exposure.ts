@@ -1,13 +1,16 @@
 // How much the failure of one part of a dependency path can be due to a changed object.
+
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listReferences, readsKey } from '../../actions/consumers.ts';
 import { revertFields } from '../../model/changes/revert.ts';
 import { asRecord, parseServices } from '../../model/cluster-state/parse.ts';
 import type { Hop } from '../../model/dependencies/dependency-path.ts';
 import { toTargetKey } from '../../model/format.ts';
-import { matchesServiceSelector } from '../../model/network/services.ts';
+import { listWorkloadSummaries, matchesServiceSelector } from '../../model/network/services.ts';
 import { listPvcReferences } from '../../model/storage/pvcs.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { matchesLabelSelector } from '../../model/workloads/label-selector.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import type { Difference } from './differences.ts';
@@ -21,7 +24,13 @@ const accessKinds = /^(?:Cluster)?Role(?:Binding)?$/;
  *
  * @param errors - What the path logs, in lowercase.
  */
-export function weighLink(difference: Difference, hop: Hop, failure: Failure | undefined, errors: string): number {
+export function weighLink(
+  cluster: ClusterState,
+  difference: Difference,
+  hop: Hop,
+  failure: Failure | undefined,
+  errors: string,
+): number {
   const { target, type } = difference;
   if (toTargetKey(target) === toTargetKey(hop.target)) return type === 'created' ? 0 : 1;
   if (target.namespace !== undefined && target.namespace !== hop.target.namespace) return 0;
@@ -34,7 +43,12 @@ export function weighLink(difference: Difference, hop: Hop, failure: Failure | u
   const specs = versions.map((version) => asRecord(version.spec));
   switch (target.kind) {
     case 'ConfigMap':
-      return type !== 'created' && listReferences(spec, target.name).length > 0 ? 1 : 0;
+      if (type === 'created') return 0;
+      if (listReferences(spec, target.name).length > 0) return 1;
+      // With its own account, a workload may read a ConfigMap through the API.
+      return spec.serviceAccountName && spec.serviceAccountName !== 'default' && !isReferenced(cluster, target)
+        ? 0.8
+        : 0;
     case 'ServiceAccount':
       return type !== 'created' && (spec.serviceAccountName ?? 'default') === target.name ? 1 : 0;
     case 'PersistentVolumeClaim':
@@ -80,8 +94,15 @@ function isFormerBackend(service: KubeObject, { type }: Difference, versions: re
   return selected.at(-1) === true && (type === 'deleted' || selected[0] === false);
 }
 
-/** Whether a workload reads a changed field of a ConfigMap. Fields of other kinds always apply. */
-export const usesField = ({ target }: Difference, { path }: FieldDiff, failure: Failure | undefined): boolean =>
-  target.kind !== 'ConfigMap' ||
-  path[0] !== 'data' ||
-  listReferences(failure?.view.template.spec, target.name).some((reference) => readsKey(reference, [String(path[1])]));
+const isReferenced = (cluster: ClusterState, { namespace, name }: Target): boolean =>
+  listWorkloadSummaries(cluster, namespace).some(({ template }) => listReferences(template.spec, name).length > 0);
+
+/** Lists the references of a workload's pods to a changed ConfigMap. Empty for other kinds. */
+export const listUses = ({ target }: Difference, failure: Failure | undefined) =>
+  target.kind === 'ConfigMap' ? listReferences(failure?.view.template.spec, target.name) : [];
+
+/** Whether a changed field applies to a workload, which may refer to only some keys of a ConfigMap. */
+export function usesField(difference: Difference, { path }: FieldDiff, failure: Failure | undefined): boolean {
+  const uses = path[0] === 'data' ? listUses(difference, failure) : [];
+  return uses.length === 0 || uses.some((reference) => readsKey(reference, [String(path[1])]));
+}

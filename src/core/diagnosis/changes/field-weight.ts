@@ -108,9 +108,11 @@ export function findMention({ path, before, after, context }: FieldDiff, errors:
   // Every failed pull names its image, whatever the reason.
   if (path.at(-1) === 'image' && errors.includes('pull')) return undefined;
   const [older, newer] = [toWords(before), toWords(after)];
+  // Logs and events name their container anyway.
+  const own = toWords(path.filter((_, index) => /ontainers$/.test(String(path[index - 1]))));
   const changed = [...newer.filter((word) => !older.includes(word)), ...older.filter((word) => !newer.includes(word))];
   // A status code or a duration in any log line can equal a short number.
-  const value = changed.find((word) => !/^\d{3}$/.test(word) && hasWord(errors, word));
+  const value = changed.find((word) => !/^\d{3}$/.test(word) && !own.includes(word) && hasWord(errors, word));
   if (value !== undefined) return { word: value, isValue: true };
   const last = path.findLast((part) => part !== 'value');
   const container = path.at(-2) === 'containers' ? [] : [typeof last === 'object' ? last.value : last];
@@ -118,6 +120,6 @@ export function findMention({ path, before, after, context }: FieldDiff, errors:
     typeof part === 'object' && path[index - 1] === 'env' ? part.value : [],
   );
   const names = toWords([...container, ...variable, ...(context ? [newer[0], older[0]] : [])]);
-  const name = names.find((word) => word !== 'image' && hasWord(errors, word));
+  const name = names.find((word) => word !== 'image' && !own.includes(word) && hasWord(errors, word));
   return name === undefined ? undefined : { word: name, isValue: false };
 }

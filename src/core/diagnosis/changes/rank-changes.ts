@@ -7,7 +7,7 @@ import { getServiceSelector, listServicePods } from '../../model/network/service
 import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { type Difference, listDifferences } from './differences.ts';
-import { usesField, weighLink } from './exposure.ts';
+import { listUses, usesField, weighLink } from './exposure.ts';
 import { describeFailure, type Failure } from './failures.ts';
 import { findMention, hasWord, toWords, weighField } from './field-weight.ts';
 
@@ -41,6 +41,7 @@ export interface RankedChange {
 /** The weight of "no change is to blame". A plausible edit of a failing workload, just before it failed, has 1. */
 const noChangeWeight = { unknown: 0.12, release: 0.2, elsewhere: 1.2 };
 const minWeight = 0.06;
+const minFieldWeight = 0.02;
 const mentionFactor = { value: 6, name: 3 };
 /** Clocks differ, and Kubernetes rounds times down to a second. */
 const clockSeconds = 3;
@@ -110,7 +111,7 @@ interface Context {
 
 function weighChange(difference: Difference, hop: Hop, context: Context) {
   const failure = context.failures.get(hop);
-  const link = weighLink(difference, hop, failure, context.errors);
+  const link = weighLink(context.cluster, difference, hop, failure, context.errors);
   if (link === 0) return undefined;
   const base = link * weighHop(hop, context) * weighTime(difference, failure, context);
   const { type, target } = difference;
@@ -132,7 +133,7 @@ function weighChange(difference: Difference, hop: Hop, context: Context) {
       const factor = mention === undefined ? 1 : mentionFactor[mention.isValue ? 'value' : 'name'];
       return { field, mention: mention?.word, weight: weighField(field, fieldContext) * factor };
     })
-    .filter(({ weight }) => weight > 0);
+    .filter(({ weight }) => weight >= minFieldWeight);
   const [top] = fields.toSorted((a, b) => b.weight - a.weight);
   if (top === undefined) return undefined;
   const likely = fields.filter(({ weight }) => weight >= top.weight / 2).map(({ field }) => field);
@@ -223,7 +224,8 @@ function weighTime(difference: Difference, failure: Failure | undefined, { clust
       .flatMap(({ status }) => parseInstant(status.state?.running?.startedAt) ?? []);
     const loads = [...starts, ...restarts].filter((time) => secondsBetween(notBefore, time) >= -clockSeconds).sort();
     effectiveAt = loads.findLast((time) => time <= end) ?? (failure.stages.has('creation') ? end : at);
-    if (target.kind === 'ConfigMap' && loads.length === 0 && !arePodsFailing) weight *= type === 'deleted' ? 0.02 : 0.2;
+    if (listUses(difference, failure).length > 0 && loads.length === 0 && !arePodsFailing)
+      weight *= type === 'deleted' ? 0.02 : 0.2;
     const hasRunWithIt = olderPods.some(
       (pod) => isReady(pod) && (parseInstant(pod.metadata.creationTimestamp) ?? '') > at,
     );

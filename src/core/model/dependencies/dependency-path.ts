@@ -8,11 +8,11 @@ import { getLogSignals } from '../logs/workload-signals.ts';
 import { getCallerName, parseCallee } from '../metrics/traces.ts';
 import { getServicesByName } from '../network/resolve.ts';
 import { getRouteBackends } from '../network/routes.ts';
-import { listSelectedWorkloads, matchesServiceSelector } from '../network/services.ts';
+import { listSelectedWorkloads, matchesServiceSelector, selectsWorkload } from '../network/services.ts';
 import type { ClusterState } from '../types.ts';
 import { isWorkloadKind } from '../workloads/kinds.ts';
 import { getWorkloadView } from '../workloads/workload-view.ts';
-import { getDependencyEdges } from './edges.ts';
+import { getDependencyEdges, listConfiguredCallers } from './edges.ts';
 import { getLoggedEdges } from './inferred-edges.ts';
 
 /** A route, Service or workload that requests pass through. */
@@ -75,10 +75,28 @@ const listDependencies = memoizeByState((cluster, object: KubeObject): (KubeObje
   ].map((service) => findService({ namespace: service.namespace ?? namespace, name: service.name }));
   const labels = result.view.template.metadata?.labels ?? {};
   // The peers of a replicated server call each other through its own Service.
-  return called.filter(
-    (item) =>
-      !('metadata' in item && item.metadata.namespace === namespace && matchesServiceSelector(item, { labels })),
-  );
+  const isOwn = (item: KubeObject | Target) =>
+    'metadata' in item && item.metadata.namespace === namespace && matchesServiceSelector(item, { labels });
+  return [...called.filter((item) => !isOwn(item)), ...listWorkers(cluster, object)];
+});
+
+/** A worker has no Service. It gets its work through a queue or database that it shares with a server. */
+function listWorkers(cluster: ClusterState, server: KubeObject): KubeObject[] {
+  if (!hasService(cluster, server)) return [];
+  return getDependencyEdges(cluster, server)
+    .flatMap(({ address, destination }) =>
+      destination.to === 'service' && !address.text.startsWith('http')
+        ? listConfiguredCallers(cluster, destination.service)
+        : [],
+    )
+    .map(({ workload }) => workload)
+    .filter((workload) => ['Deployment', 'StatefulSet'].includes(workload.kind) && !hasService(cluster, workload));
+}
+
+const hasService = memoizeByState((cluster, workload: KubeObject): boolean => {
+  const result = getWorkloadView(cluster, workload);
+  const services = [...(getServicesByName(cluster, workload.metadata.namespace)?.values() ?? [])];
+  return result.is === 'found' && services.some((service) => selectsWorkload(service, result.view));
 });
 
 /** Whether a workload logs that a DNS server does not answer. */
