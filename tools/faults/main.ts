@@ -24,6 +24,7 @@ const Flags = z.object({
   baseline: z.array(z.enum(Object.keys(baselines) as (keyof typeof baselines)[])).optional(),
   llm: z.boolean().optional(),
   history: z.boolean(),
+  rules: z.boolean(),
   report: z.boolean().optional(),
   replay: z.boolean().optional(),
 });
@@ -51,6 +52,7 @@ const program = new Command('npm run score:faults --')
       'baseline',
     ]),
   )
+  .option('--no-rules', 'turn the rules for specific causes off in a replay')
   .option('--report', 'only report the finished cases')
   .addOption(
     new Option('--replay', 'only diagnose and plan the saved evidence again').conflicts(['report', 'baseline']),
@@ -90,14 +92,18 @@ function printReports(options: RunOptions, format: 'text' | 'json'): void {
 }
 
 async function main(): Promise<number> {
-  const { dir, format, baseline, llm, history, report, replay, ...rest } = Flags.parse(program.parse().opts());
+  const { dir, format, baseline, llm, history, rules, report, replay, ...rest } = Flags.parse(program.parse().opts());
+  if (!rules && !replay) throw new Error('--no-rules needs --replay.');
   const mendgate: ResponderName = llm ? 'mendgate-llm' : history || replay ? 'mendgate' : 'mendgate-no-history';
   const responders = [...new Set<ResponderName>(baseline ?? [mendgate])];
   const options: RunOptions = { ...rest, responders, directory: resolve(dir, `seed-${rest.seed}`) };
   if ((report || replay) && responders.every((name) => readTrials(options, name).size === 0))
     throw new Error(`${options.directory} has no trials of ${responders.join(' or ')}. Check --seed and --dir.`);
   if (replay) {
-    const replays = await replayTrials(join(options.directory, mendgate), readTrials(options, mendgate), { history });
+    const replays = await replayTrials(join(options.directory, mendgate), readTrials(options, mendgate), {
+      history,
+      rules,
+    });
     console.log(format === 'json' ? JSON.stringify(replays, null, 2) : formatReplays(replays));
     return 0;
   }

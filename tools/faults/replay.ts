@@ -2,9 +2,23 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { loadSnapshot } from '../../src/adapters/snapshot/reader.ts';
 import { signalFiles } from '../../src/adapters/snapshot/signals.ts';
-import { diagnoseOffline } from '../../src/runtime/local/offline-diagnosis.ts';
+import type { Json } from '../../src/contracts/common/json.ts';
+import { toInstant } from '../../src/contracts/common/time.ts';
+import type { Plan } from '../../src/contracts/remediation/plan.ts';
+import { applyChanges, findTarget } from '../../src/core/actions/edit.ts';
+import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
+import type { ClusterState } from '../../src/core/model/types.ts';
+import { suggestRemediations, toPlanningFields } from '../../src/core/planning/suggestions.ts';
+import { analyzeRecord, selectFindings } from '../../src/core/targets/findings.ts';
+import { loadConfig } from '../../src/runtime/local/offline-diagnosis.ts';
+import { buildOfflinePlans } from '../../src/runtime/local/offline-plans.ts';
+import { applications } from './applications/registry.ts';
+import { type Case, isChange } from './case.ts';
+import { getOriginalValue } from './change.ts';
 import { isRightObject, judgeTrial } from './judge.ts';
+import { getField, listFields, suffixPlaceholder } from './manifests.ts';
 import { formatTable } from './report.ts';
 import { formatResource, listChangedResources } from './responders/approver.ts';
 import type { Trial } from './trial.ts';
@@ -15,46 +29,94 @@ export interface Replay {
   rightObject: boolean;
   /** The title of the first plan. */
   plan: string | undefined;
+  /** Whether that plan gives the faulty field its original value. Absent unless the fault is a change to a healthy application. */
+  undoesFault: boolean | undefined;
   /** The title of the first plan in the trial, and whether the trial recovered. */
   recorded: { plan: string | undefined; recovered: boolean };
 }
 
-const planSnapshot = (snapshot: string) => diagnoseOffline({ snapshot }, {}, { plans: true });
+/** What a replay leaves out if it is false: the recorded changes, or the rules for specific causes. */
+export interface ReplayOptions {
+  history: boolean;
+  rules: boolean;
+}
 
-async function planWithoutHistory(archive: string) {
+const config = loadConfig(undefined);
+/** From the start of an alert until Alertmanager sends it. */
+const alertDelayMs = 3000;
+
+async function planSnapshot(snapshot: string, { observation }: Trial, { rules }: ReplayOptions) {
+  const { cluster, at } = await loadSnapshot(snapshot);
+  const record = await collectClusterState({ cluster, source: 'replay', at, scope: {}, settings: config.diagnosis });
+  const state = analyzeRecord(record, { withoutRules: !rules });
+  const alerts = (observation?.alerts ?? []).filter((alert, index) => index === 0 || toInstant(alert.at) <= at);
+  const { diagnosis, analyses } = selectFindings(
+    state,
+    alerts.map(({ object }) => ({ kind: object.replace(/\/.*/, ''), name: object.replace(/.*\//, '') })),
+    (analysis) => suggestRemediations(analysis, config.guardrails, record),
+    alerts.map(({ name, at }) => ({
+      severity: name === 'RequestsFailing' ? 'critical' : 'medium',
+      startedAt: toInstant(at - alertDelayMs),
+    })),
+  );
+  const { findings } = diagnosis;
+  const records = analyses.map((analysis, index) => ({ analysis, ...toPlanningFields(findings[index]) }));
+  const { plans } = await buildOfflinePlans({ cluster, at, records, findings, config });
+  return { finding: findings[0], plan: plans[0]?.plan, state: state.cluster };
+}
+
+async function planWithoutHistory(archive: string, trial: Trial, options: ReplayOptions) {
   const folder = mkdtempSync(join(tmpdir(), 'mendgate-replay-'));
   try {
     execFileSync('tar', ['-xzf', archive, '-C', folder, '--strip-components=1', `--exclude=${signalFiles.changes}`]);
-    return await planSnapshot(folder);
+    return await planSnapshot(folder, trial, options);
   } finally {
     rmSync(folder, { recursive: true });
   }
 }
 
+function undoesFault({ fault, timing, application }: Case, plan: Plan | undefined, cluster: ClusterState) {
+  if (fault === undefined || !isChange(fault) || timing === 'first-revision') return undefined;
+  const step = plan?.steps.find(({ ref }) => formatResource(ref) === fault.object);
+  if (step?.type !== 'kubernetes.patch') return step?.type === 'kubernetes.create';
+  const found = findTarget({ cluster, target: step.ref });
+  const patched = JSON.stringify('object' in found ? applyChanges(found.object, step.changes) : null);
+  const value = getField(JSON.parse(patched.replace(/-\d{5}\b/g, `-${suffixPlaceholder}`)), fault.path);
+  const original = getOriginalValue(applications.find(({ name }) => name === application)?.manifests ?? [], fault);
+  // The API server adds defaults.
+  const includes = (expected: Json) =>
+    [{ path: [], value: expected }, ...listFields(expected)].every(
+      (field) => typeof field.value === 'object' || getField(value, field.path) === field.value,
+    );
+  return original === undefined ? !includes(fault.value ?? null) || value === undefined : includes(original);
+}
+
 /**
- * Diagnoses and plans the saved snapshots of valid trials, as `mendgate plan --snapshot` does. The alert does not
- * narrow the findings, and no plan runs.
+ * Diagnoses and plans the saved snapshots of valid trials, for the alerts that had fired by then. No plan runs.
  *
  * @param trials - By the name of their files in `folder`.
- * @param options - If `history` is false, the recorded changes are left out.
  */
 export async function replayTrials(
   folder: string,
   trials: ReadonlyMap<string, Trial>,
-  { history } = { history: true },
+  options: ReplayOptions = { history: true, rules: true },
 ): Promise<Replay[]> {
   const replays: Replay[] = [];
   for (const [name, trial] of trials) {
     const snapshot = join(folder, `${name}.tar.gz`);
     const { invalid, recovered } = judgeTrial(trial);
     if (invalid || !existsSync(snapshot)) continue;
-    const { diagnosis, plans } = await (history ? planSnapshot(snapshot) : planWithoutHistory(snapshot));
-    const plan = plans[0]?.plan;
-    const resources = [diagnosis.findings[0]?.object ?? [], plan ? listChangedResources(plan) : []].flat();
+    const { finding, plan, state } = await (options.history ? planSnapshot : planWithoutHistory)(
+      snapshot,
+      trial,
+      options,
+    );
+    const resources = [finding?.object ?? [], plan ? listChangedResources(plan) : []].flat();
     replays.push({
       id: trial.case.id,
       rightObject: isRightObject(trial.case, resources.map(formatResource)),
       plan: plan?.title,
+      undoesFault: undoesFault(trial.case, plan, state),
       recorded: { plan: trial.observation?.response.plans[0]?.title, recovered },
     });
   }
@@ -63,13 +125,16 @@ export async function replayTrials(
 
 /** Formats replays as Markdown. */
 export function formatReplays(replays: readonly Replay[]): string {
-  const formatFlag = (flag: boolean) => (flag ? 'yes' : 'no');
-  const rows = replays.map(({ id, rightObject, plan = '-', recorded }) => [
+  const formatFlag = (flag: boolean | undefined) => (flag === undefined ? '-' : flag ? 'yes' : 'no');
+  const rows = replays.map(({ id, rightObject, plan = '-', undoesFault, recorded }) => [
     id,
     formatFlag(rightObject),
     plan,
+    formatFlag(undoesFault),
     plan === (recorded.plan ?? '-') ? 'the same' : (recorded.plan ?? '-'),
     formatFlag(recorded.recovered),
   ]);
-  return formatTable([['Case', 'Right object', 'Plan', 'Plan in the trial', 'Recovered in the trial'], ...rows]);
+  const header = ['Case', 'Right object', 'Plan', 'Undoes the fault', 'Plan in the trial', 'Recovered in the trial'];
+  const changes = replays.flatMap(({ undoesFault }) => undoesFault ?? []);
+  return `${formatTable([header, ...rows])}\n\nThe first plan undoes ${changes.filter(Boolean).length} of ${changes.length} faulty changes.`;
 }

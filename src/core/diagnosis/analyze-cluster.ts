@@ -3,8 +3,9 @@ import type { AnalysisResult, EvidenceGap, StartingWorkload } from '../../contra
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import type { Cause } from '../causes/cause.ts';
 import { customResourceCauses } from '../causes/controllers/custom-resources.ts';
-import { analyzedKinds } from '../causes/registry.ts';
+import { analyzedKinds, getCausesForKind } from '../causes/registry.ts';
 import { compareStrings, createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { indexCustomResources } from '../model/controllers/custom-resources.ts';
 import { findDependencyPath, isOnPath } from '../model/dependencies/dependency-path.ts';
@@ -45,7 +46,10 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
   const { candidates, evidenceGaps: gaps } = findCandidates(cluster, scope, analyzedKinds);
   gaps.push(...listCustomResourceGaps(record));
   candidates.push(...findCalledCandidates(cluster, candidates, record.calledNamespaces ?? []));
-  const reports = candidates.map((candidate) => analyzeCandidate(cluster, candidate));
+  const isEnabled = ({ category }: Cause) => !scope.withoutRules || category === 'unknown';
+  const reports = candidates.map((item) =>
+    analyzeCandidate(cluster, item, getCausesForKind(item.kind).filter(isEnabled)),
+  );
   for (const report of analyzeCustomResources(cluster, scope, reports)) reports.push(report);
   const ranked = blameChanges(cluster, rankFindings(cluster, reports));
   const filter = createScopeFilter(cluster, scope, reports);

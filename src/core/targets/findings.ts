@@ -18,6 +18,7 @@ import { explainAlert } from '../diagnosis/changes/explain.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import { listNewErrorGaps } from '../diagnosis/rank/observations.ts';
+import type { Scope } from '../diagnosis/scope.ts';
 import type { Inventory, Subject } from '../diagnosis/subjects.ts';
 import { interpretEvidence } from '../diagnosis/target-kinds.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
@@ -61,9 +62,9 @@ export function analyzeState(objects: ObjectStore, sha256: string): Promise<Stat
 }
 
 /** Diagnoses all of the scope that a record was collected for. */
-export function analyzeRecord(record: ClusterStateRecord): StateAnalysis {
+export function analyzeRecord(record: ClusterStateRecord, options: Pick<Scope, 'withoutRules'> = {}): StateAnalysis {
   const namespace = record.reads.find(({ query }) => query.verb === 'list' && query.kind === 'Pod')?.query.namespace;
-  const scope = namespace === undefined ? {} : { namespace };
+  const scope = namespace === undefined ? options : { ...options, namespace };
   const cluster = createClusterState(record);
   const workloads = findCandidates(cluster, scope, []).candidates;
   return { record, cluster, namespace, workloads, ...diagnose(record, scope, () => []) };
