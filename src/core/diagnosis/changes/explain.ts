@@ -103,7 +103,8 @@ function listOthers(targets: readonly Target[], { object }: AnalysisResult): Tar
 function explainFinding(cluster: ClusterState, analysis: AnalysisResult): Explanation | undefined {
   const target = toTarget({ namespace: undefined, ...analysis.object });
   const found = findTarget({ cluster, target });
-  const text = analysis.evidence.map(({ message }) => message).join('\n');
+  // Evidence from a revision lists changes, which would then seem to be mentioned.
+  const text = analysis.evidence.map(({ from, message }) => (from.startsWith('replicaset/') ? '' : message)).join('\n');
   const explanation = explain(cluster, ['object' in found ? found.object : target], {
     text,
     knownCause: classifyCause(analysis),

@@ -180,9 +180,17 @@ function weighHop(hop: Hop, context: Context): number {
   const isCalledInVain = listWorkloads(hop, 'callers', context).some(
     (next) => showsFailure(next, context) !== 'nothing',
   );
-  const weight = { pods: 1, errors: 0.8, nothing: isCalledInVain ? 0.45 : 0.3 }[own];
-  return weight * (isVictim ? 0.35 : 1) * 0.95 ** hop.distance;
+  const isBlamed = [hop, ...hop.callers].some((service) =>
+    service.callers.some((caller) => blames(caller, service, context)),
+  );
+  const blamesOther = canBeVictim && hop.dependencies.some((service) => blames(hop, service, context));
+  const weight = { pods: 1, errors: 0.8, nothing: isBlamed ? 0.8 : isCalledInVain ? 0.45 : 0.3 }[own];
+  return weight * (isVictim ? 0.35 : blamesOther ? 0.5 : 1) * 0.95 ** hop.distance;
 }
+
+/** Whether the errors of a workload name a Service that it calls. */
+const blames = (caller: Hop, { target }: Hop, { failures }: Context): boolean =>
+  target.kind === 'Service' && hasWord(failures.get(caller)?.text ?? '', target.name);
 
 /** Lists the neighbors of a hop. Services and routes that work are passed through. */
 const listWorkloads = (hop: Hop, direction: 'callers' | 'dependencies', context: Context): Hop[] =>

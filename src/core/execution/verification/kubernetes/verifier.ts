@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { isRevertAction } from '../../../../contracts/changes/revert.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
@@ -10,6 +11,7 @@ import { getOrigin, type KubernetesVerification, type Plan, Target } from '../..
 import { requireCluster } from '../../../access/tenancy/clusters.ts';
 import { suspectChange } from '../../../causes/changes/suspect-change.ts';
 import { getCause } from '../../../causes/registry.ts';
+import { describeFailure } from '../../../diagnosis/changes/failures.ts';
 import { collectClusterState } from '../../../diagnosis/collect/collect.ts';
 import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
 import { revalidateRule } from '../../../diagnosis/user-rules.ts';
@@ -133,6 +135,7 @@ async function checkSubject({ object: target, baseline }: Subject, context: Subj
       const result = revalidateRule(precondition, context.record, startedAt);
       return result.is === 'gone' ? [] : result;
     })
+    .concat(checkReverted(target, context))
     .find((result) => result.is !== 'gone' || result.state !== 'healthy');
   const options = { clusterState, startedAt, hasNewRevision: createsRevision(proposal.plan, target) };
   if (baseline !== undefined) return checkWorkload({ ...options, target, baseline, revalidation });
@@ -140,6 +143,15 @@ async function checkSubject({ object: target, baseline }: Subject, context: Subj
   if (lookup.is === 'unknown') return { is: 'unknown', message: `${lookup.source}: ${lookup.reason}` };
   if (lookup.is === 'absent') return { is: 'waiting', message: `${formatName(target)} does not exist` };
   return combineChecks([checkObject(lookup.object, options), toFindingCheck(revalidation)]);
+}
+
+/** A revert that restarts one workload has missed the cause if its pods still fail. Several may wait for each other. */
+function checkReverted(target: Target, { proposal: { plan }, clusterState }: SubjectContext): RevalidationResult[] {
+  const restarted = listPlanObjects(plan).filter((object) => createsRevision(plan, object));
+  if (!isRevertAction(plan.action.id) || !restarted.every((object) => isSameObject(object, target))) return [];
+  const found = findObject(clusterState, target);
+  const [problem] = (found.is === 'found' && describeFailure(clusterState, found.object)?.view.problems) || [];
+  return problem === undefined ? [] : [{ is: 'changed', message: problem.message }];
 }
 
 function findObject(clusterState: ClusterState, target: Target): ReturnType<ClusterState['get']> {
