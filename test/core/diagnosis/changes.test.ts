@@ -4,7 +4,8 @@ import type { Alert } from '../../../src/contracts/alerts/alert.ts';
 import type { Change } from '../../../src/contracts/changes/change.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../src/contracts/diagnosis/cluster-state.ts';
-import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
+import type { Deployment, KubeObject } from '../../../src/contracts/kubernetes/core.ts';
+import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import { compareWithLastApplied } from '../../../src/core/diagnosis/collect/last-applied.ts';
 import { revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.ts';
 import { getDesiredState } from '../../../src/core/model/changes/desired-state.ts';
@@ -18,8 +19,9 @@ import { timedLog } from './builders/logs.ts';
 import { app, cluster, configMap, object } from './builders/network.ts';
 import { ago, collectedAt, service } from './builders/objects.ts';
 import { appWithService, crashingApp } from './builders/signals.ts';
+import { createFakeCluster } from './scenarios/fake-cluster.ts';
 
-const { guardrails } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
+const { guardrails, diagnosis } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
 const at = (seconds: number) => toInstant(Date.parse(ago(seconds)));
 
 /** Records that an object got its present state some seconds ago. `undo` turns a copy into the earlier state. */
@@ -57,13 +59,13 @@ function investigate({ objects, changes = [], reads = [], alert = { severity: 'c
     result: { is: 'changes', items: changes },
   };
   const record = cluster(objects, { reads: [...reads, history] });
-  const { diagnosis, analyses } = selectFindings(
+  const { diagnosis: result, analyses } = selectFindings(
     analyzeRecord(record),
     [{ kind: 'Service', namespace: 'shop', name: 'front' }],
     (analysis) => suggestRemediations(analysis, guardrails, record),
     [{ startedAt: at(300), ...alert }],
   );
-  const [finding] = diagnosis.findings;
+  const [finding] = result.findings;
   const [analysis] = analyses;
   const selected =
     analysis &&
@@ -73,7 +75,7 @@ function investigate({ objects, changes = [], reads = [], alert = { severity: 'c
       guardrails,
       demo: false,
     });
-  const fixes = diagnosis.findings.flatMap(({ actions }) => actions.filter(({ executable }) => executable));
+  const fixes = result.findings.flatMap(({ actions }) => actions.filter(({ executable }) => executable));
   const plan = selected && 'plan' in selected ? selected.plan : undefined;
   return { finding, plan, fixes: fixes.map(({ message }) => message) };
 }
@@ -205,6 +207,52 @@ describe('an alert that nothing in the cluster confirms', () => {
 it("leads an alert to a rule's cause two services away", () => {
   const stopped = [...app('prices', { spec: { replicas: 0 }, pod: 'none' }), service('prices')];
   expect(investigate({ objects: [...callers, ...stopped] }).finding?.object.name).toBe('prices');
+});
+
+it('follows a queue to a worker that has no Service', () => {
+  const queue = { QUEUE_ADDR: 'queue:80' };
+  const objects = [
+    ...appWithService('front', { env: queue }),
+    ...appWithService('queue'),
+    ...app('worker', { env: queue, ...readsSettings }),
+    settings,
+  ];
+  expect(investigate({ objects, changes: [poolChange(610)], reads: [frontErrors] }).finding?.object.name).toBe(
+    'settings',
+  );
+});
+
+it('blames a ConfigMap that no pod refers to only if a workload has its own account', () => {
+  const objects = [...structuredClone(callers), settings];
+  const situation = { objects, changes: [poolChange(340)], reads: [frontErrors] };
+  expect(investigate(situation).fixes).toEqual([]);
+  const { spec } = find(objects, 'Deployment', 'orders') as Deployment;
+  spec.template.spec.serviceAccountName = 'orders';
+  expect(investigate(situation).fixes).toEqual(['Revert data.POOL_SIZE of ConfigMap settings']);
+});
+
+describe('a dependency in another namespace', () => {
+  const moveTo = (namespace: string, objects: KubeObject[]): KubeObject[] =>
+    JSON.parse(JSON.stringify(objects).replaceAll('"namespace":"shop"', `"namespace":"${namespace}"`));
+  const fixtures = [
+    ...appWithService('front', { env: { TAX_URL: 'http://tax.finance.svc:80' } }),
+    ...moveTo('finance', [...crashingApp('tax', '').objects, ...crashingApp('payroll', '').objects]),
+  ];
+  async function listFindings(mayFollow: (namespace: string) => boolean) {
+    const options = { cluster: createFakeCluster({ fixtures }), source: 'test', at: collectedAt, settings: diagnosis };
+    const record = await collectClusterState({ ...options, scope: { namespace: 'shop' }, mayFollow });
+    return { record, names: analyzeRecord(record).diagnosis.findings.map(({ object }) => object.name) };
+  }
+
+  it('is diagnosed, but its neighbors are not', async () => {
+    expect((await listFindings(() => true)).names).toEqual(['tax']);
+  });
+
+  it('is not read without permission', async () => {
+    const { record, names } = await listFindings((namespace) => namespace !== 'finance');
+    expect(names).toEqual([]);
+    expect(JSON.stringify(record)).not.toContain('payroll');
+  });
 });
 
 it('does not run a revert after the same field was edited again', () => {

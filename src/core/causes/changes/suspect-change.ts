@@ -4,7 +4,7 @@ import { isRevertAction, revertActionIds } from '../../../contracts/changes/reve
 import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { Json } from '../../../contracts/common/json.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import { type ActionCall, Target } from '../../../contracts/remediation/plan.ts';
+import { type ActionCall, type Precondition, Target } from '../../../contracts/remediation/plan.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { toTargetKey } from '../../model/format.ts';
 import { defineCause } from '../cause.ts';
@@ -12,6 +12,10 @@ import type { FixValues } from '../fix.ts';
 
 /** What a plan that undoes a change depends on. Without `fields`, the object was deleted. */
 export const ChangeFacts = z.object({ fields: z.array(FieldDiff).optional(), failing: z.array(Target).optional() });
+
+/** Whether a change was blamed for a failure that no pods show. */
+export const hasHealthyPods = ({ analyzer, facts }: Precondition): boolean =>
+  analyzer === suspectChange.id && ChangeFacts.parse(facts).failing?.length === 0;
 
 /** Lists the calls that undo the suspects of a finding, whatever its cause. A created object is left to a human. */
 export const listUndoCalls = ({ suspects = [] }: Pick<AnalysisResult, 'suspects'>): (FixValues & { id: string })[] =>

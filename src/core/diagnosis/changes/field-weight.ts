@@ -1,7 +1,9 @@
 // How plausible it is that one changed field explains a failure. This knows what Kubernetes does with a field, and
 // nothing about applications or their messages.
+
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
 import type { Stage } from './failures.ts';
 
 const running: Stage[] = ['crash', 'not-ready', 'requests'];
@@ -16,6 +18,7 @@ const effects: [field: RegExp, stages: Stage[]][] = [
   [/\.(?:(?:readiness|liveness|startup)Probe|readinessGates|postStart)\b/, ['crash', 'not-ready']],
   [/\.imagePull(?:Policy|Secrets)\b/, ['image', 'creation']],
   [/\]\.image$/, ['image', 'config', ...running]],
+  [/\.env\[[^\]]*\]\.value$/, running],
   [/\.(?:env|envFrom|args|command|workingDir)\b/, ['config', ...running]],
   [/\.resources\.limits\b/, [...placement, 'pending', 'config', 'crash', 'not-ready']],
   [/\.(?:volumeMounts|securityContext|ports|hostAliases|dns\w+)\b/, [...placement, 'pending', 'config', ...running]],
@@ -39,7 +42,9 @@ export interface FieldContext {
 /** Returns a weight from 0 to 1. An edit of a setting that can have the observed effect has 1. */
 export function weighField(field: FieldDiff, context: FieldContext): number {
   const { path, before, after } = field;
-  const name = formatFieldPath(path);
+  // A variable without a reference cannot keep a container from starting.
+  const isLiteral = path.at(-2) === 'env' && asRecord(after).value !== undefined;
+  const name = formatFieldPath(isLiteral ? [...path, 'value'] : path);
   const key = String(path.at(-1));
   const isTemplate = path.includes('template');
   if (path.at(-2) === 'labels' && path.at(-3) === 'metadata') {

@@ -6,7 +6,13 @@ import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { collectAwsState } from '../../diagnosis/aws/collect.ts';
 import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
 import { awsChecker, awsVerifier } from './aws.ts';
-import { analyzerChecker, collectPlanState, kubernetesVerifier, ruleChecker } from './kubernetes/verifier.ts';
+import {
+  analyzerChecker,
+  changeChecker,
+  collectPlanState,
+  kubernetesVerifier,
+  ruleChecker,
+} from './kubernetes/verifier.ts';
 import { probeChecker, probeVerifier, withConfiguredProbes } from './probes.ts';
 import { runbookVerifier } from './runbook.ts';
 import type { CheckContext, PreconditionChecker, Verifier } from './verifier.ts';
@@ -18,7 +24,13 @@ const verifiers: { [S in VerificationSpec as S['type']]: Verifier<S> } = {
   runbook: runbookVerifier,
 };
 
-const checkers: readonly PreconditionChecker[] = [probeChecker, ruleChecker, analyzerChecker, awsChecker];
+const checkers: readonly PreconditionChecker[] = [
+  probeChecker,
+  ruleChecker,
+  changeChecker,
+  analyzerChecker,
+  awsChecker,
+];
 
 /** Returns the verifier for a plan's type of verification. */
 export const getVerifier = (spec: VerificationSpec): Verifier<VerificationSpec> =>

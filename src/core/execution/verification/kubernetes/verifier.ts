@@ -9,7 +9,8 @@ import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import { requireCluster } from '../../../access/tenancy/clusters.ts';
-import { suspectChange } from '../../../causes/changes/suspect-change.ts';
+import { hasFiringAlerts } from '../../../alerts/incoming.ts';
+import { hasHealthyPods, suspectChange } from '../../../causes/changes/suspect-change.ts';
 import { getCause } from '../../../causes/registry.ts';
 import { describeFailure } from '../../../diagnosis/changes/failures.ts';
 import { collectClusterState } from '../../../diagnosis/collect/collect.ts';
@@ -17,6 +18,9 @@ import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } fr
 import { revalidateRule } from '../../../diagnosis/user-rules.ts';
 import { createClusterState } from '../../../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../../../model/types.ts';
+import { keys } from '../../../store/keys.ts';
+import { loadItem } from '../../../store/read.ts';
+import { schemas } from '../../../store/schemas.ts';
 import { formatName, isSameObject } from '../../executors/kubernetes/client.ts';
 import type { CheckContext, PreconditionChecker, RecoveryCheck, Verifier } from '../verifier.ts';
 import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseline.ts';
@@ -49,6 +53,18 @@ const maxSubjects = 500;
 export const analyzerChecker: PreconditionChecker = {
   handles: (precondition) => getOrigin(precondition) === 'llm' || getCause(precondition.analyzer) !== undefined,
   check: async (precondition, context) => revalidatePrecondition(precondition, await context.readClusterState()),
+};
+
+/** Revalidates a change whose failure no pods show, so that only the alerts say whether it has ended. */
+export const changeChecker: PreconditionChecker = {
+  handles: hasHealthyPods,
+  async check(precondition, context) {
+    const { tenant, incident } = context.proposal;
+    const stored = await loadItem(context.ports.store, schemas.incident, keys.incident(tenant, incident));
+    return stored && !hasFiringAlerts(stored.value)
+      ? { is: 'gone', state: 'healthy', message: 'all alerts have resolved' }
+      : analyzerChecker.check(precondition, context);
+  },
 };
 
 /** Revalidates the finding of a user's rule. It is in the cluster even if its runbook changes an AWS resource. */
