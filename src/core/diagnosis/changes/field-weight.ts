@@ -58,7 +58,13 @@ export function weighField(field: FieldDiff, context: FieldContext): number {
   if (field.context && stripComments(before) === stripComments(after)) return 0;
   // Most new variables and keys belong to a feature that nothing uses yet.
   const isNewSetting = (before === undefined && path[0] === 'data') || (before === undefined && path.at(-2) === 'env');
-  const weight = isNewSetting ? 0.12 : before === undefined || before === '' ? 0.7 : 1;
+  const weight = isNewSetting
+    ? context.stages.has('requests')
+      ? 0.06
+      : 0.12
+    : before === undefined || before === ''
+      ? 0.7
+      : 1;
   if (context.kind === 'ConfigMap')
     return ['config', 'pending', ...running].some((stage) => context.stages.has(stage as Stage)) ? weight : unlikely;
   if (name === 'spec.replicas') return after === 0 ? 1 : hasGrown(field) && isAt(context, placement) ? 0.7 : unlikely;

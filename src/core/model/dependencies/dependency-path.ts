@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { memoizeByState } from '../cluster-state/list-cache.ts';
 import { parseServices } from '../cluster-state/parse.ts';
@@ -8,7 +8,7 @@ import { getLogSignals } from '../logs/workload-signals.ts';
 import { getCallerName, parseCallee } from '../metrics/traces.ts';
 import { getServicesByName } from '../network/resolve.ts';
 import { getRouteBackends } from '../network/routes.ts';
-import { listSelectedWorkloads, matchesServiceSelector, selectsWorkload } from '../network/services.ts';
+import { listSelectedWorkloads, selectsWorkload } from '../network/services.ts';
 import type { ClusterState } from '../types.ts';
 import { isWorkloadKind } from '../workloads/kinds.ts';
 import { getWorkloadView } from '../workloads/workload-view.ts';
@@ -73,10 +73,8 @@ const listDependencies = memoizeByState((cluster, object: KubeObject): (KubeObje
     ...(traced.is === 'found' ? traced.items : []).filter((call) => getCallerName(call) === name).map(parseCallee),
     ...(failsToResolveNames(cluster, object) ? [clusterDns] : []),
   ].map((service) => findService({ namespace: service.namespace ?? namespace, name: service.name }));
-  const labels = result.view.template.metadata?.labels ?? {};
   // The peers of a replicated server call each other through its own Service.
-  const isOwn = (item: KubeObject | Target) =>
-    'metadata' in item && item.metadata.namespace === namespace && matchesServiceSelector(item, { labels });
+  const isOwn = (item: Service | Target) => 'metadata' in item && selectsWorkload(item, result.view);
   return [...called.filter((item) => !isOwn(item)), ...listWorkers(cluster, object)];
 });
 
