@@ -110,7 +110,7 @@ export function selectFindings(
     const analysis = state.analyses[finding.rank - 1];
     return analysis ? { finding, analysis } : [];
   });
-  const kept = alerts.length > 0 ? addBlamedChange(state, known, objects, alerts) : known;
+  const kept = addBlamedChange(state, known, { objects, alerts }, suggestActions);
   const analyses = kept.map(({ analysis }) => analysis);
   const findings = renumber(
     kept.map(({ finding }) => finding),
@@ -191,30 +191,42 @@ interface KnownFinding {
 /** Below this, a rule's cause may be an effect of a change that it does not know. */
 const certainConfidence = 0.8;
 
-/** Looks for a change from the alert's side. */
+/**
+ * Looks for a change from the alert's side. It joins a finding that has a fix, so that the two are tried one after the
+ * other. Otherwise it is a finding of its own.
+ */
 function addBlamedChange(
   { cluster }: StateAnalysis,
   known: readonly KnownFinding[],
-  objects: readonly KubeObject[],
-  alerts: readonly Pick<Alert, 'severity' | 'startedAt'>[],
+  { objects, alerts }: { objects: readonly KubeObject[]; alerts: readonly Pick<Alert, 'severity' | 'startedAt'>[] },
+  suggestActions: (analysis: AnalysisResult) => SuggestedAction[],
 ): readonly KnownFinding[] {
   const causes = known.filter(({ analysis }) => !isSymptom(analysis));
   const isExplained =
-    known.some(({ analysis }) => analysis.suspects) ||
+    known.some(({ analysis }) => analysis.suspects?.some(({ confidence }) => confidence >= likelySuspect)) ||
     causes.some(({ analysis }) => analysis.confidence >= certainConfidence);
-  const blamed = isExplained
-    ? undefined
-    : explainAlert(cluster, objects, {
-        since: alerts.flatMap(({ startedAt }) => startedAt ?? []).sort()[0],
-        isSevere: alerts.some(({ severity }) => severity === 'critical' || severity === 'high'),
-        knownCause: causes.length > 0 ? 'release' : undefined,
-      });
+  if (alerts.length === 0 || isExplained) return known;
+  const blamed = explainAlert(cluster, objects, {
+    since: alerts.flatMap(({ startedAt }) => startedAt ?? []).sort()[0],
+    isSevere: alerts.some(({ severity }) => severity === 'critical' || severity === 'high'),
+    knownCause: causes.length > 0 ? 'release' : undefined,
+  });
   if (blamed === undefined) return known;
-  const { analysis, affected } = blamed;
-  const { object, cause, confidence } = analysis;
-  const evidence = analysis.evidence.map((line) => ({ ...line, id: '' }));
-  const added = { analysis, finding: { rank: 0, object, cause, confidence, evidence, affected, actions: [] } };
-  return confidence >= likelySuspect ? [added, ...known] : [...known, added];
+  const withAnalysis = (analysis: AnalysisResult, { rank, affected }: Pick<Finding, 'rank' | 'affected'>) => {
+    const { object, cause, confidence } = analysis;
+    const evidence = analysis.evidence.map((line) => ({ ...line, id: '' }));
+    return { analysis, finding: { rank, object, cause, confidence, evidence, affected, actions: [] } };
+  };
+  const fixable = known.find(({ analysis }) => suggestActions(analysis).some(({ executable }) => executable));
+  if (fixable === undefined) {
+    const added = withAnalysis(blamed.analysis, { rank: 0, affected: blamed.affected });
+    return blamed.analysis.confidence >= likelySuspect ? [added, ...known] : [...known, added];
+  }
+  const { analysis, finding } = fixable;
+  const { suspects } = blamed.analysis;
+  if (suspects === undefined || (analysis.suspects && blamed.analysis.confidence < likelySuspect)) return known;
+  const joined = withAnalysis({ ...analysis, suspects, evidence: [...analysis.evidence, ...blamed.changes] }, finding);
+  return known.map((item) => (item === fixable ? joined : item));
 }
 
 function renumber(findings: readonly Finding[], actions: readonly SuggestedAction[][]): Finding[] {

@@ -129,7 +129,11 @@ export interface AlertClues extends Omit<Clues, 'text'> {
 /** An alert alone is weaker evidence than errors are: it may be a false alarm, or about something outside the cluster. */
 const unconfirmedFactor = 0.6;
 
-/** Looks for a change that explains an alert on some objects, and lists the workloads that must recover. */
+/**
+ * Looks for a change that explains an alert on some objects.
+ *
+ * @returns The finding, the objects that must recover, and the lines of its evidence that describe the changes.
+ */
 export function explainAlert(cluster: ClusterState, objects: readonly KubeObject[], clues: AlertClues) {
   const found = explain(cluster, objects, { ...clues, text: '' });
   if (found === undefined) return undefined;
@@ -138,14 +142,15 @@ export function explainAlert(cluster: ClusterState, objects: readonly KubeObject
     ...found.failing.flatMap(({ object }) => (object ? toTarget(object) : [])),
   ];
   const analysis = toFinding(cluster, found);
-  if (found.failing.length > 0) return { analysis, affected: listOthers(affected, analysis) };
+  const result = { analysis, affected: listOthers(affected, analysis), changes: describeChanges(found) };
+  if (found.failing.length > 0) return result;
   const discount = <T extends { confidence: number }>(item: T): T => ({
     ...item,
     confidence: Math.floor(item.confidence * unconfirmedFactor * 100) / 100,
   });
   const message = 'no pod, Service or log on the way shows a failure, so only the alert points to this change';
   return {
-    affected: listOthers(affected, analysis),
+    ...result,
     analysis: {
       ...discount(analysis),
       evidence: [...analysis.evidence, { from: 'alert', message }],

@@ -1,6 +1,6 @@
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
-import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { AnalysisResult, Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import { getOrigin, type Plan, type Precondition, type Target } from '../../../contracts/remediation/plan.ts';
 import { suspectChange } from '../../causes/changes/suspect-change.ts';
@@ -64,7 +64,7 @@ export async function rebuildFromFinding(
   const isReused = precondition && (getOrigin(precondition) === 'llm' || precondition.analyzer === suspectChange.id);
   const latest = isReused
     ? reuseFinding(previousFinding, precondition, record)
-    : diagnoseAgain(object, precondition, record, scope, guardrails);
+    : diagnoseAgain(previousFinding.analysis, precondition, record, scope, guardrails);
   if ('refused' in latest) return { ...latest, isCauseMissing: true };
   // Entered values must not give way to another plan. If the problem really has changed, revalidation stops this one.
   const current = chosen && losesInputs(chosen, previousFinding, latest) ? previousFinding : latest;
@@ -113,16 +113,18 @@ function reuseFinding(
 }
 
 function diagnoseAgain(
-  object: Target,
+  { object, suspects }: AnalysisResult,
   precondition: Precondition | undefined,
   clusterState: ClusterStateRecord,
   scope: Scope,
   guardrails: Guardrails,
 ): Omit<FindingRecord, 'id'> | Refusal {
-  const { diagnosis, analyses } = diagnose(clusterState, scope, (analysis) =>
-    suggestRemediations(analysis, guardrails, clusterState),
-  );
   const isObject = ({ kind, name }: Target) => kind === object.kind && name === object.name;
+  // The first ranking had the alert, and the pods from before any attempt.
+  const keepSuspects = (item: AnalysisResult) => (suspects && isObject(item.object) ? { ...item, suspects } : item);
+  const { diagnosis, analyses } = diagnose(clusterState, scope, (analysis) =>
+    suggestRemediations(keepSuspects(analysis), guardrails, clusterState),
+  );
   const own = analyses.findIndex((analysis) => isObject(analysis.object));
   const isBlamedChange = ({ cause, affected }: Finding) => cause.id === suspectChange.id && affected.some(isObject);
   const rank = own >= 0 ? own : diagnosis.findings.findIndex(isBlamedChange);
@@ -143,5 +145,5 @@ function diagnoseAgain(
         : 'there are no longer any findings';
     return { refused: `no other plan for ${object.kind} ${object.name}: ${message}` };
   }
-  return { rank: rank + 1, analysis, ...toPlanningFields(diagnosis.findings[rank]) };
+  return { rank: rank + 1, analysis: keepSuspects(analysis), ...toPlanningFields(diagnosis.findings[rank]) };
 }
