@@ -1,7 +1,6 @@
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { type ReactNode, useState } from 'react';
 import {
   type ChangedField,
@@ -27,9 +26,9 @@ export function ChangesSection({ report: { until, items, omitted, gaps } }: { re
     <Section title="What changed" description={`Until the evidence was collected at ${formatTimestamp(until)}.`}>
       <SpaceBetween size="m">
         {gaps.map((gap) => (
-          <StatusIndicator key={gap} type="warning">
+          <Box key={gap} color="text-status-warning">
             Changes may be missing: <InlineText text={gap} maxLength={500} />
-          </StatusIndicator>
+          </Box>
         ))}
         {items.length + gaps.length === 0 && <Box color="text-body-secondary">{noChangesMessage}</Box>}
         {shown.map((change, index) => (

@@ -9,7 +9,9 @@ const report = (changes: Change[], gaps: string[] = []) =>
 
 test('says that nothing changed only if the history has no gap', () => {
   expect(summarizeChanges(report([]))).toEqual(['No changes were recorded.']);
-  expect(summarizeChanges(report([], ['recording is off']))).toEqual(['Changes may be missing: recording is off']);
+  expect(summarizeChanges(report([], [`not read since ${at}`]))).toEqual([
+    'Changes may be missing: not read since 2026-03-01 12:00:00 UTC',
+  ]);
 });
 
 test.each([80, 5000])('shows the part of two values of %i characters that differs', (length) => {

@@ -108,8 +108,15 @@ export function buildChangeReport(
     if (length > limits.length && items.length > 0) break;
     items.push(change);
   }
-  return { until, items, omitted: changes.length - items.length, gaps: [...new Set(gaps)].slice(0, maxGaps).map(cut) };
+  return {
+    until,
+    items,
+    omitted: changes.length - items.length,
+    gaps: [...new Set(gaps)].slice(0, maxGaps).map(formatGap),
+  };
 }
+
+const formatGap = (gap: string): string => cut(gap).replace(/(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)\.\d{3}Z/g, '$1 $2 UTC');
 
 /** Formats the time of a change in UTC, as a range if it is known only that far. */
 export function formatChangeTime({ at, notBefore }: ChangeView): string {
