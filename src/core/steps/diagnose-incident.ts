@@ -63,7 +63,7 @@ async function prepareDiagnosis(
     state,
     resources,
     (analysis) => suggestRemediations(analysis, guardrails, state.record),
-    alerts.filter(({ status }) => status === 'firing'),
+    records.flatMap(({ value }) => (value.resolvedAt === undefined ? value.alert : [])),
   );
   const selected = {
     ...found,

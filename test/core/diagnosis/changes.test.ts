@@ -8,6 +8,8 @@ import type { Deployment, KubeObject } from '../../../src/contracts/kubernetes/c
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import { compareWithLastApplied } from '../../../src/core/diagnosis/collect/last-applied.ts';
 import { revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.ts';
+import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
+import { hasProblemAgain } from '../../../src/core/execution/verification/watch.ts';
 import { getDesiredState } from '../../../src/core/model/changes/desired-state.ts';
 import { diffObjects } from '../../../src/core/model/changes/diff.ts';
 import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
@@ -261,6 +263,18 @@ it('does not run a revert after the same field was edited again', () => {
     precondition && revalidatePrecondition(precondition, cluster([configMap('settings', data)])).is;
   expect(check({ POOL_SIZE: '0', RETRIES: '7' })).toBe('valid');
   expect(check({ POOL_SIZE: '5' })).toBe('changed');
+});
+
+it('sees a recurrence in the pods that a change broke, not in its having been undone', async () => {
+  const prices = crashingApp('prices', 'Abbruch', readsSettings);
+  const broken = { objects: [...callers, ...prices.objects, settings], reads: prices.reads };
+  const { plan } = investigate({ ...broken, changes: [poolChange(610)] });
+  const restored = configMap('settings', { POOL_SIZE: '10' });
+  const check = (objects: KubeObject[]) =>
+    hasProblemAgain({ proposal: { plan }, readClusterState: async () => cluster(objects) } as CheckContext);
+  expect(plan?.pattern).toBe('change.preceded-failure');
+  expect(await check([...appWithService('prices'), restored])).toBe(false);
+  expect(await check([...prices.objects, restored])).toBe(true);
 });
 
 describe('without a history', () => {

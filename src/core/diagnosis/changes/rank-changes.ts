@@ -222,6 +222,8 @@ function weighTime(difference: Difference, failure: Failure | undefined, { clust
   if (secondsBetween(end, notBefore) > clockSeconds) return 0.08;
   const arePodsFailing = failure?.shows === 'pods';
   let weight = (wasHealthy === false ? 0.4 : 1) * (hasWorked && arePodsFailing ? 0.25 : 1);
+  // A human approved it as a fix, and it was verified or rolled back.
+  if (difference.by?.startsWith('mendgate-')) weight *= 0.3;
   let effectiveAt = at;
   if (failure !== undefined && toTargetKey(target) !== toTargetKey(failure.view)) {
     // Pods read their configuration, and pass admission, when they start.

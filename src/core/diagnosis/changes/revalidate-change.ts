@@ -22,9 +22,17 @@ export function revalidateChange({ object: target, facts }: Precondition, cluste
   return { is: 'changed', message: `${describeTarget(target)} has changed again since the diagnosis` } as const;
 }
 
-function hasRecovered(cluster: ClusterState, target: Target): boolean {
+/** Whether the pods that a change broke fail again after it was undone. */
+export const failsAgain = ({ facts }: Precondition, cluster: ClusterState): boolean =>
+  (ChangeFacts.parse(facts).failing ?? []).some((workload) => findFailure(cluster, workload)?.shows === 'pods');
+
+function findFailure(cluster: ClusterState, target: Target) {
   const found = findTarget({ cluster, target });
-  const failure = 'object' in found ? describeFailure(cluster, found.object) : undefined;
+  return 'object' in found ? describeFailure(cluster, found.object) : undefined;
+}
+
+function hasRecovered(cluster: ClusterState, target: Target): boolean {
+  const failure = findFailure(cluster, target);
   if (failure?.shows !== 'nothing') return false;
   const { pods, unready, olderPods } = failure.view;
   return pods.length > 0 && unready.length + olderPods.length === 0;

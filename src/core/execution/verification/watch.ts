@@ -1,8 +1,11 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
+import { suspectChange } from '../../causes/changes/suspect-change.ts';
 import { getCause } from '../../causes/registry.ts';
+import { failsAgain } from '../../diagnosis/changes/revalidate-change.ts';
 import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
+import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
 import type { CheckContext } from './verifier.ts';
 
 const defaultWatchSeconds = 1800;
@@ -31,7 +34,9 @@ export function getWatchInterval(
 /** Whether an object that the plan fixed has a finding again. A rollout, a scale-down or missing evidence is not one. */
 export async function hasProblemAgain({ proposal, readClusterState }: CheckContext): Promise<boolean> {
   const record = await readClusterState();
-  return listWatched(proposal.plan)
-    .map((precondition) => revalidatePrecondition(precondition, record))
-    .some((result) => result.is === 'valid' || (result.is === 'changed' && result.signal !== 'gone'));
+  return listWatched(proposal.plan).some((precondition) => {
+    if (precondition.analyzer === suspectChange.id) return failsAgain(precondition, createClusterState(record));
+    const result = revalidatePrecondition(precondition, record);
+    return result.is === 'valid' || (result.is === 'changed' && result.signal !== 'gone');
+  });
 }
