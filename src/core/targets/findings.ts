@@ -14,7 +14,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { getCause, isSymptom } from '../causes/registry.ts';
 import { findCandidates } from '../diagnosis/candidates.ts';
-import { explainAlert } from '../diagnosis/changes/explain.ts';
+import { classifyCause, explainAlert, yieldsToChange } from '../diagnosis/changes/explain.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import { listNewErrorGaps } from '../diagnosis/rank/observations.ts';
@@ -193,7 +193,7 @@ const certainConfidence = 0.8;
 
 /**
  * Looks for a change from the alert's side. It joins a finding that has a fix, so that the two are tried one after the
- * other. Otherwise it is a finding of its own.
+ * other. Otherwise it is a finding of its own, which replaces the symptoms if it is likely.
  */
 function addBlamedChange(
   { cluster }: StateAnalysis,
@@ -209,7 +209,7 @@ function addBlamedChange(
   const blamed = explainAlert(cluster, objects, {
     since: alerts.flatMap(({ startedAt }) => startedAt ?? []).sort()[0],
     isSevere: alerts.some(({ severity }) => severity === 'critical' || severity === 'high'),
-    knownCause: causes.length > 0 ? 'release' : undefined,
+    knownCause: causes.map(({ analysis }) => classifyCause(analysis))[0],
   });
   if (blamed === undefined) return known;
   const withAnalysis = (analysis: AnalysisResult, { rank, affected }: Pick<Finding, 'rank' | 'affected'>) => {
@@ -217,16 +217,25 @@ function addBlamedChange(
     const evidence = analysis.evidence.map((line) => ({ ...line, id: '' }));
     return { analysis, finding: { rank, object, cause, confidence, evidence, affected, actions: [] } };
   };
-  const fixable = known.find(({ analysis }) => suggestActions(analysis).some(({ executable }) => executable));
+  const isLikely = blamed.analysis.confidence >= likelySuspect;
+  const kept = known.filter(({ analysis }) => !(isLikely && blamed.analysis.suspects && yieldsToChange(analysis)));
+  const fixable = kept.find(({ analysis }) => suggestActions(analysis).some(({ executable }) => executable));
   if (fixable === undefined) {
-    const added = withAnalysis(blamed.analysis, { rank: 0, affected: blamed.affected });
-    return blamed.analysis.confidence >= likelySuspect ? [added, ...known] : [...known, added];
+    const replaced = known
+      .filter((item) => !kept.includes(item))
+      .flatMap(({ analysis }) => analysis.evidence.slice(0, 1));
+    const evidence = [
+      ...blamed.analysis.evidence,
+      ...replaced.filter((line) => !blamed.analysis.evidence.some(({ from }) => from === line.from)),
+    ];
+    const added = withAnalysis({ ...blamed.analysis, evidence }, { rank: 0, affected: blamed.affected });
+    return isLikely ? [added, ...kept] : [...kept, added];
   }
   const { analysis, finding } = fixable;
   const { suspects } = blamed.analysis;
-  if (suspects === undefined || (analysis.suspects && blamed.analysis.confidence < likelySuspect)) return known;
+  if (suspects === undefined || (analysis.suspects && !isLikely)) return known;
   const joined = withAnalysis({ ...analysis, suspects, evidence: [...analysis.evidence, ...blamed.changes] }, finding);
-  return known.map((item) => (item === fixable ? joined : item));
+  return kept.map((item) => (item === fixable ? joined : item));
 }
 
 function renumber(findings: readonly Finding[], actions: readonly SuggestedAction[][]): Finding[] {

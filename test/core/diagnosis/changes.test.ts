@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import type { Alert } from '../../../src/contracts/alerts/alert.ts';
 import type { Change } from '../../../src/contracts/changes/change.ts';
+import { isRevertAction } from '../../../src/contracts/changes/revert.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import type { Deployment, KubeObject } from '../../../src/contracts/kubernetes/core.ts';
@@ -77,7 +78,9 @@ function investigate({ objects, changes = [], reads = [], alert = { severity: 'c
       guardrails,
       demo: false,
     });
-  const fixes = result.findings.flatMap(({ actions }) => actions.filter(({ executable }) => executable));
+  const fixes = result.findings.flatMap(({ actions }) =>
+    actions.filter(({ id, executable }) => executable && isRevertAction(id)),
+  );
   const plan = selected && 'plan' in selected ? selected.plan : undefined;
   return { finding, plan, fixes: fixes.map(({ message }) => message) };
 }

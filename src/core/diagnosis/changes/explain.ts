@@ -7,8 +7,9 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { suspectChange } from '../../causes/changes/suspect-change.ts';
+import { podsStuck } from '../../causes/dependency/stuck-pods.ts';
 import { listDerivableActions } from '../../causes/derive.ts';
-import { getCause, isSymptom } from '../../causes/registry.ts';
+import { isSymptom } from '../../causes/registry.ts';
 import { findDependencyPath, type Hop } from '../../model/dependencies/dependency-path.ts';
 import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { toTargetKey } from '../../model/format.ts';
@@ -58,8 +59,7 @@ export function blameChanges(cluster: ClusterState, ranking: Ranking): Ranking {
     const found = index < maxFindings ? explainFinding(cluster, analysis) : undefined;
     const [top] = found?.changes ?? [];
     const blamed = top !== undefined && top.confidence >= likelySuspect ? top.difference : undefined;
-    const { category, fixes = [] } = getCause(analysis.analyzer) ?? {};
-    return { analysis, found, blamed, yields: blamed !== undefined && category !== undefined && fixes.length === 0 };
+    return { analysis, found, blamed, yields: blamed !== undefined && yieldsToChange(analysis) };
   });
   const groups = Map.groupBy(items, (item) =>
     item.yields ? (items.find(({ blamed, yields }) => blamed === item.blamed && !yields) ?? item.blamed) : item,
@@ -86,6 +86,10 @@ export function blameChanges(cluster: ClusterState, ranking: Ranking): Ranking {
   }
   return result;
 }
+
+/** Whether a finding only restates a failure, or guesses that a restart helps, so that a likely change replaces it. */
+export const yieldsToChange = (analysis: AnalysisResult): boolean =>
+  analysis.analyzer === podsStuck.id || (isSymptom(analysis) && listDerivableActions(analysis.analyzer).length === 0);
 
 function addComparison(cluster: ClusterState, analysis: AnalysisResult): AnalysisResult {
   const found = isSymptom(analysis) ? findTarget({ cluster, target: analysis.object }) : undefined;
@@ -115,8 +119,13 @@ function explainFinding(cluster: ClusterState, analysis: AnalysisResult): Explan
     : undefined;
 }
 
-function classifyCause(analysis: AnalysisResult): Clues['knownCause'] {
+/** From this confidence on, a pod is stuck although other replicas with the same template work. */
+const oneReplicaConfidence = 0.7;
+
+/** Says whether a finding names a cause, and whether a release can bring it. */
+export function classifyCause(analysis: AnalysisResult): Clues['knownCause'] {
   if (isSymptom(analysis)) return undefined;
+  if (analysis.analyzer === podsStuck.id && analysis.confidence < oneReplicaConfidence) return 'release';
   return listDerivableActions(analysis.analyzer).includes('workload.roll-back') ? 'release' : 'elsewhere';
 }
 
