@@ -46,10 +46,14 @@ const maxGaps = 10;
 const maxTextLength = 500;
 const cut = (text: string): string => truncateText(text, maxTextLength);
 
+const isMetadata = ({ name }: ChangedField): boolean => /^(?:spec\.template\.)?metadata\./.test(name);
+
 /** Converts a change for display. */
 export function toChangeView(change: Change): ChangeView {
   const { at, notBefore, object, message, by, revision, wasHealthy } = change;
   const fields = change.diff?.map(toChangedField) ?? change.fields?.map((name) => ({ name: cut(name) })) ?? [];
+  // Every release updates labels and annotations, and a summary shows only the first field.
+  fields.sort((a, b) => Number(isMetadata(a)) - Number(isMetadata(b)));
   const { kind, namespace, name } = object;
   return {
     at,
