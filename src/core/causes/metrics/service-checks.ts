@@ -6,6 +6,7 @@ import { listCallees, listCallers } from '../../model/metrics/call-graph.ts';
 import { listServingWorkloads } from '../../model/metrics/serving-workloads.ts';
 import { selectsWorkload } from '../../model/network/services.ts';
 import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
+import { listAwaitedPvcs } from '../../model/storage/pvcs.ts';
 import type { ClusterState } from '../../model/types.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
@@ -41,7 +42,7 @@ export const serviceCheckFailing = defineCause({
       evidence: failing.slice(0, 4).map(toCheckEvidence),
       facts: { fails: isDnsFailure ? 'name' : 'address' },
       causedBy: [
-        ...backends.map(({ object }) => toTarget(object)),
+        ...backends.flatMap(({ object, view }) => [toTarget(object), ...(view ? listAwaitedPvcs(view) : [])]),
         ...failing.flatMap(({ from }) => (from?.node === undefined ? [] : [{ kind: 'Node', name: from.node }])),
       ],
       recommendations: [

@@ -1,20 +1,26 @@
 import type { Container, KubeObject, Pod, Service } from '../../../contracts/kubernetes/core.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
+import { findCallerErrors } from '../../model/dependencies/caller-errors.ts';
+import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
 import type { Detection, NoFinding } from '../../model/finding.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
+import { filterFailingChecks, listObjectChecks } from '../../model/probes/checks.ts';
 import type { ClusterState } from '../../model/types.ts';
 
 /** The pods of a new Service may not have been created yet. */
 const graceSeconds = 60;
 
-/** Adapts a Service check to an analyzer function. New, terminating and malformed Services are skipped. */
+/** Adapts a Service check to an analyzer function. Skips terminating and malformed Services, and new ones without failed calls. */
 export const forService =
   <R extends Detection>(analyze: (cluster: ClusterState, service: Service) => R) =>
   (cluster: ClusterState, candidate: KubeObject): R | NoFinding => {
     const service = parseService(candidate);
     if (service === undefined || candidate.metadata.deletionTimestamp) return { is: 'healthy' };
-    const age = ageSeconds(candidate.metadata.creationTimestamp, cluster.at);
-    return age !== undefined && age < graceSeconds ? { is: 'healthy' } : analyze(cluster, service);
+    const isDue =
+      (ageSeconds(candidate.metadata.creationTimestamp, cluster.at) ?? graceSeconds) >= graceSeconds ||
+      filterFailingChecks(listObjectChecks(cluster, candidate)).length > 0 ||
+      findCallerErrors(cluster, findServiceCallers(cluster, service)).length > 0;
+    return isDue ? analyze(cluster, service) : { is: 'healthy' };
   };
 
 /** Parses an object as a Service. Returns undefined if it is malformed. */

@@ -2,9 +2,10 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { PersistentVolumeClaim } from '../../../contracts/kubernetes/storage.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
-import { createFinding, type Evidence, formatObjectRef, type Recommendation } from '../../model/finding.ts';
+import { createFinding, type Evidence, formatObjectRef, type Recommendation, toTarget } from '../../model/finding.ts';
+import { listServingWorkloads } from '../../model/metrics/serving-workloads.ts';
 import { type BindingFailure, findBindingFailure } from '../../model/storage/binding-failures.ts';
-import { findVolumeClaimTemplate, getPvcsByName } from '../../model/storage/pvcs.ts';
+import { findVolumeClaimTemplate, getPvcsByName, listAwaitedPvcs } from '../../model/storage/pvcs.ts';
 import { readPvcs } from '../../model/storage/volumes.ts';
 import type { ClusterState } from '../../model/types.ts';
 import {
@@ -72,6 +73,11 @@ export function defineBindingCause<K extends BindingFailure['is'], S extends Fac
           view: candidate,
           confidence: rule.confidence,
           evidence: [{ from: formatObjectRef(pvc), message }, ...lines],
+          affects: listServingWorkloads(cluster, pvc.metadata.namespace).flatMap(({ object, view }) =>
+            !template && view && listAwaitedPvcs(view).some(({ name }) => name === pvc.metadata.name)
+              ? [toTarget(object)]
+              : [],
+          ),
           ...details,
           facts: details.facts as ReportedFacts<S>,
         });

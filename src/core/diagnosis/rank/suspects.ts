@@ -7,7 +7,7 @@ import type { LogSignalKind } from '../../model/logs/signal.ts';
 import { getLogSignals } from '../../model/logs/workload-signals.ts';
 import { resolveAddress } from '../../model/network/resolve.ts';
 import { selectsWorkload } from '../../model/network/services.ts';
-import { listPvcReferences } from '../../model/storage/pvcs.ts';
+import { listAwaitedPvcs } from '../../model/storage/pvcs.ts';
 import type { ClusterState } from '../../model/types.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
@@ -46,7 +46,9 @@ export function findSuspects(cluster: ClusterState, report: CandidateReport, ind
     return service === undefined ? [] : findServiceSuspects({ to: 'service', service, port: 'unknown' }, report, index);
   });
   if (fromLogs.length > 0) return uniqueExcept(fromLogs, report);
-  const infrastructure = [...getNodeKeys(view), ...getPvcKeys(view)].flatMap((key) => index.findByKey(key));
+  const infrastructure = [...getNodeKeys(view), ...listAwaitedPvcs(view).map(toTargetKey)].flatMap((key) =>
+    index.findByKey(key),
+  );
   if (infrastructure.length > 0) return infrastructure;
   const isOnlyUnready =
     report.analyses.every(({ cause }) => getCause(cause.id)?.restatesUnreadiness) &&
@@ -93,14 +95,6 @@ const getNodeKeys = (view: WorkloadView): string[] =>
       ? []
       : [toTargetKey({ kind: 'Node', name: pod.spec.nodeName })],
   );
-
-function getPvcKeys(view: WorkloadView): string[] {
-  if (!view.problems.some(({ symptom }) => symptom === 'pending')) return [];
-  const namespace = view.namespace && { namespace: view.namespace };
-  return view.pods
-    .flatMap(listPvcReferences)
-    .map(({ claim }) => toTargetKey({ kind: 'PersistentVolumeClaim', name: claim, ...namespace }));
-}
 
 const uniqueExcept = (reports: readonly CandidateReport[], excluded: CandidateReport): CandidateReport[] =>
   [...new Set(reports)].filter((report) => report !== excluded);

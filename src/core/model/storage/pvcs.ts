@@ -1,5 +1,6 @@
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { type PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../../contracts/kubernetes/storage.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getPodConstraints } from '../scheduling/constraints.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
 import { getStorageClassName, listStorageClasses, readPvcs } from './volumes.ts';
@@ -137,3 +138,16 @@ export function findVolumeClaimTemplate(
     ? template
     : undefined;
 }
+
+/** Lists the PVCs of a workload's pending pods, including pods that are still within their grace period. */
+export const listAwaitedPvcs = ({
+  pods,
+  namespace,
+}: {
+  pods: readonly Pod[];
+  namespace: string | undefined;
+}): Target[] =>
+  pods
+    .filter(({ status }) => status?.phase === 'Pending')
+    .flatMap(listPvcReferences)
+    .map(({ claim }) => ({ kind: 'PersistentVolumeClaim', name: claim, ...(namespace && { namespace }) }));
