@@ -367,7 +367,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   },
   {
     id: 'pod.application-crash',
-    title: 'CrashLoopBackOff: application exits with an error',
+    title: 'Application exits with an error',
     signal: 'crashed',
     ranking: { category: 'symptom' },
     recommendations: ['workload.set-image', 'escalate'],

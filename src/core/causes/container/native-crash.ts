@@ -24,7 +24,7 @@ const unhandledException = /\bunhandled exception\b/i;
 /** Detects a process that is terminated by a fatal signal such as SIGSEGV or SIGILL. */
 export const nativeCrash = defineCause({
   id: 'pod.native-crash',
-  title: 'CrashLoopBackOff: process crashes with a fatal signal',
+  title: 'Process crashes with a fatal signal',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), signal: z.string() },

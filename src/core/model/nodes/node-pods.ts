@@ -1,11 +1,11 @@
-import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import type { Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { compareStrings } from '../cluster-state/cluster-state.ts';
 import { parsePods } from '../cluster-state/parse.ts';
 import { type Evidence, formatObjectRef } from '../finding.ts';
 import { isActivePod, isReady } from '../pods/pod-state.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
-import { hasFailed } from '../workloads/ownership.ts';
+import { getController, hasFailed } from '../workloads/ownership.ts';
 
 interface NodePods {
   is: 'found';
@@ -60,10 +60,10 @@ const formatOwner = (pod: Pod): string => {
 };
 
 /** Returns the owner of a pod, or the pod itself if it has none. A ReplicaSet resolves to its Deployment by name. */
-export function getPodOwner({ metadata }: Pod): Target {
+export function getPodOwner({ metadata, spec }: Pod): Target {
   const { namespace } = metadata;
   const scope = namespace === undefined ? {} : { namespace };
-  const owner = metadata.ownerReferences?.[0];
+  const owner = getController({ metadata, spec });
   if (owner === undefined) return { kind: 'Pod', ...scope, name: metadata.name };
   const hash = metadata.labels?.['pod-template-hash'];
   if (owner.kind !== 'ReplicaSet' || hash === undefined || !owner.name.endsWith(`-${hash}`))
@@ -92,3 +92,14 @@ const hasImage = (pod: Pod, images: RegExp): boolean =>
 /** Whether the pod is a node networking daemon, such as a CNI plugin. */
 export const isNetworkPlugin = (pod: Pod): boolean =>
   isDaemonOrStaticPod(pod) && (isServiceProxy(pod) || /\bcni\b|flannel|weave|multus|aws-node/.test(pod.metadata.name));
+
+/** Whether a workload could provide pod networking, judging by its template. It need not have pods. */
+export const mayBeNetworkPlugin = ({
+  kind,
+  name,
+  template,
+}: {
+  kind: string;
+  name: string;
+  template: PodTemplate;
+}): boolean => kind === 'DaemonSet' && template.spec.hostNetwork === true && !/kube-proxy|exporter/.test(name);

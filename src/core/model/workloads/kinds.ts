@@ -1,5 +1,6 @@
 import { type Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
 import { memoizeByObject } from '../cluster-state/list-cache.ts';
+import { getController } from './ownership.ts';
 
 /** Kinds that run pods. A ReplicaSet, Job or Pod is analyzed separately only if no other workload manages it. */
 export const workloadKinds = [
@@ -23,13 +24,11 @@ export const longRunningKinds = ['Deployment', 'StatefulSet', 'DaemonSet'] as co
 export const verificationKinds: readonly Kind[] = ['Deployment', 'ReplicaSet', 'Pod', 'Service', 'EndpointSlice'];
 
 /** Whether a user would edit this object rather than its owner. Static pods, which a Node owns, count as top-level. */
-const isTopLevel = (object: KubeObject): boolean =>
-  !isWorkloadKind(object.kind) ||
-  longRunningKinds.some((kind) => kind === object.kind) ||
-  !(object.metadata.ownerReferences ?? []).some(
-    (owner) =>
-      owner.controller !== false && owner.kind !== 'Node' && (isBuiltInKind(owner.kind) || !isBatchWorkload(object)),
-  );
+function isTopLevel(object: KubeObject): boolean {
+  if (!isWorkloadKind(object.kind) || longRunningKinds.some((kind) => kind === object.kind)) return true;
+  const owner = getController(object);
+  return owner === undefined || owner.kind === 'Node' || (!isBuiltInKind(owner.kind) && isBatchWorkload(object));
+}
 
 /** Returns the objects that are not managed by another workload. Cached per list. */
 export const filterTopLevel = memoizeByObject((objects: readonly KubeObject[]): readonly KubeObject[] =>

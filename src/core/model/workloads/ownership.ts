@@ -1,11 +1,23 @@
 import type { Deployment, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { asRecord } from '../cluster-state/parse.ts';
 import { isActivePod } from '../pods/pod-state.ts';
 
 type OwnerReferences = KubeObject['metadata']['ownerReferences'];
 
-/** Returns the reference to an object's controller. Some operators omit `controller`, so only `false` excludes one. */
-export const getController = ({ metadata }: Pick<KubeObject, 'metadata'>) =>
-  metadata.ownerReferences?.find(({ controller }) => controller !== false);
+const controllerKind = /^(?:Deployment|(?:Replica|Stateful|Daemon)Set|ReplicationController|(?:Cron)?Job|Node)$/;
+const kubernetesApi = /^(?:v1$|\w+\/|[\w.]+\.k8s\.io\/)/;
+
+/**
+ * Returns the reference to an object's controller. Some operators omit `controller`. Without it, an owner only ties the
+ * object's deletion to its own if it is a Kubernetes kind that runs nothing, or if the object is a one-off pod.
+ */
+export const getController = ({ metadata, spec }: Pick<KubeObject, 'metadata'> & { spec?: unknown }) =>
+  metadata.ownerReferences?.find(
+    ({ controller, kind, apiVersion }) =>
+      controller ??
+      (controllerKind.test(kind) ||
+        !(kubernetesApi.test(String(apiVersion)) || asRecord(spec).restartPolicy === 'Never')),
+  );
 
 /** Whether the owner references point to this object. */
 export const isOwner = (owner: KubeObject, references: OwnerReferences): boolean =>
