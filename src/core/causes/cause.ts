@@ -41,6 +41,8 @@ export interface RankingHints {
   readonly blocksNewPodsOnly?: true;
   /** Omits the finding if its object has another cause: `always`, or only if its pods are `unhealthy` or cannot write. */
   readonly yieldsToOtherCauses?: 'always' | 'unhealthy';
+  /** Set if a human can switch the object off. It is then the root of any cycle of causes that it is part of. */
+  readonly breaksCycles?: true;
   /** Set if the pods cannot write, even though they may be ready. */
   readonly blocksWrites?: true;
   /** Set if the finding only restates that pods are not ready. */

@@ -6,6 +6,8 @@ import { checkBackend } from '../../model/admission/backends.ts';
 import { analyzeRejection, listRejectedWorkloads, toRejectionEvidence } from '../../model/admission/rejections.ts';
 import { createListParser } from '../../model/cluster-state/parse.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { toObjectKey, toTargetKey } from '../../model/format.ts';
+import { mayBeNetworkPlugin } from '../../model/nodes/node-pods.ts';
 import { findControllersForKey } from '../../model/scheduling/key-controllers.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
@@ -70,6 +72,7 @@ const findCaInjectors = (cluster: ClusterState, { metadata }: KubeObject): Targe
 export const webhookUnreachable = defineCause({
   id: 'webhook.unreachable',
   title: 'Unreachable admission webhook blocks API requests',
+  breaksCycles: true,
   kinds: ['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'],
   requiredKinds: ['Pod', 'Service', 'Event'],
   facts: { webhook: z.string() },
@@ -84,6 +87,15 @@ export const webhookUnreachable = defineCause({
       const service = webhook.clientConfig?.service;
       const backend = service === undefined ? undefined : checkBackend(cluster, service);
       if (rejected.length === 0 && backend?.failure === undefined) continue;
+      const needed = rejected
+        .map(({ view }) => view)
+        .find(
+          (view) =>
+            backend?.failure &&
+            backend.workloads.some(
+              (target) => mayBeNetworkPlugin(view) || toTargetKey(target) === toObjectKey(view.object),
+            ),
+        );
       const endpoint =
         service === undefined
           ? (webhook.clientConfig?.url ?? 'its address')
@@ -96,10 +108,13 @@ export const webhookUnreachable = defineCause({
             from: formatObjectRef(candidate),
             message: `webhook ${webhook.name} fails closed: ${backend?.failure ?? `its endpoint is ${endpoint}`}`,
           },
-          ...rejected.slice(0, 3).map(({ view, rejection: { message } }) => ({
-            from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
-            message: `pod creation failed: ${message.slice(0, 300)}`,
-          })),
+          ...rejected
+            .toSorted((a, b) => Number(b.view === needed) - Number(a.view === needed))
+            .slice(0, 3)
+            .map(({ view, rejection: { message } }) => ({
+              from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+              message: `pod creation failed: ${message.slice(0, 300)}`,
+            })),
         ],
         facts: { webhook: webhook.name },
         recommendations: [
@@ -113,7 +128,9 @@ export const webhookUnreachable = defineCause({
             : []),
           {
             id: 'webhook.set-policy',
-            message: `Restore the backend at ${endpoint}; if it was uninstalled, remove webhook ${webhook.name} too`,
+            message: needed
+              ? `The backend may need the rejected pods of ${needed.name} to start. Exempt namespace ${needed.namespace} from webhook ${webhook.name}, or set failurePolicy: Ignore until the backend runs`
+              : `Restore the backend at ${endpoint}; if it was uninstalled, remove webhook ${webhook.name} too`,
           },
         ],
         causedBy: [...(backend?.workloads ?? []), ...findCaInjectors(cluster, candidate)],

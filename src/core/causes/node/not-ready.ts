@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
-import type { Target } from '../../../contracts/remediation/plan.ts';
+import { findPodRejection } from '../../model/admission/rejections.ts';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
 import { memoizeByLists } from '../../model/cluster-state/list-cache.ts';
 import {
@@ -9,13 +9,16 @@ import {
   formatObjectRef,
   formatPodRef,
   type Recommendation,
+  toTarget,
 } from '../../model/finding.ts';
+import { listServingWorkloads } from '../../model/metrics/serving-workloads.ts';
 import {
   describeNodePods,
   getPodOwner,
   isDaemonOrStaticPod,
   isNetworkPlugin,
   listPodsOnNode,
+  mayBeNetworkPlugin,
 } from '../../model/nodes/node-pods.ts';
 import { forNode, type NodeView } from '../../model/nodes/node-view.ts';
 import { findPodProblem, type PodProblem } from '../../model/pods/health.ts';
@@ -39,7 +42,10 @@ export const networkPluginNotReady = defineCause({
     const readiness = getNotReadyReason(view.node, cluster.at);
     if (readiness?.cause !== 'network-plugin') return { is: 'healthy' };
     const daemons = listUnhealthyDaemons(cluster, view.name);
-    const isMissing = lacksNetworkPlugin(cluster, undefined);
+    const plugins = listServingWorkloads(cluster, undefined).flatMap(({ view }) =>
+      view && mayBeNetworkPlugin(view) ? [view] : [],
+    );
+    const isMissing = plugins.length === 0 && lacksNetworkPlugin(cluster, undefined);
     return createFinding({
       view: view.candidate,
       confidence: 0.92,
@@ -49,7 +55,15 @@ export const networkPluginNotReady = defineCause({
         ...describeNodePods(cluster, view.name),
       ],
       facts: isMissing ? { installed: false } : {},
-      causedBy: daemons.flatMap(listOwningDaemonSets),
+      causedBy: [
+        ...daemons.map(({ pod }) => getPodOwner(pod)).filter(({ kind }) => kind === 'DaemonSet'),
+        ...plugins
+          .filter(
+            (plugin) =>
+              findPodRejection(cluster, plugin) && !plugin.pods.some(({ spec }) => spec.nodeName === view.name),
+          )
+          .map(({ object }) => toTarget(object)),
+      ],
       groupKey: 'network plugin',
       recommendations: isMissing
         ? [
@@ -64,7 +78,7 @@ export const networkPluginNotReady = defineCause({
   fixes: vacateNode,
 });
 
-const mayBeNetworkPlugin = (pod: Pod): boolean =>
+const mayBePluginPod = (pod: Pod): boolean =>
   getPodOwner(pod).kind === 'DaemonSet' &&
   !/kube-proxy|exporter/.test(pod.metadata.name) &&
   (isNetworkPlugin(pod) || pod.spec.hostNetwork === true);
@@ -72,13 +86,13 @@ const mayBeNetworkPlugin = (pod: Pod): boolean =>
 const lacksNetworkPlugin = memoizeByLists((cluster, _: undefined): boolean =>
   (listNodeInfos(cluster) ?? []).every(
     ({ node, pods }) =>
-      findCondition(node.status?.conditions, 'Ready')?.status !== 'True' && pods?.some(mayBeNetworkPlugin) === false,
+      findCondition(node.status?.conditions, 'Ready')?.status !== 'True' && pods?.some(mayBePluginPod) === false,
   ),
 );
 
 function recommendPluginRepair(cluster: ClusterState, node: string): Recommendation[] {
   const listed = listPodsOnNode(cluster, node);
-  if (listed.is === 'unknown' || !listed.pods.some(mayBeNetworkPlugin))
+  if (listed.is === 'unknown' || !listed.pods.some(mayBePluginPod))
     return [
       { id: 'escalate', message: `Check that the network plugin's DaemonSet selects ${node} and tolerates its taints` },
     ];
@@ -99,10 +113,6 @@ function listUnhealthyDaemons(cluster: ClusterState, node: string): PodProblem[]
 }
 
 const toEvidence = ({ pod, message }: PodProblem): Evidence => ({ from: formatPodRef(pod), message });
-const listOwningDaemonSets = ({ pod }: PodProblem): Target[] =>
-  (pod.metadata.ownerReferences ?? [])
-    .filter(({ kind }) => kind === 'DaemonSet')
-    .map(({ kind, name }) => ({ kind, name, ...(pod.metadata.namespace && { namespace: pod.metadata.namespace }) }));
 
 /** Detects a node that is flapping, or is NotReady for a reason that no other analyzer recognizes. */
 export const nodeNotReady = defineCause({

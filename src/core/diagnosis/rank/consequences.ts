@@ -67,6 +67,19 @@ export function findConsequences(reports: readonly CandidateReport[]): Map<Analy
   return consequences;
 }
 
+/** Drops the upstream causes of each object that `breaksCycles` and is among its own upstream causes. */
+export function breakCycles(reports: readonly CandidateReport[]): CandidateReport[] {
+  const byKey = new Map(reports.map((item) => [toObjectKey(item.candidate), item]));
+  const listUpstream = ({ causedBy }: CandidateReport) =>
+    [...causedBy.values()].flat().flatMap((target) => byKey.get(toTargetKey(target)) ?? []);
+  return reports.map((report) => {
+    if (!report.analyses.some(({ analyzer }) => getCause(analyzer)?.breaksCycles)) return report;
+    const upstream = new Set(listUpstream(report));
+    for (const item of upstream) for (const next of listUpstream(item)) upstream.add(next);
+    return upstream.has(report) ? { ...report, causedBy: new Map() } : report;
+  });
+}
+
 /** Lists the results, on the same and on affected objects, that the report's analyzers name in `explains`. */
 function listDeclaredEffects(report: CandidateReport, byKey: ReadonlyMap<string, CandidateReport>): AnalysisResult[] {
   return report.analyses.flatMap((analysis) => {

@@ -9,7 +9,7 @@ import { type Evidence, toTarget } from '../../model/finding.ts';
 import { toObjectKey, toTargetKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
-import { findConsequences } from './consequences.ts';
+import { breakCycles, findConsequences } from './consequences.ts';
 import { collectObservations } from './observations.ts';
 import { isUnhealthy, sortFindings } from './order.ts';
 import { reportOtherContainers } from './other-containers.ts';
@@ -53,8 +53,8 @@ export interface Ranking {
  * explains them, and otherwise reports them as one finding.
  */
 export function rankFindings(cluster: ClusterState, reports: readonly CandidateReport[]): Ranking {
-  const unhealthy = reports.filter(
-    (report) => isUnhealthy(report) || report.analyses.length > 0 || report.fallback !== undefined,
+  const unhealthy = breakCycles(
+    reports.filter((report) => isUnhealthy(report) || report.analyses.length > 0 || report.fallback !== undefined),
   );
   const consequences = findConsequences(unhealthy);
   const causes = new Map<CandidateReport, AnalysisResult[]>();
