@@ -5,7 +5,12 @@ import { listItems } from '../../actions/workloads/workload.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { correctTypo } from '../../model/configuration/typos.ts';
-import { getPodConstraints } from '../../model/scheduling/constraints.ts';
+import {
+  formatRequirement,
+  getNodeFields,
+  getPodConstraints,
+  listNodeRequirements,
+} from '../../model/scheduling/constraints.ts';
 import { matchesRequirement } from '../../model/workloads/label-selector.ts';
 import type { Fix, FixSource, FixValues } from '../fix.ts';
 import { canSchedule, hasRunWith, onWorkload, type WorkloadContext } from './workloads.ts';
@@ -74,9 +79,6 @@ export function mapRequirements(
   );
 }
 
-const listNodeLabels = ({ cluster }: WorkloadContext): Record<string, string>[] =>
-  listKnown(cluster, 'Node', undefined).map(({ metadata }) => ({ ...metadata.labels, 'metadata.name': metadata.name }));
-
 function correctSpelling(
   requirement: SelectorRequirement,
   nodes: readonly Record<string, string>[],
@@ -108,12 +110,12 @@ function normalizePlatform(requirement: SelectorRequirement): SelectorRequiremen
   return isPlatform(requirement) && values ? { ...requirement, values } : requirement;
 }
 
-/** Corrects a node requirement that no node meets, or else removes it. */
+/** Corrects a node requirement that no node meets, or else removes as few requirements as possible. */
 export const matchNodes = changeScheduling((context) => {
   const { template, workload } = context;
   // Nodes with these labels existed, so the nodes changed and the requirement is right.
   if (hasRunWith(context, 'nodeSelector', 'affinity')) return [];
-  const nodes = listNodeLabels(context);
+  const nodes = listKnown(context.cluster, 'Node', undefined).map(getNodeFields);
   const isKept = (item: SelectorRequirement) =>
     isPlatform(item) || nodes.some((labels) => matchesRequirement(item, labels));
   const corrected: Option = [
@@ -123,12 +125,26 @@ export const matchNodes = changeScheduling((context) => {
   ];
   // Without its selector, a DaemonSet would run on every node.
   if (workload.object.kind === 'DaemonSet') return [corrected];
+  const requirements = listNodeRequirements(getPodConstraints(template) ?? {}).filter((item) => !isPlatform(item));
+  const unmetByNode = nodes.map((labels) =>
+    requirements.filter((item) => !matchesRequirement(item, labels)).map(formatRequirement),
+  );
+  const relaxed = [...new Map(unmetByNode.map((unmet) => [unmet.join(', '), unmet]))]
+    .filter(([, unmet]) => unmet.length > 0)
+    .sort(([, a], [, b]) => a.length - b.length)
+    .map(
+      ([text, unmet]): Option => [
+        mapRequirements(template, (item) => (unmet.includes(formatRequirement(item)) ? undefined : item)),
+        `No usable node meets all requirements, so ${text} is removed. If the pods need it, add such a node instead.`,
+      ],
+    );
   return [
     corrected,
     [
       mapRequirements(template, (item) => (isKept(item) ? item : undefined)),
       'No node has the required label. If the pods need such a node, add one instead.',
     ],
+    ...relaxed,
   ];
 });
 

@@ -2,7 +2,14 @@ import { parseInstant } from '../../../contracts/common/time.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { PodSchedulingSpec } from '../../../contracts/kubernetes/scheduling.ts';
 import { ageSeconds } from '../pods/pod-state.ts';
-import { findUnmetNodeConstraint, getPodConstraints, type UnmetNodeConstraint } from './constraints.ts';
+import { matchesRequirement } from '../workloads/label-selector.ts';
+import {
+  findUnmetNodeConstraint,
+  getNodeFields,
+  getPodConstraints,
+  listNodeRequirements,
+  type UnmetNodeConstraint,
+} from './constraints.ts';
 import type { FilterFailure, NodeFilterResult } from './filters.ts';
 import type { NodeInfo, ResourceShortage } from './node-resources.ts';
 import { isConditionTaint, isControlPlaneNode, isControlPlaneTaint, type Taint, tolerates } from './taints.ts';
@@ -135,9 +142,18 @@ export function findSchedulingBlocker(
   for (const is of placementFilters) {
     const next = remaining.filter((result) => !hasFailure(result, is));
     if (next.length === 0) {
-      // The pod may target the control plane and only lack the toleration.
-      const matching = results.filter((result) => !placementFilters.some((filter) => hasFailure(result, filter)));
       const nodes = remaining.map((result) => result.nodeInfo.node);
+      // The pod may target the control plane and only lack the toleration. It does if it asks for something that no other
+      // node has, but not if the control plane merely lacks an excluded label.
+      const isTargeted =
+        is !== 'node-affinity' ||
+        listNodeRequirements(constraints).some(
+          (item) =>
+            !matchesRequirement(item, {}) && !nodes.some((node) => matchesRequirement(item, getNodeFields(node))),
+        );
+      const matching = results.filter(
+        (result) => isTargeted && !placementFilters.some((filter) => hasFailure(result, filter)),
+      );
       const blocker =
         is === 'node-affinity'
           ? { is, unmet: findUnmetNodeConstraint(constraints, nodes) }

@@ -31,6 +31,21 @@ export const matchesNodeConstraints = (constraints: PodSchedulingSpec, node: Nod
 const getSelectorRequirements = ({ nodeSelector }: PodSchedulingSpec): SelectorRequirement[] =>
   Object.entries(nodeSelector ?? {}).map(([key, value]) => ({ key, operator: 'In', values: [value] }));
 
+/** Lists the requirements of the node selector and of every term of the required node affinity. */
+export const listNodeRequirements = (constraints: PodSchedulingSpec): SelectorRequirement[] => [
+  ...getSelectorRequirements(constraints),
+  ...(getNodeAffinityTerms(constraints) ?? []).flatMap((term) => [
+    ...(term.matchExpressions ?? []),
+    ...(term.matchFields ?? []),
+  ]),
+];
+
+/** Returns what node requirements are tested against: the node's labels and its name. */
+export const getNodeFields = ({ metadata }: Pick<Node, 'metadata'>): Record<string, string> => ({
+  ...metadata.labels,
+  'metadata.name': metadata.name,
+});
+
 /** A constraint that no node satisfies. `requirement` is absent if no single requirement is responsible. */
 export interface UnmetNodeConstraint {
   where: 'nodeSelector' | 'nodeAffinity';
