@@ -39,7 +39,8 @@ const setValue: Action<ValueChange> = {
       return { refused: `${label} contains a credential, which a plan must not store: edit it manually` };
     const restarts = draftRestarts(listConsumers(context, [key]), label, `${key}/${after}`);
     if ('refused' in restarts) return restarts;
-    const title = replace === undefined ? `Set ${label}` : `Replace ${replace} with ${value} in ${label}`;
+    const edit = replace?.includes('\n') ? `Edit ${label}` : `Replace ${replace} with ${value} in ${label}`;
+    const title = replace === undefined ? `Set ${label}` : edit;
     const update = editObject(found.object, (draft) => {
       draft.data = { ...draft.data, [key]: after };
     });

@@ -1,16 +1,18 @@
 import * as z from 'zod';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import { splitAtToken } from '../../actions/objects/configuration.ts';
 import { toNameStem } from '../../model/dependencies/attribution.ts';
-import { listConfigMapCallers, toCallerTargets } from '../../model/dependencies/edges.ts';
+import { listConfigMapCallers } from '../../model/dependencies/edges.ts';
 import { type ProxyRoute, parseProxyRoutes } from '../../model/dependencies/proxy-routes.ts';
-import { getDataEntries } from '../../model/dependencies/template-settings.ts';
+import { getDataEntries, listMountedConfigMaps, readVariable } from '../../model/dependencies/template-settings.ts';
 import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { findRecentLogLines } from '../../model/logs/search.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
-import { listBackendWorkloads } from '../../model/network/services.ts';
+import { listBackendWorkloads, listWorkloadSummaries } from '../../model/network/services.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
+import { findSubject } from '../fixes/objects.ts';
 
 const minFailedRequests = 3;
 
@@ -26,9 +28,7 @@ export const proxyRouteWrong = defineCause({
   facts: { suggested: z.string(), path: z.string().optional(), host: z.string().optional() },
   recommendations: ['configuration.set-value'],
   detect(cluster, candidate) {
-    const callers = listConfigMapCallers(cluster, candidate);
-    const proxies = [...new Set(callers.map(({ workload }) => workload))];
-    const routes = proxies.length === 0 ? [] : getDataEntries(candidate).flatMap(([, text]) => parseProxyRoutes(text));
+    const { proxies, routes } = readRoutes(cluster, candidate);
     if (!routes.some(({ path, host }) => isNamedAfter(path, host))) return { is: 'healthy' };
     const services = getServicesByName(cluster, candidate.metadata.namespace) ?? new Map<string, Service>();
     for (const [name, service] of services) {
@@ -49,9 +49,9 @@ export const proxyRouteWrong = defineCause({
         view: candidate,
         confidence: route ? 0.82 : 0.62,
         evidence: [{ from: formatObjectRef(candidate), message: observed }, ...failures.slice(0, 3)],
-        facts: { ...route, suggested: name },
+        facts: { path: route?.path, host: route?.host, suggested: name },
         causedBy: current ? [current, ...listBackendWorkloads(cluster, current)].map(toTarget) : [],
-        affects: [...toCallerTargets(callers), ...backends.map(toTarget)],
+        affects: [...proxies, ...backends].map(toTarget),
         recommendations: [
           {
             id: 'configuration.set-value',
@@ -62,7 +62,49 @@ export const proxyRouteWrong = defineCause({
     }
     return { is: 'healthy' };
   },
+  fixes: [
+    {
+      action: 'configuration.set-value',
+      derive(context) {
+        const { cluster, facts } = context;
+        const configMap = findSubject(context);
+        const route = configMap && readRoutes(cluster, configMap).routes.find(({ path }) => path === facts.path);
+        const change = route?.redirect?.(facts.suggested);
+        if (route === undefined || change === undefined || splitAtToken(route.file, change.replace).length !== 2)
+          return undefined;
+        // The route keeps its port.
+        const services = getServicesByName(cluster, context.analysis.object.namespace);
+        const listPorts = (host: string) =>
+          services?.get(getFirstLabel(host))?.spec.ports?.map(({ port }) => port) ?? [];
+        if (!listPorts(route.host).every((port) => listPorts(facts.suggested).includes(port))) return undefined;
+        const reason = `Other paths lead to the Service of their name, and requests to ${route.path} fail.`;
+        return { params: { key: route.key, ...change }, source: 'estimate', reason };
+      },
+    },
+  ],
 });
+
+/** Reads the routes in a ConfigMap with the variables of the workloads that mount it. */
+function readRoutes(cluster: ClusterState, configMap: KubeObject) {
+  const { namespace, name } = configMap.metadata;
+  const callers = new Set(listConfigMapCallers(cluster, configMap).map(({ workload }) => workload));
+  const files = getDataEntries(configMap).filter(([, file]) => callers.size > 0 || /\$\{|\{\$/.test(file));
+  const readers = (files.length === 0 ? [] : listWorkloadSummaries(cluster, namespace)).filter(
+    ({ object, template, hasReplicas }) =>
+      callers.has(object) || (hasReplicas && listMountedConfigMaps(template).includes(name)),
+  );
+  const [first] = readers;
+  const routes = files.flatMap(([key, file]) =>
+    first
+      ? parseProxyRoutes(file, (variable) => readVariable(first.template, variable)).map((route) => ({
+          ...route,
+          key,
+          file,
+        }))
+      : [],
+  );
+  return { proxies: readers.map(({ object }) => object), routes };
+}
 
 const getFirstLabel = (host: string): string => host.split('.')[0] ?? '';
 

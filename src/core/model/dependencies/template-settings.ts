@@ -112,7 +112,16 @@ const expandVariables = (value: string, values: ReadonlyMap<string, string>): st
     ? value.replaceAll(/\$\(([\w.-]{1,200})\)/g, (all, name: string) => values.get(name) ?? all)
     : value;
 
-function listMountedConfigMaps(template: PodTemplate): string[] {
+/** Returns the literal value of a variable: undefined if no container sets it, empty if another object may set it. */
+export function readVariable({ spec: { containers } }: PodTemplate, name: string): string | undefined {
+  const variable = containers.flatMap(({ env }) => env ?? []).find((item) => item.name === name);
+  return (
+    variable?.value ?? (variable || containers.some((item) => getArray(item, 'envFrom').length > 0) ? '' : undefined)
+  );
+}
+
+/** Lists the names of the ConfigMaps in a template's volumes. */
+export function listMountedConfigMaps(template: PodTemplate): string[] {
   const volumes = getArray(template.spec, 'volumes');
   const sources = volumes.flatMap((volume) => [
     volume,

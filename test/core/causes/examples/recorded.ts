@@ -524,7 +524,11 @@ export const recordedExamples: Example[] = [
   { cause: 'nodepool.limit-reached', evidence: fromSnapshot('node-pool-at-its-limit') },
   { cause: 'pod.aws-identity-unavailable', evidence: fromSnapshot('pod-without-its-aws-role') },
   { cause: 'pod.volume-not-mounted', evidence: fromSnapshot('cause-at-the-end-of-a-long-event') },
-  { cause: 'proxy.route-wrong-backend', evidence: fromSnapshot('proxy-route-to-wrong-service') },
+  {
+    cause: 'proxy.route-wrong-backend',
+    evidence: fromSnapshot('proxy-route-to-wrong-service'),
+    action: 'configuration.set-value',
+  },
   { cause: 'quota.object-count-exhausted', evidence: fromSnapshot('full-quota-ranked-below-its-effect') },
   { cause: 'resource.reconcile-failed', evidence: fromSnapshot('custom-resource-without-conditions') },
   { cause: 'workload.cause-unknown', evidence: fromSnapshot('crash-loop-with-a-mute-log') },
