@@ -7,7 +7,7 @@ import type { Dependency } from '../../model/dependencies/dependency.ts';
 import { findDependencyErrors } from '../../model/dependencies/errors.ts';
 import { createFinding, type Evidence, formatObjectRef, type Recommendation, toTarget } from '../../model/finding.ts';
 import type { LogSignalKind } from '../../model/logs/signal.ts';
-import { getLogSignals, type PodLogSignal } from '../../model/logs/workload-signals.ts';
+import { getLogSignals, isStaleSignal, type PodLogSignal } from '../../model/logs/workload-signals.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds, workloadKinds } from '../../model/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
@@ -53,8 +53,8 @@ export function defineServerCause({
     requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
     detect(cluster, candidate) {
       const errors = listClientErrors(cluster, candidate).filter(({ signal }) => kinds.includes(signal.kind));
-      const serverErrors = checkServerLogs ? findServerErrors(cluster, candidate, kinds) : [];
       const hasEnoughClients = errors.length >= (errors.every(({ isWeak }) => isWeak) ? 2 : 1);
+      const serverErrors = checkServerLogs ? findServerErrors(cluster, candidate, kinds, hasEnoughClients) : [];
       if (serverErrors.length === 0 && (!hasEnoughClients || applies?.(cluster, candidate, errors) === false))
         return { is: 'healthy' };
       const { name } = candidate.metadata;
@@ -80,8 +80,13 @@ export function defineServerCause({
   });
 }
 
-/** Finds a persistent error that a ready data store logs about its own state. */
-function findServerErrors(cluster: ClusterState, candidate: KubeObject, kinds: readonly LogSignalKind[]): Evidence[] {
+/** Finds an error that a ready data store logs about its own state. It must persist, unless clients report it too. */
+function findServerErrors(
+  cluster: ClusterState,
+  candidate: KubeObject,
+  kinds: readonly LogSignalKind[],
+  isReported: boolean,
+): Evidence[] {
   const viewResult = getWorkloadView(cluster, candidate);
   if (
     viewResult.is !== 'found' ||
@@ -90,7 +95,7 @@ function findServerErrors(cluster: ClusterState, candidate: KubeObject, kinds: r
   )
     return [];
   const signal = getLogSignals(cluster, viewResult.view, { kinds, healthy: true }).signals.find(
-    ({ persistent, host }) => persistent && !host,
+    (item) => !item.host && (item.persistent || (isReported && !isStaleSignal(cluster, item))),
   );
   return signal === undefined ? [] : [{ from: signal.from, message: signal.line }];
 }

@@ -19,8 +19,10 @@ export const localhostRefused = defineClientCause({
     // With hostNetwork, localhost is the node, where the API server or a proxy may listen.
     if (view.template.spec.hostNetwork === true) return undefined;
     if (isHealthy && !hasClientImpact(cluster, client, view)) return undefined;
-    // The address may refer to a sidecar that is still starting or has failed.
-    const { containers, initContainers = [] } = view.template.spec;
+    // The address may refer to a sidecar that is still starting or has failed. Only the pod shows injected ones.
+    const { containers, initContainers = [] } = (
+      view.pods.find(({ metadata }) => metadata.name === signal.pod) ?? view.template
+    ).spec;
     const sidecars = initContainers.filter((container) => container.restartPolicy === 'Always');
     if (containers.length + sidecars.length > 1) return undefined;
     const location = dependency.edge === undefined ? 'the configuration' : dependency.edge.location;

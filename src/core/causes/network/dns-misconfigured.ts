@@ -33,7 +33,8 @@ export const dnsMisconfigured = defineCause({
     const signal = getRecentLogSignals(cluster, view, ['name-not-found', 'lookup-failed']).find(({ host }) =>
       host === undefined
         ? serviceEdge !== undefined
-        : resolveAddress(cluster, { text: host, host }, view.namespace).to === 'service',
+        : (!problem.shortNamesOnly && /\.svc(?:\.|$)/.test(host)) ||
+          resolveAddress(cluster, { text: host, host }, view.namespace).to === 'service',
     );
     // Node agents often use these settings and call no Services, or resolve names themselves.
     const hasImpact =

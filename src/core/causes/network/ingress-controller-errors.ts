@@ -93,11 +93,12 @@ const rules: readonly ErrorRule[] = [
   },
   {
     id: 'ingress.invalid-annotation',
-    title: 'Ingress annotation refers to a resource that does not exist',
+    title: 'Ingress controller rejects an annotation',
     pattern:
-      /\b(?:middleware|serversTransport|TLS options?|entryPoint)\b.{1,200} (?:does(?: not|n't) exist|not found|unknown)|could not be resolved \(3: /i,
+      /\b(?:middleware|serversTransport|TLS options?|entryPoint)\b.{1,200} (?:does(?: not|n't) exist|not found|unknown)|could not be resolved \(3: |\bannotation\b.{0,200}\b(?:risky|invalid|not allowed|cannot be used)\b/i,
     minOccurrences: 1,
-    recommend: (name) => `Create the resource in the controller error, or remove it from the annotations of ${name}`,
+    recommend: (name) =>
+      `Correct or remove the annotation of ${name} that the controller rejects, or create the resource that it refers to`,
   },
 ];
 
@@ -126,6 +127,10 @@ export const ingressControllerErrorCauses: readonly Cause[] = rules.map((rule) =
             message: `its controller recently logged this error ${matches.count} times`,
           },
           matches.line,
+          ...listNamedAnnotations(matches.line.message, candidate).map((key) => ({
+            from: formatObjectRef(candidate),
+            message: `has the annotation ${key}`,
+          })),
         ],
         facts: {},
         recommendations: [{ id: 'ingress.set-backend', message: rule.recommend(name) }],
@@ -168,12 +173,25 @@ const readErrorLines = (cluster: ClusterState, pod: Pod): Evidence[] =>
       .map(({ line }) => ({ from: formatPodRef(pod), message: line }));
   });
 
-/** Traefik router names combine the namespace, Ingress name and host. */
-const mentionsIngress = (line: string, ingress: KubeObject): boolean =>
-  getRouteHosts(ingress).some((host) => {
-    const { namespace, name } = ingress.metadata;
-    return mentionsHost(line, host) || line.includes(`${namespace}-${name}-${host.replaceAll('.', '-')}`);
-  });
+/** Lists the annotations of an Ingress that an error about annotations names, as `auth-url` or as `AuthUrl`. */
+function listNamedAnnotations(line: string, { metadata }: KubeObject): string[] {
+  const words = line.includes('annotation') ? line.toLowerCase().replaceAll('-', '').split(/\W+/) : [];
+  return Object.keys(metadata.annotations ?? {}).filter(
+    (key) => /\/.+-/.test(key) && words.includes(key.replace(/^.*\/|-/g, '')),
+  );
+}
+
+function mentionsIngress(line: string, ingress: KubeObject): boolean {
+  const { namespace, name } = ingress.metadata;
+  const named = /\bingress[=: ]{1,2}"?([\w-]{1,63}\/[\w.-]{0,252}\w)/i.exec(line)?.[1];
+  if (named !== undefined) return named === `${namespace}/${name}`;
+  // Traefik router names combine the namespace, Ingress name and host.
+  const hasHost = getRouteHosts(ingress).some(
+    (host) => mentionsHost(line, host) || line.includes(`${namespace}-${name}-${host.replaceAll('.', '-')}`),
+  );
+  // An error about a value applies only to some of the Ingresses with that annotation.
+  return hasHost || (!/\bvalue\b/.test(line) && listNamedAnnotations(line, ingress).length > 0);
+}
 
 const readNginxSetting = (context: FixContext, name: string): string | undefined =>
   findSubject(context)?.metadata.annotations?.[`${nginxPrefix}${name}`];

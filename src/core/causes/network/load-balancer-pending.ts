@@ -3,6 +3,7 @@ import { getObjectEvents } from '../../model/cluster-state/events.ts';
 import { parseServices } from '../../model/cluster-state/parse.ts';
 import { listControllerReports } from '../../model/controllers/reports.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
+import { normalizeLogLine } from '../../model/logs/search.ts';
 import { ageSeconds } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { defineCause } from '../cause.ts';
@@ -38,7 +39,7 @@ export const loadBalancerPending = defineCause({
     const age = ageSeconds(service.metadata.creationTimestamp, cluster.at) ?? 0;
     if (warning === undefined && (age < graceSeconds || !hasProvisionedLoadBalancer(cluster)))
       return events.is === 'unknown' ? events : { is: 'healthy' };
-    const { name } = service.metadata;
+    const { name, namespace } = service.metadata;
     return createFinding({
       view: service,
       confidence: warning === undefined ? 0.65 : 0.92,
@@ -49,6 +50,7 @@ export const loadBalancerPending = defineCause({
         },
         ...(warning === undefined ? [] : [warning]),
       ],
+      groupKey: warning && normalizeLogLine(warning.message.replaceAll(`${namespace}/${name}`, '')),
       isLatent: warning === undefined,
       facts: { refused: warning !== undefined },
       recommendations: [

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { Service } from '../../../contracts/kubernetes/core.ts';
 import {
   areCallersUnaffected,
   buildCallerLogQueries,
@@ -8,31 +9,39 @@ import { toCallerTargets } from '../../model/dependencies/edges.ts';
 import { describeCallers, findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
 import { createFinding, formatObjectRef } from '../../model/finding.ts';
 import { listRoutesToService } from '../../model/network/routes.ts';
-import { getServiceSelector, isMultiClusterService } from '../../model/network/services.ts';
+import { countEndpoints, getServiceSelector, isMultiClusterService } from '../../model/network/services.ts';
+import type { ClusterState } from '../../model/types.ts';
 import { defineCause } from '../cause.ts';
 import { findClosestWorkload, hasMatchingWorkload, isOperatorManaged } from './selector-matches-nothing.ts';
 import { forService, parseService } from './service-helpers.ts';
 
-/** Detects a Service whose workload was removed. Reported only if the Service still has callers or routes. */
+/** A Service without a selector needs EndpointSlices that someone else maintains. The API server maintains its own. */
+const lacksBackends = (cluster: ClusterState, service: Service): boolean =>
+  getServiceSelector(service).length > 0
+    ? !hasMatchingWorkload(cluster, service)
+    : service.spec.type !== 'ExternalName' &&
+      service.metadata.name !== 'kubernetes' &&
+      cluster.list('EndpointSlice', service.metadata.namespace).is === 'found' &&
+      !countEndpoints(cluster, service);
+
+/** Detects a Service whose workload or selector was removed. Reported only if the Service still has callers or routes. */
 export const serviceWithoutWorkload = defineCause({
   id: 'service.no-workload',
   title: 'Service is in use but has no backing workload',
   kinds: ['Service'],
-  requiredKinds: ['Pod', 'Service', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
+  requiredKinds: ['Pod', 'Service', 'EndpointSlice', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { selector: z.record(z.string(), z.string()) },
   recommendations: ['reference.create', 'escalate'],
   followUpQueries(cluster, candidate) {
     const service = parseService(candidate);
-    if (service === undefined || getServiceSelector(service).length === 0 || hasMatchingWorkload(cluster, service))
-      return [];
+    if (service === undefined || !lacksBackends(cluster, service)) return [];
     return buildCallerLogQueries(cluster, findServiceCallers(cluster, service));
   },
   detect: forService((cluster, service) => {
     const selector = getServiceSelector(service);
     if (
-      selector.length === 0 ||
-      hasMatchingWorkload(cluster, service) ||
-      findClosestWorkload(cluster, service) !== undefined
+      !lacksBackends(cluster, service) ||
+      (selector.length > 0 && findClosestWorkload(cluster, service) !== undefined)
     )
       return { is: 'healthy' };
     const callers = findServiceCallers(cluster, service);
@@ -50,7 +59,12 @@ export const serviceWithoutWorkload = defineCause({
       view: service,
       confidence: errors.length > 0 ? 0.92 : 0.75,
       evidence: [
-        { from: formatObjectRef(service), message: `no pod or workload in the namespace has the labels ${labels}` },
+        {
+          from: formatObjectRef(service),
+          message: labels
+            ? `no pod or workload in the namespace has the labels ${labels}`
+            : 'has no selector and no endpoints',
+        },
         ...describeCallers(callers),
         ...routes
           .slice(0, 2)
@@ -58,11 +72,15 @@ export const serviceWithoutWorkload = defineCause({
         ...errors,
       ],
       facts: { selector: Object.fromEntries(selector) },
+      // Databases that elect a leader maintain the endpoints of the Service with their name.
+      causedBy: labels ? undefined : [{ kind: 'StatefulSet', namespace, name }],
       affects: toCallerTargets(callers),
       recommendations: [
         {
           id: 'reference.create',
-          message: `Redeploy the workload for ${name} with pod labels ${labels} in namespace ${namespace}`,
+          message: labels
+            ? `Redeploy the workload for ${name} with pod labels ${labels} in namespace ${namespace}`
+            : `Give ${name} a selector, or restore its EndpointSlice or the controller that maintains it`,
         },
         { id: 'escalate', message: `If ${name} was removed on purpose, remove its address from its callers` },
       ],

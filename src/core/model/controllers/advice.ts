@@ -1,6 +1,7 @@
 /**
  * Errors that many controllers pass on, with the next step for each. Tried in order; `$1` is the first capture group.
- * Source: AWS API errors, Karpenter, Cluster Autoscaler, the VPC CNI and the AWS Load Balancer Controller.
+ * Source: AWS API errors, Karpenter, Cluster Autoscaler, the VPC CNI, the AWS Load Balancer Controller, MetalLB,
+ * Cilium and kube-vip.
  */
 const knownErrors: readonly [RegExp, string][] = [
   [
@@ -18,6 +19,10 @@ const knownErrors: readonly [RegExp, string][] = [
   [
     /InsufficientFreeAddresses|InsufficientCidrBlocks|aws-cni.{0,100}failed to assign an IP/,
     "Check the free addresses and /28 prefixes of the node's subnet and the ipamd log. Add a subnet if they are used up",
+  ],
+  [
+    /AllocationFailed.{0,400}no available IPs|LoadBalancerIPPool|load balancer: no address(?: pools|es available)/,
+    'Create or extend the address pool of the load balancer that runs in the cluster: it has no address for the Service',
   ],
   [
     /auto-discover subnets|unable to (?:resolve|discover) at least/,

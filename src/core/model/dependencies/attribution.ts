@@ -1,7 +1,10 @@
 import type { Service } from '../../../contracts/kubernetes/core.ts';
+import { memoizeByState } from '../cluster-state/list-cache.ts';
+import { extractLogSignals } from '../logs/extract.ts';
 import type { LogSignal, LogSignalKind } from '../logs/signal.ts';
 import { getServicesByName } from '../network/resolve.ts';
-import { listSelectedWorkloads, listWorkloadSummaries, selectsWorkload } from '../network/services.ts';
+import { listSelectedWorkloads, listServicePods, listWorkloadSummaries, selectsWorkload } from '../network/services.ts';
+import { ageSeconds, buildLogQueries } from '../pods/pod-state.ts';
 import type { ClusterState } from '../types.ts';
 import type { WorkloadView } from '../workloads/workload-view.ts';
 import {
@@ -63,7 +66,7 @@ export function inferHost(
   if (servers.some((service) => selectsWorkload(service, view))) return undefined;
   if (products.some((product) => mentionsExternalServer(log, product))) return undefined;
   const shared = servers.filter((service) => !belongsToAnother(cluster, service, view));
-  const host = findNamedHost(servers, [], signal) ?? selectServer(cluster, shared, view.name)?.metadata.name;
+  const host = findNamedHost(servers, [], signal) ?? selectServer(cluster, shared, view.name, signal)?.metadata.name;
   return host === undefined ? undefined : { host, inferredFrom: 'protocol' };
 }
 
@@ -121,11 +124,35 @@ function findNamedHost(
   return others.length === 0 ? host : undefined;
 }
 
-/** Prefers primaries, then servers named after the client. Several Services of one workload count as one server. */
-function selectServer(cluster: ClusterState, servers: readonly Service[], client: string): Service | undefined {
+/** Prefers primaries, then servers named after the client, then those that log the same error. Several Services of one workload count as one server. */
+function selectServer(
+  cluster: ClusterState,
+  servers: readonly Service[],
+  client: string,
+  { kind }: LogSignal,
+): Service | undefined {
   const primaries = servers.filter(({ metadata }) => !isReplicaName(metadata.name));
   const dedicated = primaries.filter(({ metadata }) => toNameStem(metadata.name).includes(toNameStem(client)));
   const candidates = dedicated.length > 0 ? dedicated : primaries;
-  const backends = new Set(candidates.map((service) => listSelectedWorkloads(cluster, service)[0] ?? service));
-  return backends.size === 1 ? candidates[0] : undefined;
+  const pickOnly = (services: readonly Service[]) =>
+    new Set(services.map((service) => listSelectedWorkloads(cluster, service)[0] ?? service)).size === 1
+      ? services[0]
+      : undefined;
+  return (
+    pickOnly(candidates) ?? pickOnly(candidates.filter((service) => listOwnErrors(cluster, service).includes(kind)))
+  );
 }
+
+const recentSeconds = 600;
+
+/** Lists the data store errors that the pods of a Service logged recently. Reads the logs directly to avoid recursion. */
+const listOwnErrors = memoizeByState((cluster, service: Service): LogSignalKind[] => {
+  const listed = listServicePods(cluster, service);
+  return (listed.is === 'found' ? listed.pods : [])
+    .flatMap((pod) => buildLogQueries(pod, true).map((query) => cluster.logs(query)))
+    .flatMap((log) => (log.is === 'found' ? extractLogSignals(log.text, cluster.at) : []))
+    .filter(
+      ({ kind, lastSeen }) => dataStoreKinds.includes(kind) && (ageSeconds(lastSeen, cluster.at) ?? 0) <= recentSeconds,
+    )
+    .map(({ kind }) => kind);
+});

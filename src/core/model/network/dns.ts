@@ -32,6 +32,14 @@ export function findDnsServiceForWorkload(cluster: ClusterState, workload: KubeO
 const toStrings = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 
+const privateAddress = /^(?:10|172|192\.168)\./;
+
+/** Returns the first 12 bits of an IPv4 address. */
+function toRange(address: string): number | undefined {
+  const [, first, second] = /^(\d+)\.(\d+)\./.exec(address) ?? [];
+  return first === undefined ? undefined : Number(first) * 16 + (Number(second) >> 4);
+}
+
 /** A problem with a pod template's `dnsPolicy` or `dnsConfig`. */
 export interface DnsSettingsProblem {
   message: string;
@@ -54,16 +62,20 @@ export function findDnsSettingsProblem(
     const clusterDnsIps = listDnsServices(cluster, namespace).map(({ spec }) =>
       String((spec as UnknownRecord).clusterIP),
     );
+    // If the DNS Service cannot be read, its address is still in the range of the other Services, which is at most a /12.
+    const ranges = listVisibleServices(cluster, namespace).flatMap(({ spec }) => toRange(String(spec.clusterIP)) ?? []);
+    const mayBeService = (server: string) =>
+      ranges.length === 0 ? privateAddress.test(server) : ranges.some((range) => range === toRange(server));
     // NodeLocal DNSCache listens on a link-local address.
     const isClusterDns = (server: string) =>
       clusterDnsIps.includes(server) ||
       server.startsWith('169.254.') ||
-      (clusterDnsIps.length === 0 && /^(?:10|172|192\.168)\./.test(server));
+      (clusterDnsIps.length === 0 && mayBeService(server));
     if (!servers.some(isClusterDns))
       return {
         message: `dnsPolicy None with nameserver ${servers.join(', ') || '(none)'}, which is not the cluster DNS`,
         shortNamesOnly: false,
-        certain: true,
+        certain: clusterDnsIps.length > 0 || !servers.some((server) => privateAddress.test(server)),
       };
     if (!searches.some((domain) => domain.startsWith(`${namespace ?? ''}.svc`)))
       return {

@@ -125,12 +125,18 @@ export function listRoutesToService(cluster: ClusterState, { metadata }: Service
   });
 }
 
-/** Finds the Services of an Ingress's controller by matching load balancer addresses. */
+/** Finds the Services of an Ingress's controller by their load balancer address, or else by the name of its class. */
 export function findIngressControllerServices(cluster: ClusterState, ingress: KubeObject): Service[] {
   const addresses = getLoadBalancerAddresses(ingress);
   if (addresses.length === 0) return [];
-  return listVisibleServices(cluster, ingress.metadata.namespace).filter((service) =>
+  const services = listVisibleServices(cluster, ingress.metadata.namespace);
+  const exposed = services.filter((service) =>
     getLoadBalancerAddresses(service).some((address) => addresses.includes(address)),
+  );
+  const className = toNonEmptyString(asRecord(ingress.spec).ingressClassName);
+  if (exposed.length > 0 || className === undefined) return exposed;
+  return services.filter(
+    ({ metadata: { name } }) => name.includes(className) && /ingress|controller|traefik/.test(name),
   );
 }
 
