@@ -17,13 +17,13 @@ import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
 import type { Ranking } from '../rank/rank.ts';
 import { listDifferences } from './differences.ts';
-import { describeFailure } from './failures.ts';
+import { describeFailure, hasStarted } from './failures.ts';
 import { type Clues, type RankedChange, rankChanges, showsFailure } from './rank-changes.ts';
 import { compareWithPeers } from './siblings.ts';
 
 const maxSuspects = 3;
 /** A less likely change is not worth an attempt. */
-const minConfidence = 0.12;
+const minConfidence = { unknownCause: 0.12, knownCause: 0.25 };
 /** Keeps a finding well within the size limit of a stored item. */
 const maxSuspectLength = 24_000;
 /** A change is never proven by timing alone. */
@@ -43,8 +43,11 @@ function explain(
   starts: readonly (KubeObject | Target)[],
   clues: Clues,
 ): Explanation | undefined {
-  const path = findDependencyPath(cluster, starts);
-  const [first, ...rest] = rankChanges(cluster, path, clues).filter(({ confidence }) => confidence >= minConfidence);
+  // Pods that never start have called nothing.
+  const isFollowed = (object: KubeObject) => hasStarted(describeFailure(cluster, object));
+  const path = findDependencyPath(cluster, starts, isFollowed);
+  const least = minConfidence[clues.knownCause ? 'knownCause' : 'unknownCause'];
+  const [first, ...rest] = rankChanges(cluster, path, clues).filter(({ confidence }) => confidence >= least);
   if (first === undefined) return undefined;
   const failing = [...path.values()].filter((hop) => showsFailure(hop, { cluster }) !== 'nothing');
   return { changes: [first, ...rest.slice(0, maxSuspects - 1)], failing };

@@ -19,6 +19,9 @@ import { getWorkloadView, type WorkloadView } from '../../model/workloads/worklo
 /** How far the pods of a workload get. `requests` means that they are ready, so that only their work can fail. */
 export type Stage = 'creation' | 'scheduling' | Symptom | 'requests';
 
+/** The stages at which the application runs. */
+export const runningStages: readonly Stage[] = ['crash', 'not-ready', 'requests'];
+
 /** What shows on one workload. */
 export interface Failure {
   view: WorkloadView;
@@ -87,6 +90,10 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
     since: times.flatMap((time) => parseInstant(time) ?? []).sort()[0],
   };
 });
+
+/** Whether some pods have run, so that their failure can come from a dependency. True for objects without pods. */
+export const hasStarted = (failure: Failure | undefined): boolean =>
+  failure === undefined || runningStages.some((stage) => failure.stages.has(stage));
 
 function listPodErrors(cluster: ClusterState, pod: Pod): unknown[] {
   const events = listKnownEvents(cluster, pod).filter(({ type }) => type === 'Warning');

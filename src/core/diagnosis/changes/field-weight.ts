@@ -4,14 +4,13 @@
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
-import type { Stage } from './failures.ts';
+import { runningStages as running, type Stage } from './failures.ts';
 
-const running: Stage[] = ['crash', 'not-ready', 'requests'];
 const placement: Stage[] = ['creation', 'scheduling'];
 const unlikely = 0.04;
 
 /** The stages at which a field of a workload has an effect. The first match counts. Other fields can affect any. */
-const effects: [field: RegExp, stages: Stage[]][] = [
+const effects: [field: RegExp, stages: readonly Stage[]][] = [
   [/\b(?:termination(?:Grace|Message)|preStop|revisionHistoryLimit|progressDeadline|minReady|JobsHistoryLimit)/, []],
   [/^spec\.(?:strategy|updateStrategy)|\.resizePolicy/, []],
   [/\.(?:nodeSelector|affinity|tolerations|topologySpread\w+|schedul\w+|priority\w*|resources\.requests)\b/, placement],
@@ -57,7 +56,7 @@ export function weighField(field: FieldDiff, context: FieldContext): number {
   }
   if (field.context && stripComments(before) === stripComments(after)) return 0;
   // Most new variables and keys belong to a feature that nothing uses yet.
-  const isNewSetting = (before === undefined && path[0] === 'data') || (before === undefined && path.at(-2) === 'env');
+  const isNewSetting = before === undefined && (path[0] === 'data' || isLiteral);
   const weight = isNewSetting
     ? context.stages.has('requests')
       ? 0.06
@@ -65,8 +64,7 @@ export function weighField(field: FieldDiff, context: FieldContext): number {
     : before === undefined || before === ''
       ? 0.7
       : 1;
-  if (context.kind === 'ConfigMap')
-    return ['config', 'pending', ...running].some((stage) => context.stages.has(stage as Stage)) ? weight : unlikely;
+  if (context.kind === 'ConfigMap') return isAt(context, ['config', 'pending', ...running]) ? weight : unlikely;
   if (name === 'spec.replicas') return after === 0 ? 1 : hasGrown(field) && isAt(context, placement) ? 0.7 : unlikely;
   const stages =
     /\.resources\./.test(name) && hasGrown(field) ? placement : effects.find(([test]) => test.test(name))?.[1];

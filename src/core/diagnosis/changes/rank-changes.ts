@@ -8,7 +8,7 @@ import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { type Difference, listDifferences } from './differences.ts';
 import { listUses, usesField, weighLink } from './exposure.ts';
-import { describeFailure, type Failure } from './failures.ts';
+import { describeFailure, type Failure, hasStarted } from './failures.ts';
 import { findMention, hasWord, toWords, weighField } from './field-weight.ts';
 
 /** What is known about a failure besides the state of the objects on its path. */
@@ -172,9 +172,8 @@ function listGroups({ path, before, after }: FieldDiff): string[] {
 
 /** A fault is where the failure begins: at the last part of the path that shows it, or just behind that. */
 function weighHop(hop: Hop, context: Context): number {
-  const failure = context.failures.get(hop);
   const own = showsFailure(hop, context);
-  const canBeVictim = ['crash', 'not-ready', 'requests'].some((stage) => failure?.stages.has(stage as never) ?? true);
+  const canBeVictim = hasStarted(context.failures.get(hop));
   const behind = listWorkloads(hop, 'dependencies', context).map((next) => showsFailure(next, context));
   const isVictim = canBeVictim && behind.some((shown) => shown !== 'nothing');
   const isCalledInVain = listWorkloads(hop, 'callers', context).some(

@@ -31,8 +31,17 @@ const maxHops = 200;
 /** The Service name is the same in every distribution, whichever server is behind it. */
 export const clusterDns: Target = { kind: 'Service', namespace: 'kube-system', name: 'kube-dns' };
 
-/** Follows routes, selectors and calls from some objects as far as they go. The result is in order of distance, by key. */
-export function findDependencyPath(cluster: ClusterState, starts: readonly (KubeObject | Target)[]): Map<string, Hop> {
+/**
+ * Follows routes, selectors and calls from some objects as far as they go.
+ *
+ * @param isFollowed - Whether the path continues behind an object.
+ * @returns The hops by key, in order of distance.
+ */
+export function findDependencyPath(
+  cluster: ClusterState,
+  starts: readonly (KubeObject | Target)[],
+  isFollowed: (object: KubeObject) => boolean = () => true,
+): Map<string, Hop> {
   const hops = new Map<string, Hop>();
   function visit(item: KubeObject | Target, distance: number): Hop {
     const object = 'metadata' in item ? item : undefined;
@@ -43,7 +52,9 @@ export function findDependencyPath(cluster: ClusterState, starts: readonly (Kube
   }
   for (const start of starts.slice(0, maxHops)) visit(start, 0);
   for (const hop of hops.values())
-    for (const item of hop.object === undefined || hops.size > maxHops ? [] : listDependencies(cluster, hop.object)) {
+    for (const item of hop.object === undefined || hops.size > maxHops || !isFollowed(hop.object)
+      ? []
+      : listDependencies(cluster, hop.object)) {
       const next = visit(item, hop.distance + 1);
       if (hop.dependencies.includes(next)) continue;
       hop.dependencies.push(next);
