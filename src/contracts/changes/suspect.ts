@@ -9,7 +9,7 @@ export const Suspect = z.strictObject({
   object: Resource,
   /** The probability that undoing it ends the failure. */
   confidence: z.number().min(0).max(1),
-  at: Instant,
+  at: Instant.optional(),
   by: z.string().optional(),
   fields: z.array(FieldDiff).min(1).optional(),
   manifest: KubeObject.optional(),

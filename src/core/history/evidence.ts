@@ -7,8 +7,9 @@ import type { Cluster, Ports, Store } from '../ports.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { getHistoryNamespace, getReadTime, type HistoryRef, listChanges } from './list-changes.ts';
+import { getReadTime, type HistoryRef, listChanges } from './list-changes.ts';
 import { isBeingRead, isRecordable, type RecordingPorts, recordCluster } from './record-cluster.ts';
+import { limitChanges } from './visibility.ts';
 
 /** Older changes are unlikely to have caused the incident. */
 const recentSeconds = 24 * 3600;
@@ -73,7 +74,8 @@ function ignoreUnreadable(error: unknown): false {
 /**
  * Gives a cluster's client the changes of the day before `at`, if the cluster can be recorded.
  *
- * @param options - With `project`, the namespaces of other projects are left out.
+ * @param options - With `project`, the namespaces of other projects are left out, and so are the values of
+ * cluster-scoped objects, unless it owns the cluster.
  */
 export function attachHistory(
   store: Store,
@@ -92,7 +94,11 @@ export function attachHistory(
       summarizeGaps(history.gaps.filter((gap) => isVisible(gap.namespace))),
     ];
     return {
-      items: history.changes.filter(({ object }) => isVisible(getHistoryNamespace(object))),
+      items: limitChanges(history.changes, (name) =>
+        name === undefined
+          ? project === undefined || findOwningProject(projects, { cluster }) === project
+          : isVisible(name),
+      ),
       incomplete: notes.filter(Boolean).join(' ') || undefined,
     };
   };

@@ -1,5 +1,5 @@
 import { isRevertAction } from '../../contracts/changes/revert.ts';
-import type { Suspect } from '../../contracts/changes/suspect.ts';
+import { likelySuspect, type Suspect } from '../../contracts/changes/suspect.ts';
 import { formatIssues } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
@@ -106,6 +106,9 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   // The change is still right if it is made in the operator's resource.
   if (refusal?.rule === 'operator' && refusals.length === 1) return { refused: refusal.message, draft };
   if (refusal !== undefined) return { refused: refusal.message, unsafe: draft.title };
+  const widening = warnings.find(({ rule }) => rule === 'access');
+  if (widening && (findSuspect(analysis, call)?.confidence ?? 1) < likelySuspect)
+    return { refused: 'it would widen access, and the change is only a possible cause', unsafe: draft.title };
   const check = checkGuardrails(assembled, guardrails);
   if (!check.ok) return { refused: check.message };
   const plan = { ...assembled, ...(warnings.length > 0 && { warnings }) };

@@ -9,7 +9,7 @@ import { requireCluster } from '../access/tenancy/clusters.ts';
 import { listProjects } from '../access/tenancy/projects.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
 import { collectClusterState } from '../diagnosis/collect/collect.ts';
-import { getScopeNamespace, type Scope } from '../diagnosis/scope.ts';
+import type { Scope } from '../diagnosis/scope.ts';
 import { attachHistory, type Refresh } from '../history/evidence.ts';
 import { alarmDescriptionHint } from '../incidents/unlocated.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
@@ -98,12 +98,10 @@ async function openCluster(
     async collect(scope, { budgets, rules } = { budgets: 1, rules: [] }) {
       const { value } = await ports.settings.read(incident.tenant, 'diagnosis');
       const settings = { ...value, maxFollowUpQueries: value.maxFollowUpQueries * budgets };
-      // The evidence is shown to the project that owns the scope.
-      const mayFollow = async (called: string) => {
-        const projects = await listProjects(ports.store, incident.tenant);
-        const findOwner = (namespace?: string) => findOwningProject(projects, { cluster: source, namespace });
-        return findOwner(called) === findOwner(getScopeNamespace(scope));
-      };
+      // The evidence is shown to the incident's project.
+      const mayFollow = async (namespace: string) =>
+        project === undefined ||
+        findOwningProject(await listProjects(ports.store, tenant), { cluster: source, namespace }) === project;
       return collectClusterState({ cluster, source, at, scope, settings, rules, mayFollow });
     },
     readLive: (findings) => fetchPlanningState(cluster, findings, at),

@@ -21,13 +21,16 @@ export const hasHealthyPods = ({ analyzer, facts }: Precondition): boolean =>
 export const listUndoCalls = ({ suspects = [] }: Pick<AnalysisResult, 'suspects'>): (FixValues & { id: string })[] =>
   suspects.flatMap(({ object, confidence, at, by, fields, manifest }, index) => {
     if (fields === undefined && manifest === undefined) return [];
+    const isLikely = index === 0 && confidence >= likelySuspect;
     return {
       id: fields ? revertActionIds.revert : revertActionIds.recreate,
       target: object,
       params: JSON.parse(JSON.stringify({ fields, manifest, at, by })),
       source: 'history',
-      reason: index === 0 ? 'Of the recent changes, this one fits the failure best.' : 'Another change fits better.',
-      ...((index > 0 || confidence < likelySuspect) && { isLastResort: true }),
+      reason: isLikely
+        ? 'Of the recent changes, this one fits the failure best.'
+        : 'This change is only a possible cause.',
+      ...(!isLikely && { isLastResort: true }),
     };
   });
 

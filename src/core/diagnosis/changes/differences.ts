@@ -1,9 +1,10 @@
 import canonicalize from 'canonicalize';
 import type { Change, FieldDiff } from '../../../contracts/changes/change.ts';
-import { parseInstant } from '../../../contracts/common/time.ts';
+import { parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { Kind, type KubeObject, type PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getRevisions, getTemplatePath } from '../../actions/workloads/workload.ts';
+import { isJsonEqual } from '../../common/json.ts';
 import { diffObjects } from '../../model/changes/diff.ts';
 import { isInEffect } from '../../model/changes/revert.ts';
 import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
@@ -30,6 +31,8 @@ export interface Difference extends Pick<Change, 'at' | 'notBefore' | 'by' | 're
 const maxAgeSeconds = 24 * 3600;
 /** The controller's default `revisionHistoryLimit`. */
 const maxRevisions = 10;
+/** A change that was recorded this long after its ReplicaSet was created has reused an old one. */
+const reuseSeconds = 300;
 
 /**
  * Lists how a namespace differs from its recent past, oldest first: by the change history, and by the revisions of its
@@ -37,20 +40,24 @@ const maxRevisions = 10;
  */
 export const listDifferences = memoizeByState((cluster, namespace: string | undefined): readonly Difference[] => {
   const recorded = listRecorded(cluster, namespace);
-  const toKey = ({ target }: Difference, { path, before, after }: FieldDiff) =>
-    canonicalize([toTargetKey(target), path, before ?? null, after ?? null]);
-  const authors = new Map(recorded.flatMap((item) => item.fields.map((field) => [toKey(item, field), item])));
+  // The rollback of a failed revert repeats a change, which keeps its own time. Otherwise the latest repetition counts.
+  const { repeats = [], edits = [] } = Object.groupBy(recorded, ({ by }) =>
+    by?.startsWith('mendgate-') ? 'repeats' : 'edits',
+  );
+  const latest = new Map(
+    [...repeats, ...edits].flatMap((item) => item.fields.map((field) => [toKey(item, field), item])),
+  );
   const revised = listWorkloadSummaries(cluster, namespace).flatMap(({ object }) =>
     compareRevisions(cluster, object).map((item) => {
-      const { by, revision, wasHealthy } =
-        item.fields.flatMap((field) => authors.get(toKey(item, field)) ?? [])[0] ?? {};
-      return { ...item, by, revision, wasHealthy: item.wasHealthy ?? wasHealthy };
+      const [same] = item.fields.flatMap((field) => latest.get(toKey(item, field)) ?? []);
+      const { at = item.at, by, revision, wasHealthy } = same ?? {};
+      const isReused = secondsBetween(item.at, at) > reuseSeconds;
+      return { ...item, by, revision, wasHealthy: item.wasHealthy ?? wasHealthy, ...(isReused && { at }) };
     }),
   );
-  // A failed revert and its rollback repeat a change. It counts once, at its first time.
   const seen = new Set<unknown>();
   const isFirst = (key: unknown) => !seen.has(key) && Boolean(seen.add(key));
-  return [...revised, ...recorded]
+  return [...revised.toReversed(), ...edits.toReversed(), ...repeats, ...joinEdits(revised), ...joinEdits(edits)]
     .map((item) => ({
       ...item,
       fields: item.fields.filter(
@@ -60,6 +67,31 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
     .filter(({ type, target, fields }) => (type === 'updated' ? fields.length > 0 : isFirst(toTargetKey(target))))
     .sort((a, b) => compareStrings(a.at, b.at));
 });
+
+const toKey = ({ target }: Difference, { path, before, after }: FieldDiff) =>
+  canonicalize([toTargetKey(target), path, before ?? null, after ?? null]);
+
+/**
+ * Extends each edit over the later edits of the same field, because an attempt to correct a value may be wrong too.
+ *
+ * @param edits - Oldest first.
+ */
+function joinEdits(edits: readonly Difference[]): Difference[] {
+  /** The last edit of a field, by a value that it had on the way there. */
+  const ends = new Map<unknown, FieldDiff>();
+  return edits.toReversed().map((item) => {
+    const toState = ({ path }: FieldDiff, value: unknown) =>
+      canonicalize([toTargetKey(item.target), path, value ?? null]);
+    const fields = item.fields.flatMap((field) => {
+      const end = ends.get(toState(field, field.after));
+      ends.set(toState(field, field.before), end ?? field);
+      const { before: _, ...joined } = end ?? field;
+      const isUndone = end === undefined || isJsonEqual(field.before, end.after);
+      return isUndone ? [] : { ...joined, ...(field.before !== undefined && { before: field.before }) };
+    });
+    return { ...item, type: 'updated', fields };
+  });
+}
 
 function listRecorded(cluster: ClusterState, namespace: string | undefined): Difference[] {
   const changes = cluster.signals('changes', namespace);

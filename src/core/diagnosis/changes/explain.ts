@@ -28,6 +28,8 @@ const minConfidence = { unknownCause: 0.12, knownCause: 0.25 };
 const maxSuspectLength = 24_000;
 /** A change is never proven by timing alone. */
 const maxConfidence = 0.9;
+/** The approver is told no time that is less certain than this. */
+const maxUncertainSeconds = 300;
 /** Findings after these are not examined, which bounds the work when a whole cluster fails. */
 const maxFindings = 200;
 
@@ -208,14 +210,14 @@ function listSuspects(cluster: ClusterState, { changes }: Explanation): Suspect[
   const [first] = changes;
   const whole = { ...first, fields: [...first.fields, ...first.otherFields], confidence: first.confidence / 2 };
   return [...changes, ...(first.otherFields.length > 0 ? [whole] : [])]
-    .map(({ difference: { target, at, by, manifest }, fields, confidence }): Suspect => {
+    .map(({ difference: { target, at, notBefore, by, manifest }, fields, confidence }): Suspect => {
       const unproven = listDifferences(cluster, target.namespace)
         .filter((item) => item.hasWorked === false && toTargetKey(item.target) === toTargetKey(target))
         .flatMap((item) => item.fields);
       return {
         object: target,
         confidence: Math.min(maxConfidence, confidence),
-        at,
+        ...(secondsBetween(notBefore ?? at, at) <= maxUncertainSeconds && { at }),
         ...(by !== undefined && { by }),
         ...(fields.length > 0 ? { fields } : manifest && { manifest }),
         ...(unproven.length > 0 && unproven.every((field) => fields.includes(field)) && { isWholeRelease: true }),
@@ -231,7 +233,9 @@ function describeChanges({ changes }: Explanation): Evidence[] {
     const { target, type, at, notBefore, by, revision } = difference;
     const more = fields.length > maxFields ? [`${fields.length - maxFields} more fields`] : [];
     const what =
-      type === 'updated' ? [...fields.slice(0, maxFields).map(describeFieldDiff), ...more].join('; ') : `was ${type}`;
+      type === 'updated'
+        ? [...fields.slice(0, maxFields).map(describeFieldDiff), ...more].join('; ')
+        : `${target.kind} ${target.name} was ${type}`;
     const notes = [
       notBefore === undefined ? `at ${at}` : `between ${notBefore} and ${at}`,
       by && `by ${by}`,
@@ -249,6 +253,6 @@ function describeChanges({ changes }: Explanation): Evidence[] {
 
 function describeDelay(at: Instant, onset: Instant | undefined): string | undefined {
   const seconds = onset && Math.round(secondsBetween(at, onset));
-  if (typeof seconds !== 'number' || seconds < 0) return undefined;
+  if (typeof seconds !== 'number' || seconds < 0 || seconds > 86_400) return undefined;
   return `at most ${seconds < 120 ? `${seconds + 1} s` : `${Math.ceil(seconds / 60)} min`} before the failure began`;
 }

@@ -4,6 +4,7 @@ import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listReferences, readsKey } from '../../actions/consumers.ts';
+import { listKnown } from '../../actions/edit.ts';
 import { revertFields } from '../../model/changes/revert.ts';
 import { asRecord, parseServices } from '../../model/cluster-state/parse.ts';
 import type { Hop } from '../../model/dependencies/dependency-path.ts';
@@ -15,6 +16,7 @@ import { matchesLabelSelector } from '../../model/workloads/label-selector.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import type { Difference } from './differences.ts';
 import type { Failure, Stage } from './failures.ts';
+import { hasWord, toWords } from './field-weight.ts';
 
 const admissionKinds = /^(?:ResourceQuota|LimitRange|Namespace|PriorityClass|\w+WebhookConfiguration)$/;
 const accessKinds = /^(?:Cluster)?Role(?:Binding)?$/;
@@ -46,8 +48,10 @@ export function weighLink(
       if (type === 'created') return 0;
       if (listReferences(spec, target.name).length > 0) return 1;
       // With its own account, a workload may read a ConfigMap through the API.
-      return spec.serviceAccountName && spec.serviceAccountName !== 'default' && !isReferenced(cluster, target)
-        ? 0.8
+      if (!spec.serviceAccountName || spec.serviceAccountName === 'default' || isReferenced(cluster, target)) return 0;
+      return toWords(spec.containers.map(({ command, args, env }) => [command, args, env])).includes(target.name) ||
+        hasWord(errors, target.name)
+        ? 1
         : 0;
     case 'ServiceAccount':
       return type !== 'created' && (spec.serviceAccountName ?? 'default') === target.name ? 1 : 0;
@@ -62,7 +66,12 @@ export function weighLink(
         ({ podSelector }) => (podSelector ?? {}) as Parameters<typeof matchesLabelSelector>[0],
       );
       const isSelected = selectors.some((selector) => matchesLabelSelector(selector, metadata?.labels));
-      return isSelected && isAt('crash', 'not-ready', 'requests') ? 1 : 0;
+      // Pods that no policy selects accept everything, so a deletion blocks only what the remaining ones do not allow.
+      const isBlocking =
+        type !== 'deleted' ||
+        (specs.some(({ ingress, egress }) => ingress ?? egress) &&
+          listKnown(cluster, 'NetworkPolicy', view.namespace).length > 0);
+      return isSelected && isBlocking && isAt('crash', 'not-ready', 'requests') ? 1 : 0;
     }
     case 'Node':
       if (isAt('scheduling')) return type === 'updated' ? 0.7 : 0;

@@ -100,7 +100,7 @@ const commonWords = new Set(
 export const toWords = (value: unknown): string[] =>
   (JSON.stringify(value ?? '', (_, item) => (item && typeof item === 'object' ? Object.values(item) : item)) ?? '')
     .slice(0, 2000)
-    .replace(/\\[nrt]/g, ' ')
+    .replace(/\\[nrt]|secret:\w+/g, ' ')
     .toLowerCase()
     .match(/[\p{L}\d_][\p{L}\d_.-]+[\p{L}\d_]/gu)
     ?.filter((word) => !commonWords.has(word)) ?? [];

@@ -1,15 +1,17 @@
-import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
-import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
 import { asRecord, parseServices } from '../../model/cluster-state/parse.ts';
 import type { Hop } from '../../model/dependencies/dependency-path.ts';
 import { toTargetKey } from '../../model/format.ts';
 import { getServiceSelector, listServicePods } from '../../model/network/services.ts';
-import { isReady, listContainers } from '../../model/pods/pod-state.ts';
+import { isReady } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
+import { addCoupledFields, listSameRelease } from './coupled-fields.ts';
 import { type Difference, listDifferences } from './differences.ts';
-import { listUses, usesField, weighLink } from './exposure.ts';
+import { usesField, weighLink } from './exposure.ts';
 import { describeFailure, type Failure, hasStarted } from './failures.ts';
 import { findMention, hasWord, toWords, weighField } from './field-weight.ts';
+import { weighTime } from './timing.ts';
 
 /** What is known about a failure besides the state of the objects on its path. */
 export interface Clues {
@@ -43,8 +45,6 @@ const noChangeWeight = { unknown: 0.12, release: 0.2, elsewhere: 1.2 };
 const minWeight = 0.06;
 const minFieldWeight = 0.02;
 const mentionFactor = { value: 6, name: 3 };
-/** Clocks differ, and Kubernetes rounds times down to a second. */
-const clockSeconds = 3;
 
 /**
  * Ranks the changes along a dependency path, most likely first. The weight of a field is the product of where the
@@ -68,38 +68,19 @@ export function rankChanges(cluster: ClusterState, path: ReadonlyMap<string, Hop
     JSON.stringify([toTargetKey(target), at, fields[0]?.path]),
   );
   const best = [...byChange.values()].flatMap(([first]) => first ?? []);
-  const isRelease = best[0]?.fields.some(({ path }) => path.includes('template'));
-  const noChange =
-    noChangeWeight[clues.knownCause === undefined ? 'unknown' : isRelease ? clues.knownCause : 'release'];
+  // A rule that finds fault with a Service or route agrees with a change to it.
+  const isConfirmed = best[0]?.hop.distance === 0 && failures.get(best[0].hop) === undefined;
+  const noChange = noChangeWeight[isConfirmed ? 'unknown' : (clues.knownCause ?? 'unknown')];
   const total = best.reduce((sum, { weight }) => sum + weight, noChange);
   return best
     .filter(({ weight }) => weight >= minWeight)
     .map(({ weight, ...change }) => ({
       ...change,
-      fields: [...change.fields, ...listSameRelease(change, differences)],
+      fields: [...change.fields, ...listSameRelease(change.difference, change.fields, differences)],
       onset,
       confidence: Math.floor((100 * weight) / total) / 100,
     }));
 }
-
-/** A pipeline may set the images of one release with several commands. */
-const releaseSeconds = 300;
-
-const listSameRelease = (
-  { difference, fields }: Pick<RankedChange, 'difference' | 'fields'>,
-  all: readonly Difference[],
-) =>
-  all
-    .filter(
-      ({ target, at }) =>
-        toTargetKey(target) === toTargetKey(difference.target) &&
-        Math.abs(secondsBetween(at, difference.at)) <= releaseSeconds,
-    )
-    .flatMap((other) => (other === difference ? [] : other.fields))
-    .filter((field) => field.path.at(-1) === 'image' && fields.some((chosen) => isSameEdit(chosen, field)));
-
-const isSameEdit = (a: FieldDiff, b: FieldDiff): boolean =>
-  typeof a.after === 'string' && a.after === b.after && a.before === b.before;
 
 interface Context {
   cluster: ClusterState;
@@ -113,10 +94,12 @@ function weighChange(difference: Difference, hop: Hop, context: Context) {
   const failure = context.failures.get(hop);
   const link = weighLink(context.cluster, difference, hop, failure, context.errors);
   if (link === 0) return undefined;
-  const base = link * weighHop(hop, context) * weighTime(difference, failure, context);
+  const time = weighTime(difference, failure, context.onset ?? context.cluster.at);
+  const base = link * weighHop(hop, context) * time.weight;
+  const errors = time.isClose ? context.errors : '';
   const { type, target } = difference;
   if (type !== 'updated') {
-    const mention = toWords(target.name).find((word) => hasWord(context.errors, word));
+    const mention = toWords(target.name).find((word) => hasWord(errors, word));
     const weight = base * (type === 'deleted' ? 2 : 0.7) * (mention ? mentionFactor.name : 1);
     return { difference, hop, fields: [], otherFields: [], mention, weight };
   }
@@ -129,7 +112,7 @@ function weighChange(difference: Difference, hop: Hop, context: Context) {
   const fields = difference.fields
     .filter((field) => usesField(difference, field, failure))
     .map((field) => {
-      const mention = findMention(field, context.errors);
+      const mention = findMention(field, errors);
       const factor = mention === undefined ? 1 : mentionFactor[mention.isValue ? 'value' : 'name'];
       return { field, mention: mention?.word, weight: weighField(field, fieldContext) * factor };
     })
@@ -137,37 +120,10 @@ function weighChange(difference: Difference, hop: Hop, context: Context) {
   const [top] = fields.toSorted((a, b) => b.weight - a.weight);
   if (top === undefined) return undefined;
   const likely = fields.filter(({ weight }) => weight >= top.weight / 2).map(({ field }) => field);
-  const { chosen = [], others = [] } = Object.groupBy(
-    fields.map(({ field }) => field),
-    (field) => (likely.some((other) => other === field || areCoupled(other, field)) ? 'chosen' : 'others'),
-  );
+  const all = fields.map(({ field }) => field);
+  const chosen = addCoupledFields(likely, all);
+  const others = [...new Set(all).difference(new Set(chosen))];
   return { difference, hop, fields: chosen, otherFields: others, mention: top.mention, weight: base * top.weight };
-}
-
-/** Whether two fields of a change belong together, so that the object would be invalid or inconsistent with only one. */
-function areCoupled(a: FieldDiff, b: FieldDiff): boolean {
-  const others = listGroups(b);
-  return isSameEdit(a, b) || listGroups(a).some((group) => others.includes(group));
-}
-
-/**
- * A volume goes with its mounts, a request with its limit, and the fields of a union with each other. So do the images
- * and init containers of a release: a new version must not start without its migration.
- */
-function listGroups({ path, before, after }: FieldDiff): string[] {
-  const name = formatFieldPath(path);
-  const value = asRecord(after ?? before);
-  const volumes = /\.volume(?:s|Mounts)\[[^\]]*\]$/.test(name) ? [value] : [value.volumeMounts ?? []].flat();
-  return [
-    ...volumes.map((volume) => `volume ${asRecord(volume).name}`),
-    ...(/\]\.image(?:PullPolicy)?$|\.initContainers\[[^\]]*\]$/.test(name) ? ['version'] : []),
-    ...(path.includes('resources') ? [name.replace(/\.(?:limits|requests)\./, '.')] : []),
-    ...(/^.*?(?:[sS]trategy|Probe(?=\.(?:httpGet|exec|tcpSocket|grpc)$)|\.env\[[^\]]*\]|\.volumes\[[^\]]*\])(?=\.)/.exec(
-      name,
-    ) ?? []),
-    ...(/^spec\.(?:type|external\w+|ports.*nodePort)$/.test(name) ? ['exposure'] : []),
-    ...(/\.serviceAccount(?:Name)?$|\.dns(?:Policy|Config)/.exec(name)?.map((match) => match.slice(0, 4)) ?? []),
-  ];
 }
 
 /** A fault is where the failure begins: at the last part of the path that shows it, or just behind that. */
@@ -214,39 +170,6 @@ const hasNoPods = (cluster: ClusterState, { object }: Hop): boolean =>
       !isExternal && getServiceSelector(service).length > 0 && selected.is === 'found' && !selected.pods.some(isReady)
     );
   });
-
-function weighTime(difference: Difference, failure: Failure | undefined, { cluster, onset }: Context): number {
-  const { at, notBefore = at, target, type, wasHealthy, hasWorked } = difference;
-  const end = onset ?? cluster.at;
-  if (secondsBetween(end, notBefore) > clockSeconds) return 0.08;
-  const arePodsFailing = failure?.shows === 'pods';
-  let weight = (wasHealthy === false ? 0.4 : 1) * (hasWorked && arePodsFailing ? 0.25 : 1);
-  // A human approved it as a fix, and it was verified or rolled back.
-  if (difference.by?.startsWith('mendgate-')) weight *= 0.3;
-  let effectiveAt = at;
-  if (failure !== undefined && toTargetKey(target) !== toTargetKey(failure.view)) {
-    // Pods read their configuration, and pass admission, when they start.
-    const { pods, olderPods } = failure.view;
-    const starts = pods.flatMap(({ metadata }) => parseInstant(metadata.creationTimestamp) ?? []);
-    const restarts = pods
-      .flatMap(listContainers)
-      .flatMap(({ status }) => parseInstant(status.state?.running?.startedAt) ?? []);
-    const loads = [...starts, ...restarts].filter((time) => secondsBetween(notBefore, time) >= -clockSeconds).sort();
-    effectiveAt = loads.findLast((time) => time <= end) ?? (failure.stages.has('creation') ? end : at);
-    if (listUses(difference, failure).length > 0 && loads.length === 0 && !arePodsFailing)
-      weight *= type === 'deleted' ? 0.02 : 0.2;
-    const hasRunWithIt = olderPods.some(
-      (pod) => isReady(pod) && (parseInstant(pod.metadata.creationTimestamp) ?? '') > at,
-    );
-    if (arePodsFailing && hasRunWithIt) weight *= 0.1;
-  }
-  // Of a change that is only known to lie within a long period, neither a recent nor an early time can be assumed.
-  const undated = Math.max(0.4, decay(secondsBetween(notBefore, at) / 2));
-  return weight * decay(secondsBetween(effectiveAt, end)) * undated;
-}
-
-/** Falls slowly, because a leak or a cache can delay the effect of a change by hours. */
-const decay = (seconds: number): number => 1 / Math.sqrt(1 + Math.max(0, seconds) / 120);
 
 function listSelectedLabels(cluster: ClusterState, namespaces: ReadonlySet<string | undefined>): Set<string> {
   const specs = [...namespaces].flatMap((namespace) =>

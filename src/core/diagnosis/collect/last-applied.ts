@@ -1,14 +1,16 @@
 import type { Change, FieldDiff } from '../../../contracts/changes/change.ts';
-import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
+import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { diffObjects, isObject } from '../../model/changes/diff.ts';
+import { asRecord } from '../../model/cluster-state/parse.ts';
 import { toTarget } from '../../model/finding.ts';
 
 const annotation = 'kubectl.kubernetes.io/last-applied-configuration';
 const comparedKinds = /^(?:Deployment|StatefulSet|DaemonSet|CronJob|Service|ConfigMap|Ingress|NetworkPolicy)$/;
 /** More differences mean that another tool has taken the object over. */
 const maxFields = 12;
+const recentSeconds = 24 * 3600;
 
 /**
  * Finds the edits that were made to an object since it was last applied with `kubectl apply`. Added fields are left out,
@@ -26,9 +28,19 @@ export function compareWithLastApplied(
   if (applied === undefined || includes(toBody(object), toBody(applied))) return undefined;
   const diff = diffObjects(toBody(sanitize(applied)), toBody(sanitize(object))).filter(isEdit);
   if (diff.length === 0 || diff.length > maxFields) return undefined;
-  const notBefore = parseInstant(object.metadata.creationTimestamp) ?? now;
+  // No edit is later than the last write. A dump often has no `managedFields`.
+  const writes = [object.metadata.managedFields ?? []]
+    .flat()
+    .map(asRecord)
+    .filter(({ subresource }) => subresource !== 'status');
+  const at = writes
+    .flatMap(({ time }) => parseInstant(time) ?? [])
+    .sort()
+    .at(-1);
+  const notBefore = at === undefined ? parseInstant(object.metadata.creationTimestamp) : undefined;
+  if ((at ?? notBefore) === undefined || secondsBetween(at ?? now, now) > recentSeconds) return undefined;
   const message = 'differs from its last applied configuration';
-  return { type: 'updated', object: toTarget(object), at: now, notBefore, message, diff };
+  return { type: 'updated', object: toTarget(object), at: at ?? now, ...(notBefore && { notBefore }), message, diff };
 }
 
 function parse(text: string | undefined): KubeObject | undefined {
@@ -39,9 +51,12 @@ function parse(text: string | undefined): KubeObject | undefined {
   }
 }
 
-/** An autoscaler sets the replicas, but never to 0. */
+/** Revisions show which templates have really run. An autoscaler sets the replicas, but never to 0. */
 const isEdit = ({ path, before, after }: FieldDiff): boolean =>
-  before !== undefined && !includes(after, before) && (path.at(-1) !== 'replicas' || after === 0);
+  before !== undefined &&
+  !path.includes('template') &&
+  !includes(after, before) &&
+  (path.at(-1) !== 'replicas' || after === 0);
 
 /** Whether a stored value is an applied one, to which the API server adds defaults and of which it drops empty parts. */
 function includes(stored: unknown, applied: unknown): boolean {

@@ -1,0 +1,63 @@
+// How well the time of a change fits the time of a failure.
+import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
+import { toTargetKey } from '../../model/format.ts';
+import { isReady, listContainers } from '../../model/pods/pod-state.ts';
+import type { Difference } from './differences.ts';
+import { listUses } from './exposure.ts';
+import type { Failure } from './failures.ts';
+
+/** Clocks differ, and Kubernetes rounds times down to a second. */
+const clockSeconds = 3;
+/** Errors name the values in use, whatever is wrong. So a mention counts only if the failure followed soon. */
+const mentionSeconds = 1800;
+
+/** Falls slowly, because a leak or a cache can delay the effect of a change by hours. */
+const decay = (seconds: number): number => 1 / Math.sqrt(1 + Math.max(0, seconds) / 120);
+
+/**
+ * Weighs the time of a change from 0 to 1.
+ *
+ * @param failure - Of the workload through which the change has its effect.
+ * @param onset - A time at which the failure had begun.
+ */
+export function weighTime(difference: Difference, failure: Failure | undefined, onset: Instant) {
+  const { at, notBefore = at, by, wasHealthy, hasWorked } = difference;
+  if (secondsBetween(onset, notBefore) > clockSeconds) return { weight: 0.04, isClose: false };
+  const isOwn = failure === undefined || toTargetKey(difference.target) === toTargetKey(failure.view);
+  const { effectiveAt, weight } = isOwn ? { effectiveAt: at, weight: 1 } : weighLoading(difference, failure, onset);
+  const delay = secondsBetween(effectiveAt, onset);
+  const factors = [
+    decay(delay),
+    // A change that is only known to lie within a long period may be old.
+    Math.max(0.05, decay(secondsBetween(notBefore, at) / 2)),
+    wasHealthy === false ? 0.25 : 1,
+    hasWorked && failure?.shows === 'pods' ? 0.25 : 1,
+    // A human approved it as a fix, and it was verified or rolled back.
+    by?.startsWith('mendgate-') ? 0.3 : 1,
+  ];
+  return { weight: factors.reduce((product, factor) => product * factor, weight), isClose: delay <= mentionSeconds };
+}
+
+/** Pods read their configuration, and pass admission, when they start. A change takes effect then. */
+function weighLoading(difference: Difference, failure: Failure, onset: Instant) {
+  const { at, notBefore = at, type } = difference;
+  const { pods, olderPods } = failure.view;
+  const starts = [
+    ...pods.map(({ metadata }) => metadata.creationTimestamp),
+    ...pods.flatMap(listContainers).map(({ status }) => status.state?.running?.startedAt),
+  ];
+  const loads = starts
+    .flatMap((time) => parseInstant(time) ?? [])
+    .filter((time) => secondsBetween(notBefore, time) >= -clockSeconds)
+    .sort();
+  const effectiveAt = loads.findLast((time) => time <= onset) ?? (failure.stages.has('creation') ? onset : at);
+  if (failure.shows === 'pods') {
+    const hasRunWithIt = olderPods.some(
+      (pod) => isReady(pod) && (parseInstant(pod.metadata.creationTimestamp) ?? '') > at,
+    );
+    return { effectiveAt, weight: hasRunWithIt ? 0.1 : 1 };
+  }
+  // A running pod sees an edited file only if it reloads it, and keeps a deleted one.
+  const isUnread = loads.length === 0 && listUses(difference, failure).length > 0;
+  return { effectiveAt, weight: isUnread ? (type === 'deleted' ? 0.02 : 0.2) : 1 };
+}
