@@ -178,6 +178,45 @@ describe('the change that explains a failure', () => {
     expect(finding?.evidence.at(-1)?.message).toMatch(/^possibly \(\d+%\): data.POOL_SIZE/);
   });
 
+  it('goes back past an attempt to correct the same field', () => {
+    const first = updated(configMap('settings', { POOL_SIZE: '-1' }), 610, ({ data }) => {
+      data.POOL_SIZE = '10';
+    });
+    const attempt = updated(settings, 100, ({ data }) => {
+      data.POOL_SIZE = '-1';
+    });
+    const { plan } = investigate({ objects: silent, changes: [first, attempt], reads: [frontErrors] });
+    expect(plan?.action.params.fields).toEqual([{ path: ['data', 'POOL_SIZE'], before: '10', after: '0' }]);
+  });
+
+  it('has the time of its latest repetition', () => {
+    const undone = updated(configMap('settings', { POOL_SIZE: '10' }), 70_000, ({ data }) => {
+      data.POOL_SIZE = '0';
+    });
+    const changes = [poolChange(80_000), undone, poolChange(610)];
+    expect(investigate({ objects: silent, changes, reads: [frontErrors] }).plan?.action.params.at).toBe(at(610));
+  });
+
+  it.each([
+    ['long before', 36_000],
+    ['during', 100],
+  ])('is not a move to another host %s the failure, although errors name that host', (_, seconds) => {
+    const objects = [...appWithService('front', { env: { DB_HOST: 'standby.example' } })];
+    const move = updated(find(objects, 'Deployment', 'front'), seconds, ({ spec }) => {
+      spec.template.spec.containers[0].env[0].value = 'primary.example';
+    });
+    const log = timedLog(find(objects, 'Pod', 'front'), [
+      ['GET /orders/# 200', 590, 340],
+      ['ERROR standby.example is in recovery mode', 330, 1],
+    ]);
+    expect(investigate({ objects, changes: [move], reads: [log] }).fixes).toEqual([]);
+  });
+
+  it('is not the deletion of a NetworkPolicy that only denied', () => {
+    const policy = object('NetworkPolicy', 'deny', { spec: { podSelector: {}, policyTypes: ['Egress'] } });
+    expect(investigate({ objects: silent, changes: [deleted(policy, 340)], reads: [frontErrors] }).fixes).toEqual([]);
+  });
+
   it('can be the deletion of a workload, which only its Service links to the alert', () => {
     const gone = find(app('prices'), 'Deployment', 'prices');
     const { plan } = investigate({ objects: [...callers, service('prices')], changes: [deleted(gone, 320)] });
@@ -227,12 +266,17 @@ it('follows a queue to a worker that has no Service', () => {
   );
 });
 
-it('blames a ConfigMap that no pod refers to only if a workload has its own account', () => {
+it('blames a ConfigMap that no pod refers to only if a workload with its own account names it', () => {
   const objects = [...structuredClone(callers), settings];
   const situation = { objects, changes: [poolChange(340)], reads: [frontErrors] };
   expect(investigate(situation).fixes).toEqual([]);
   const { spec } = find(objects, 'Deployment', 'orders') as Deployment;
   spec.template.spec.serviceAccountName = 'orders';
+  expect(investigate(situation).fixes).toEqual([]);
+  spec.template.spec.containers = spec.template.spec.containers.map((item) => ({
+    ...item,
+    args: ['--config=settings'],
+  }));
   expect(investigate(situation).fixes).toEqual(['Revert data.POOL_SIZE of ConfigMap settings']);
 });
 
@@ -283,7 +327,10 @@ it('sees a recurrence in the pods that a change broke, not in its having been un
 describe('without a history', () => {
   const compare = (kind: 'Service' | 'Deployment', applied: object, live: object) => {
     const text = JSON.stringify(object(kind, 'front', { spec: applied }));
-    const metadata = { annotations: { 'kubectl.kubernetes.io/last-applied-configuration': text } };
+    const metadata = {
+      creationTimestamp: ago(9000),
+      annotations: { 'kubectl.kubernetes.io/last-applied-configuration': text },
+    };
     return compareWithLastApplied(object(kind, 'front', { metadata, spec: live }), collectedAt, (item) => item)?.diff;
   };
 

@@ -1,6 +1,6 @@
 import canonicalize from 'canonicalize';
 import type { Change, FieldDiff } from '../../../contracts/changes/change.ts';
-import { parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
+import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { Kind, type KubeObject, type PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getRevisions, getTemplatePath } from '../../actions/workloads/workload.ts';
@@ -57,7 +57,7 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
   );
   const seen = new Set<unknown>();
   const isFirst = (key: unknown) => !seen.has(key) && Boolean(seen.add(key));
-  return [...revised.toReversed(), ...edits.toReversed(), ...repeats, ...joinEdits(revised), ...joinEdits(edits)]
+  return [...joinEdits(revised), ...joinEdits(edits), ...repeats]
     .map((item) => ({
       ...item,
       fields: item.fields.filter(
@@ -71,26 +71,34 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
 const toKey = ({ target }: Difference, { path, before, after }: FieldDiff) =>
   canonicalize([toTargetKey(target), path, before ?? null, after ?? null]);
 
+/** A value that was replaced again this soon is not known to have worked. */
+const provenSeconds = 600;
+
 /**
  * Extends each edit over the later edits of the same field, because an attempt to correct a value may be wrong too.
  *
  * @param edits - Oldest first.
+ * @returns Newest first, without the edits that replaced an unproven value.
  */
 function joinEdits(edits: readonly Difference[]): Difference[] {
-  /** The last edit of a field, by a value that it had on the way there. */
-  const ends = new Map<unknown, FieldDiff>();
-  return edits.toReversed().map((item) => {
+  /** By a value that a field had: the edit that replaced it, extended to the present. */
+  const next = new Map<unknown, { field: FieldDiff; at: Instant }>();
+  const unproven = new Set<FieldDiff>();
+  const joined = edits.toReversed().map((item) => {
     const toState = ({ path }: FieldDiff, value: unknown) =>
       canonicalize([toTargetKey(item.target), path, value ?? null]);
-    const fields = item.fields.flatMap((field) => {
-      const end = ends.get(toState(field, field.after));
-      ends.set(toState(field, field.before), end ?? field);
-      const { before: _, ...joined } = end ?? field;
-      const isUndone = end === undefined || isJsonEqual(field.before, end.after);
-      return isUndone ? [] : { ...joined, ...(field.before !== undefined && { before: field.before }) };
+    const fields = item.fields.map((field) => {
+      const later = next.get(toState(field, field.after));
+      const isJoined = later !== undefined && !isJsonEqual(field.before, later.field.after);
+      const { before: _, ...end } = later?.field ?? field;
+      const extended = isJoined ? { ...end, ...(field.before !== undefined && { before: field.before }) } : field;
+      if (isJoined && secondsBetween(item.at, later.at) <= provenSeconds) unproven.add(later.field);
+      next.set(toState(field, field.before), { field: extended, at: item.at });
+      return extended;
     });
-    return { ...item, type: 'updated', fields };
+    return { ...item, fields };
   });
+  return joined.map((item) => ({ ...item, fields: item.fields.filter((field) => !unproven.has(field)) }));
 }
 
 function listRecorded(cluster: ClusterState, namespace: string | undefined): Difference[] {

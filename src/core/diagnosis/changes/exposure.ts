@@ -6,6 +6,7 @@ import type { Target } from '../../../contracts/remediation/plan.ts';
 import { listReferences, readsKey } from '../../actions/consumers.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { revertFields } from '../../model/changes/revert.ts';
+import { memoizeByObject } from '../../model/cluster-state/list-cache.ts';
 import { asRecord, parseServices } from '../../model/cluster-state/parse.ts';
 import type { Hop } from '../../model/dependencies/dependency-path.ts';
 import { toTargetKey } from '../../model/format.ts';
@@ -90,10 +91,10 @@ export function weighLink(
 }
 
 /** Lists the object as it is and as it was, as far as they are known. */
-function listVersions({ object, manifest, fields }: Difference): KubeObject[] {
+const listVersions = memoizeByObject(({ object, manifest, fields }: Difference): KubeObject[] => {
   const reverted = object && revertFields(object, fields);
   return [object, manifest, reverted?.is === 'reverted' ? reverted.object : undefined].flatMap((item) => item ?? []);
-}
+});
 
 /** Whether a Service selected a workload until that was deleted or got other labels. */
 function isFormerBackend(service: KubeObject, { type }: Difference, versions: readonly KubeObject[]): boolean {
