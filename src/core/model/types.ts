@@ -27,6 +27,8 @@ export interface ClusterState {
   peekLog(query: LogQuery): CollectedLog | undefined;
   /** Whether any log of this pod was requested. A cheap way to skip most pods in a large cluster. */
   hasLogQuery(pod: Pick<KubeObject['metadata'], 'namespace' | 'name'>): boolean;
+  /** The namespaces in which any log was requested, sorted. */
+  readonly logNamespaces: readonly string[];
   /** Returns `absent` if no source is configured for this signal type, which is not an evidence gap. */
   signals<S extends SignalType>(
     type: S,

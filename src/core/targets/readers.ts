@@ -4,9 +4,8 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { UserRule } from '../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { findOwningProject } from '../../contracts/tenancy/project.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
-import { listProjects } from '../access/tenancy/projects.ts';
+import { isVisibleToProject } from '../access/tenancy/projects.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
 import { collectClusterState } from '../diagnosis/collect/collect.ts';
 import type { Scope } from '../diagnosis/scope.ts';
@@ -98,10 +97,7 @@ async function openCluster(
     async collect(scope, { budgets, rules } = { budgets: 1, rules: [] }) {
       const { value } = await ports.settings.read(incident.tenant, 'diagnosis');
       const settings = { ...value, maxFollowUpQueries: value.maxFollowUpQueries * budgets };
-      // The evidence is shown to the incident's project.
-      const mayFollow = async (namespace: string) =>
-        project === undefined ||
-        findOwningProject(await listProjects(ports.store, tenant), { cluster: source, namespace }) === project;
+      const mayFollow = isVisibleToProject(ports.store, incident, source);
       return collectClusterState({ cluster, source, at, scope, settings, rules, mayFollow });
     },
     readLive: (findings) => fetchPlanningState(cluster, findings, at),

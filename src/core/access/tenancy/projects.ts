@@ -22,6 +22,12 @@ export async function listProjects(store: Reader, tenant: string): Promise<Proje
   return (await loadItem(store, schemas.projects, keys.projects(tenant)))?.value.items ?? [];
 }
 
+/** Returns a test for the namespaces whose evidence may be shown to a project. Without a project, all may. */
+export const isVisibleToProject =
+  (store: Reader, { tenant, project }: { tenant: string; project?: string | undefined }, cluster: string) =>
+  async (namespace: string): Promise<boolean> =>
+    project === undefined || findOwningProject(await listProjects(store, tenant), { cluster, namespace }) === project;
+
 /** Throws `Forbidden` if the caller is limited to projects. */
 export function assertTenantWide(caller: User, action: string): void {
   if (getProjectLimit(caller) !== undefined)

@@ -75,7 +75,7 @@ function listSharedCauses(
   view: WorkloadView,
   affected: readonly KubeObject[],
 ): Target[] {
-  const all = listCallingWorkloads(cluster, view.namespace);
+  const all = listCallingWorkloads(cluster);
   const callees = all.find(({ object }) => object === candidate)?.callees ?? [];
   const peers = all
     .filter((other) => other.callees.some((callee) => callees.includes(callee)))

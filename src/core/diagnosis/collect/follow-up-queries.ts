@@ -6,6 +6,7 @@ import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
 import { sampleDataStoreClients } from '../../model/dependencies/data-stores.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { extractLogSignals } from '../../model/logs/extract.ts';
+import { listBackendWorkloads } from '../../model/network/services.ts';
 import { listPodsOnNode } from '../../model/nodes/node-pods.ts';
 import { ageSeconds, buildLogQueries } from '../../model/pods/pod-state.ts';
 import { listPvcReferences } from '../../model/storage/pvcs.ts';
@@ -47,14 +48,14 @@ export function planFollowUpQueries(cluster: ClusterState, scope: Scope, hasLoca
   const workloads = candidates.filter((object) => isWorkloadKind(object.kind));
   const unhealthy = workloads.filter((object) => isUnhealthy(cluster, object));
   const healthy = workloads.filter((object) => !isUnhealthy(cluster, object));
+  const suspected = (scope.object === undefined ? healthy : []).filter((object) => {
+    const view = findView(cluster, object);
+    return view !== undefined && hasClientImpact(cluster, object, view);
+  });
   const samplePods = selectSamplePods(cluster, workloads);
   for (const candidate of unhealthy) add(getCurrentLogQueries(samplePods.get(candidate)));
   if (hasLocalLogs) for (const candidate of healthy) add(getCurrentLogQueries(samplePods.get(candidate)));
   else if (scope.object === undefined) {
-    const suspected = healthy.filter((object) => {
-      const view = findView(cluster, object);
-      return view !== undefined && hasClientImpact(cluster, object, view);
-    });
     const prioritized = new Set([
       ...suspected,
       ...sampleDataStoreClients(cluster, healthy),
@@ -65,12 +66,22 @@ export function planFollowUpQueries(cluster: ClusterState, scope: Scope, hasLoca
   }
   for (const [candidate, samplePod] of samplePods)
     add(getCurrentLogQueries(findConfirmationPod(cluster, candidate, samplePod)));
-  // One bad replica shows only next to the others. A larger scope gets only the samples.
-  const replicas = workloads.flatMap((object) => findView(cluster, object)?.pods.slice(0, maxReplicas) ?? []);
-  if (scope.object === undefined && replicas.length <= healthyLogSampleSize)
-    add(replicas.flatMap(getCurrentLogQueries));
+  // One bad replica shows only next to the others. In a larger scope, they are read only where requests fail.
+  const listReplicas = (objects: readonly KubeObject[]) =>
+    [...new Set(objects)].flatMap((object) => findView(cluster, object)?.pods.slice(0, maxReplicas) ?? []);
+  const all = scope.object === undefined ? listReplicas(workloads) : [];
+  const replicas =
+    all.length <= healthyLogSampleSize
+      ? all
+      : listReplicas(suspected.flatMap((object) => [object, ...listCallees(cluster, object)]));
+  add(replicas.slice(0, healthyLogSampleSize).flatMap(getCurrentLogQueries));
   return [...queries.values()];
 }
+
+const listCallees = (cluster: ClusterState, workload: KubeObject): KubeObject[] =>
+  getDependencyEdges(cluster, workload).flatMap(({ destination }) =>
+    destination.to === 'service' ? listBackendWorkloads(cluster, destination.service) : [],
+  );
 
 /** If the sampled log ends with an error, picks a second pod to confirm it. A single error is inconclusive. */
 function findConfirmationPod(cluster: ClusterState, candidate: KubeObject, samplePod: Pod): Pod | undefined {

@@ -143,6 +143,7 @@ export function createClusterState(
       const result = results.get(formatQuery({ verb: 'logs', ...query }));
       return result?.is === 'text' ? result : undefined;
     },
+    logNamespaces: [...podsWithLogQueries.keys()].flatMap((namespace) => namespace ?? []).sort(),
     hasLogQuery: ({ namespace, name }) => podsWithLogQueries.get(namespace ?? '')?.has(name) === true,
     // The result was looked up by signal type, so the cast is safe.
     signals: <S extends SignalType>(type: S, namespace: string | undefined) =>

@@ -19,8 +19,10 @@ import { getDependencyEdges } from './edges.ts';
 /** A call that a pod keeps failing to make. */
 export interface FailedCall {
   pod: string;
-  /** The workloads behind the address: the caller itself for localhost, and none if it is unknown or external. */
+  /** The workloads behind the address: the caller itself if localhost does not answer, and none if they are unknown. */
   callees: readonly KubeObject[];
+  /** The address of a callee outside the pod, if the log has one. */
+  host?: string | undefined;
   /** Absent if the wording is unknown, and a new log message only names the callee. */
   kind?: LogSignalKind;
   evidence: Evidence;
@@ -40,14 +42,12 @@ const minOccurrences = 3;
 /** An error is current if it is this recent or, without timestamps, this close to the end of the log. */
 const current = { seconds: 60, entries: 10 };
 
-/** Lists the workloads whose logs were read, in the cluster or else in the namespace. */
-export const listCallingWorkloads = (
-  cluster: ClusterState,
-  namespace: string | undefined,
-): readonly CallingWorkload[] =>
-  listInScope(cluster, cluster.list('Pod', undefined).is === 'found' ? undefined : namespace);
+/** Lists the workloads whose logs were read, in all namespaces. */
+export const listCallingWorkloads = memoizeByState((cluster): readonly CallingWorkload[] =>
+  cluster.logNamespaces.flatMap((namespace) => listInNamespace(cluster, namespace)),
+);
 
-const listInScope = memoizeByState((cluster, namespace: string | undefined) =>
+const listInNamespace = (cluster: ClusterState, namespace: string) =>
   listServingWorkloads(cluster, namespace).flatMap(({ object, view }): CallingWorkload[] => {
     if (view === undefined || listPodsWithLogs(cluster, view).length === 0) return [];
     const services = getDependencyEdges(cluster, object).flatMap(({ destination }) =>
@@ -60,8 +60,7 @@ const listInScope = memoizeByState((cluster, namespace: string | undefined) =>
     );
     const callees = services.flatMap((service) => service.callees);
     return [{ object, view, callees, failedCalls: findFailedCalls(cluster, object, view, services) }];
-  }),
-);
+  });
 
 function findFailedCalls(
   cluster: ClusterState,
@@ -71,18 +70,21 @@ function findFailedCalls(
 ): FailedCall[] {
   const novel = findNovelLogs(cluster, view).filter(({ isOngoing }) => isOngoing);
   const [since] = novel.flatMap((item) => item.since ?? []).sort();
-  const recognized = [getLogSignals(cluster, view), getLogSignals(cluster, view, { healthy: true })]
+  const signals = [getLogSignals(cluster, view), getLogSignals(cluster, view, { healthy: true })]
     .flatMap(({ signals }) => signals)
     .filter(({ kind, count, lastSeen, fromEnd }) => {
       const age = ageSeconds(lastSeen, cluster.at);
       const isCurrent = age === undefined ? fromEnd <= current.entries : age <= current.seconds;
       return isDependencySignal(kind) && count >= minOccurrences && isCurrent;
-    })
-    .map((signal): FailedCall => {
-      const { pod, kind, host = '', from, line, firstSeen } = signal;
-      const callees = isLoopback(host) ? [object] : identifyDependency(cluster, object, signal).workloads;
-      return { pod, callees, kind, evidence: { from, message: line }, since, firstSeen };
     });
+  // A local proxy that answers with an error status is running, and passes on the failure of another server.
+  const isRelayed = signals.some(({ kind, host = '' }) => kind === 'upstream-error' && isLoopback(host));
+  const recognized = signals.map((signal): FailedCall => {
+    const { pod, kind, host, from, line, firstSeen } = signal;
+    const call = { pod, kind, evidence: { from, message: line }, since, firstSeen };
+    if (isLoopback(host ?? '')) return { ...call, callees: isRelayed ? [] : [object] };
+    return { ...call, host, callees: identifyDependency(cluster, object, signal).workloads };
+  });
   const named = novel.flatMap(({ sample, from, pods }) => {
     // A name in the path of a URL is not an address.
     const words = new Set(sample.toLowerCase().match(/(?<![\w.-]|[^/]\/)(?:\d+(?:\.\d+){3}|[a-z][\w-]*)/g));

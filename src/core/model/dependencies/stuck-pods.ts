@@ -10,6 +10,7 @@ import { listProbeFailures } from '../probes/container-probes.ts';
 import type { ClusterState } from '../types.ts';
 import type { WorkloadView } from '../workloads/workload-view.ts';
 import { hasClientImpact } from './client-errors.ts';
+import { getDependencyEdges } from './edges.ts';
 import { type CallingWorkload, type FailedCall, listCallingWorkloads } from './failed-calls.ts';
 
 /** Pods that worked and then stopped working, although they were not replaced or restarted. */
@@ -19,6 +20,7 @@ export interface StuckPods {
   /** The workloads that fail because of them. */
   affected: readonly KubeObject[];
 }
+type Suspicion = Omit<StuckPods, 'affected'> & { producers?: readonly CallingWorkload[] };
 interface Context extends CallingWorkload {
   cluster: ClusterState;
   others: readonly CallingWorkload[];
@@ -30,20 +32,30 @@ const minWorkedSeconds = 10;
 const minUnreadySeconds = 30;
 /** A replica that has logged the same error this often is not working either. */
 const minReplicaErrors = 3;
+/** Failures that begin further apart than this are not taken to have one cause. */
+const maxOnsetGapSeconds = { calls: 30, queue: 120 };
 
 /** Finds the pods of a workload that a restart is likely to restore. Needs the logs of the workload and its callers. */
 export function findStuckPods(cluster: ClusterState, view: WorkloadView): StuckPods | undefined {
-  const all = listCallingWorkloads(cluster, view.namespace);
+  const all = listCallingWorkloads(cluster);
   const self = all.find((item) => item.view === view);
   if (self === undefined || !isSettled(cluster, view)) return undefined;
   const context = { ...self, cluster, others: all.filter((item) => item !== self) };
-  return (
+  const found =
     findBadReplicas(context) ??
     findIsolatedPod(context) ??
     findUnresponsivePods(context) ??
     findSilentConsumers(context) ??
-    findInternalFailure(context)
-  );
+    findInternalFailure(context);
+  if (found === undefined) return undefined;
+  const { pods, evidence, producers = [] } = found;
+  const failing = new Set([self, ...producers]);
+  for (const { object } of failing)
+    for (const other of all) {
+      const isCaller = other.callees.includes(object) && listNewErrors(cluster, other.view).length > 0;
+      if (isCaller || failsToCall(other, object)) failing.add(other);
+    }
+  return { pods, evidence, affected: [...failing].slice(1).map(({ object }) => object) };
 }
 
 /** Whether no pod is starting, crashing or being replaced. */
@@ -64,11 +76,41 @@ const listNewErrors = (cluster: ClusterState, view: WorkloadView): NovelLog[] =>
 const describe = (pod: Pod, message: string): Evidence => ({ from: formatPodRef(pod), message });
 const describeUnready = (pod: Pod, at: Instant): Evidence =>
   describe(pod, `was ready, and has been running but not ready for ${Math.round(getSecondsInState(pod, at))} s`);
-const listComplainers = ({ object, others }: Context): KubeObject[] =>
-  others.flatMap((other) => (other.failedCalls.some(({ callees }) => callees.includes(object)) ? other.object : []));
+const failsToCall = ({ failedCalls }: CallingWorkload, callee: KubeObject): boolean =>
+  failedCalls.some(({ callees }) => callees.includes(callee));
+const isWorking = (cluster: ClusterState, { view }: CallingWorkload): boolean =>
+  view.pods.some((pod) => getActivity(cluster, view, pod).is === 'working');
+const listCallers = ({ others }: Context, callee: KubeObject): CallingWorkload[] =>
+  others.filter(({ callees }) => callees.includes(callee));
+
+/** Returns a dependency if its log was read, it is ready, and neither it nor its other callers log failed calls. */
+function findIntactCallee({ others }: Context, callee: KubeObject): CallingWorkload | undefined {
+  const found = others.find(({ object }) => object === callee);
+  const isIntact = found?.failedCalls.length === 0 && found.view.unready.length === 0;
+  return isIntact && !others.some((other) => failsToCall(other, callee)) ? found : undefined;
+}
+
+/** Finds another caller that gets its work done with a dependency. */
+const findWitness = (context: Context, callee: KubeObject): CallingWorkload | undefined =>
+  listCallers(context, callee).find((other) => other.failedCalls.length === 0 && isWorking(context.cluster, other));
+
+/** Whether a workload may be waiting for a dependency. Without a timeout, it would look hung and log nothing. */
+function mayBeWaiting(context: Context, callees = context.callees): boolean {
+  const { cluster, object, failedCalls } = context;
+  const isAnswering = (callee: KubeObject): boolean => {
+    const intact = findIntactCallee(context, callee);
+    if (intact === undefined) return false;
+    // The kernel accepts connections for a hung process, so a TCP probe shows nothing.
+    const isProbed = intact.view.template.spec.containers.some(
+      ({ readinessProbe }) => readinessProbe !== undefined && readinessProbe.tcpSocket === undefined,
+    );
+    return isProbed || isWorking(cluster, intact) || findWitness(context, callee) !== undefined;
+  };
+  return failedCalls.some((call) => !call.callees.includes(object)) || !callees.every(isAnswering);
+}
 
 /** At most half of the replicas fail. The members of a StatefulSet or DaemonSet have their own data, role or node. */
-function findBadReplicas(context: Context): StuckPods | undefined {
+function findBadReplicas(context: Context): Suspicion | undefined {
   const { cluster, view, failedCalls } = context;
   if (view.kind === 'StatefulSet' || view.kind === 'DaemonSet') return undefined;
   const errors = listNewErrors(cluster, view);
@@ -98,62 +140,78 @@ function findBadReplicas(context: Context): StuckPods | undefined {
     ...view.unready.map((pod) => describeUnready(pod, cluster.at)),
     ...errors.map(toNovelEvidence),
   ];
-  return { pods, evidence, affected: listComplainers(context) };
+  return { pods, evidence };
 }
 
-/** The only pod began to time out on a callee that still serves others, or whose replicas all receive nothing. */
-function findIsolatedPod(context: Context): StuckPods | undefined {
+/** Lists one call for each destination that began to time out at the onset, except those that depend on another. */
+function listUnreachable({ failedCalls, others }: Context): FailedCall[] {
+  const calls = failedCalls.filter(
+    ({ kind, host, since, firstSeen }) =>
+      kind === 'timed-out' &&
+      host !== undefined &&
+      since !== undefined &&
+      Math.abs(secondsBetween(since, firstSeen ?? since)) <= maxOnsetGapSeconds.calls,
+  );
+  const isUnreachable = (callee: KubeObject) => calls.some(({ callees }) => callees.includes(callee));
+  const relays = others.filter(({ callees }) => callees.some(isUnreachable));
+  const direct = calls.filter(({ callees }) => !relays.some(({ object }) => callees.includes(object)));
+  return [...new Map(direct.map((call) => [call.callees[0] ?? call.host, call])).values()];
+}
+
+/** The only pod began to time out on a callee that serves others or receives nothing, or on unrelated destinations. */
+function findIsolatedPod(context: Context): Suspicion | undefined {
   const { cluster, object, view, failedCalls, others } = context;
   if (view.pods.length !== 1) return undefined;
-  const isAll = (is: string, workload: WorkloadView) =>
-    workload.pods.every((pod) => getActivity(cluster, workload, pod).is === is);
+  const unreachable = listUnreachable(context);
+  // If its neighbors fail too, the network or the DNS server is at fault.
+  const isAlone = !others.some(
+    (other) =>
+      other.view.namespace === view.namespace &&
+      other.failedCalls.some(({ kind }) => kind === 'timed-out' || kind === 'lookup-failed') &&
+      !failsToCall(other, object),
+  );
   for (const { kind, since, callees, evidence } of failedCalls) {
-    const callee = others.find((other) => callees.includes(other.object));
-    if (kind !== 'timed-out' || since === undefined || callee === undefined) continue;
-    if (callee.failedCalls.length > 0 || callee.view.unready.length > 0) continue;
-    const { served = [], failed = [] } = Object.groupBy(
-      others.filter((other) => other.callees.includes(callee.object)),
-      (other) => (other.failedCalls.length > 0 ? 'failed' : 'served'),
-    );
-    const witness = served.find((other) =>
-      other.view.pods.some((pod) => getActivity(cluster, other.view, pod).is === 'working'),
-    );
-    const isIdle = callee.view.pods.length > 1 && isAll('silent', callee.view);
-    const [pod] = callee.view.pods;
-    if (
-      pod === undefined ||
-      failed.some((other) => other.failedCalls.some((call) => call.callees.includes(callee.object)))
-    )
-      continue;
-    if (witness === undefined && !isIdle) continue;
-    const message = witness
-      ? `${witness.view.name} calls it without such errors`
-      : 'is ready, but receives no requests';
-    const peers = others.filter((other) => other.callees.includes(object) || served.includes(other));
-    const affected = peers
-      .filter((other) => listNewErrors(cluster, other.view).length > 0)
-      .map((other) => other.object);
-    return { pods: view.pods, evidence: [evidence, describe(pod, message)], affected };
+    const [callee] = callees.flatMap((item) => findIntactCallee(context, item) ?? []);
+    const pod = callee?.view.pods[0];
+    if (kind !== 'timed-out' || since === undefined || callee === undefined || pod === undefined) continue;
+    const isolate = (message: string, quoted = [evidence]): Suspicion => ({
+      pods: view.pods,
+      evidence: [...quoted, describe(pod, message)],
+      producers: listCallers(context, callee.object).filter((other) => listNewErrors(cluster, other.view).length > 0),
+    });
+    const witness = findWitness(context, callee.object);
+    if (witness !== undefined) return isolate(`${witness.view.name} calls it without such errors`);
+    if (isAlone && unreachable.length > 1)
+      return isolate(
+        `is ready, and ${view.name} lost ${unreachable.length} unrelated destinations at the same time`,
+        unreachable.slice(0, 3).map((call) => call.evidence),
+      );
+    const { pods } = callee.view;
+    if (pods.length > 1 && pods.every((item) => getActivity(cluster, callee.view, item).is === 'silent'))
+      return isolate('is ready, but receives no requests');
   }
   return undefined;
 }
 
 /** Callers get no answer, and the workload is not waiting for a dependency of its own. */
-function findUnresponsivePods(context: Context): StuckPods | undefined {
-  const { cluster, object, view, failedCalls, others } = context;
-  if (failedCalls.some(({ callees }) => !callees.includes(object))) return undefined;
+function findUnresponsivePods(context: Context): Suspicion | undefined {
+  const { cluster, object, view, others } = context;
   const { working = [], silent = [] } = Object.groupBy(view.pods, (pod) => getActivity(cluster, view, pod).is);
   const pods = working.length > 0 && silent.length > 0 ? silent : view.pods;
+  // A replica that works shows that the dependencies answer.
+  if (mayBeWaiting(context, working.length > 0 ? [] : undefined)) return undefined;
+  const isQuiet = pods.every((pod) => !working.includes(pod));
   const isUnanswered = ({ callees, kind, since, firstSeen }: FailedCall): boolean => {
     if (!callees.includes(object)) return false;
-    if (since !== undefined)
-      return (
-        [undefined, 'timed-out', 'connection-refused'].includes(kind) && pods.every((pod) => hadWorked(pod, since))
-      );
     // A caller that has never been seen to work may have a wrong address, or too short a timeout.
-    return (
-      kind === 'timed-out' && pods.every((pod) => !working.includes(pod) && hadWorked(pod, firstSeen ?? cluster.at))
-    );
+    if (since === undefined)
+      return kind === 'timed-out' && isQuiet && pods.every((pod) => hadWorked(pod, firstSeen ?? cluster.at));
+    // An error in unknown words may be about an answer that the workload gave.
+    const isUnheard =
+      kind === undefined
+        ? isQuiet && listNewErrors(cluster, view).length === 0
+        : kind === 'timed-out' || kind === 'connection-refused';
+    return isUnheard && pods.every((pod) => hadWorked(pod, since));
   };
   const callers = others.filter((other) => {
     // A connection pool also reports a timeout when its connections are refused.
@@ -162,6 +220,8 @@ function findUnresponsivePods(context: Context): StuckPods | undefined {
     );
     if (isRefused || !other.failedCalls.some(isUnanswered)) return false;
     const caller = { ...other, cluster, others: [context, ...others.filter((item) => item !== other)] };
+    const isOwnRelease = other.view.olderPods.some(isReady) && !other.view.pods.some(isReady);
+    if (isOwnRelease || listUnreachable(caller).length > 1) return false;
     return (findBadReplicas(caller) ?? findIsolatedPod(caller)) === undefined;
   });
   if (callers.length === 0) return undefined;
@@ -169,7 +229,7 @@ function findUnresponsivePods(context: Context): StuckPods | undefined {
     ...callers.flatMap((caller) => caller.failedCalls.find(isUnanswered)?.evidence ?? []).slice(0, 3),
     ...pods.slice(0, 2).map((pod) => describeSilence(context, pod)),
   ];
-  return { pods, evidence, affected: callers.map((caller) => caller.object) };
+  return { pods, evidence };
 }
 
 function describeSilence({ cluster, view }: Context, pod: Pod): Evidence {
@@ -192,49 +252,57 @@ function listWaitingProducers({ cluster, object, view, callees, failedCalls, oth
     // If the work stopped after the producer was replaced, its new release may be sending none.
     const wasReplacedLater = other.view.pods.every((pod) => getStartTime(pod) > stoppedAt);
     return listNewErrors(cluster, other.view).some(({ since }) =>
-      since === undefined ? wasReplacedLater : Math.abs(secondsBetween(stoppedAt, since)) <= maxOnsetDelaySeconds,
+      since === undefined ? wasReplacedLater : Math.abs(secondsBetween(stoppedAt, since)) <= maxOnsetGapSeconds.queue,
     );
   });
 }
-const maxOnsetDelaySeconds = 120;
 
-function findSilentConsumers(context: Context): StuckPods | undefined {
+function findSilentConsumers(context: Context): Suspicion | undefined {
   const { cluster, view } = context;
   const producers = listWaitingProducers(context);
-  if (producers.length === 0) return undefined;
+  const unshared = context.callees.filter((callee) => !producers.some(({ callees }) => callees.includes(callee)));
+  if (producers.length === 0 || mayBeWaiting(context, unshared)) return undefined;
   const evidence = [
     ...view.pods.slice(0, 2).map((pod) => describeSilence(context, pod)),
     ...producers.flatMap((producer) => listNewErrors(cluster, producer.view).slice(0, 1)).map(toNovelEvidence),
   ];
-  return { pods: view.pods, evidence, affected: producers.map(({ object }) => object) };
+  return { pods: view.pods, evidence, producers };
 }
 
 /** The only pod fails, and nothing points outside it. Replicas that fail together have a shared cause. */
-function findInternalFailure(context: Context): StuckPods | undefined {
-  const { cluster, object, view, failedCalls, others } = context;
+function findInternalFailure(context: Context): Suspicion | undefined {
+  const { cluster, object, view, failedCalls } = context;
   const [pod, ...rest] = view.pods;
-  if (pod === undefined || rest.length > 0) return undefined;
-  if (failedCalls.some(({ callees }) => !callees.includes(object))) return undefined;
-  const affected = listComplainers(context);
+  // A refused call to localhost means that a process of the pod has died, whatever its dependencies do.
+  const hasLostProcess = failedCalls.some(
+    (call) => call.kind === 'connection-refused' && call.callees.includes(object),
+  );
+  if (pod === undefined || rest.length > 0 || mayBeWaiting(context, hasLostProcess ? [] : undefined)) return undefined;
   if (!isReady(pod)) {
     const failures = listContainers(pod)
       .map((container) => listProbeFailures(cluster, container))
       .flatMap((found) => ('is' in found ? [] : found));
     // An application that answers the probe with an error may be reporting a dependency.
     const isHung = failures.some((item) => /deadline|timeout|timed out|refused/i.test(item.message));
-    return isHung ? { pods: [pod], evidence: [describeUnready(pod, cluster.at)], affected } : undefined;
+    return isHung ? { pods: [pod], evidence: [describeUnready(pod, cluster.at)] } : undefined;
   }
   const errors = listNewErrors(cluster, view);
   const isSudden = errors.some(({ since }) => since !== undefined && hadWorked(pod, since));
-  if (
-    !isSudden ||
-    !(errors.some(({ template }) => template.endsWith(' 5xx')) || hasClientImpact(cluster, object, view))
-  )
-    return undefined;
-  const isWaiting = others.some((other) =>
-    listWaitingProducers({ ...other, cluster, others: [context] }).includes(context),
+  const isFailing = errors.some(({ template }) => template.endsWith(' 5xx')) || hasClientImpact(cluster, object, view);
+  if (!isSudden || !isFailing || (failedCalls.length === 0 && mayBeRelaying(context))) return undefined;
+  const message = 'worked before, and nothing points to a dependency';
+  return { pods: [pod], evidence: [...errors.map(toNovelEvidence), describe(pod, message)] };
+}
+
+/** Whether a workload's errors may be those of another: it reports a gateway status, or a dependency is not seen to work. */
+function mayBeRelaying(context: Context): boolean {
+  const { cluster, object, view, callees, others } = context;
+  const isSeenToWork = (other: CallingWorkload) =>
+    listNewErrors(cluster, other.view).length === 0 &&
+    other.view.pods.every((pod) => getActivity(cluster, other.view, pod).is === 'working');
+  return (
+    listNewErrors(cluster, view).some(({ sample }) => /(?<![\w./:-])50[234](?![\w./-])/.test(sample)) ||
+    getDependencyEdges(cluster, object).some(({ destination }) => destination.to !== 'service') ||
+    !others.filter((other) => callees.includes(other.object)).every(isSeenToWork)
   );
-  if (isWaiting) return undefined;
-  const evidence = [...errors.map(toNovelEvidence), describe(pod, 'worked before, and no error names a dependency')];
-  return { pods: [pod], evidence, affected };
 }

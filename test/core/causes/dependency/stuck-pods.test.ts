@@ -1,9 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
+import { collectPlanState } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
 import { analyzeRecord, selectFindings } from '../../../../src/core/targets/findings.ts';
+import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { type Repeated, timedLog } from '../../diagnosis/builders/logs.ts';
-import { ago, event, running } from '../../diagnosis/builders/objects.ts';
+import { ago, collectedAt, event, running } from '../../diagnosis/builders/objects.ts';
+import { createFakeCluster } from '../../diagnosis/scenarios/fake-cluster.ts';
 import {
   type Fixture,
   isObject,
@@ -15,10 +19,12 @@ import { diagnoseExample, fromCluster, fromSnapshot } from '../examples/example.
 
 const isPod = (fixture: Fixture): fixture is KubeObject => isObject(fixture) && fixture.kind === 'Pod';
 /** A workload and its Service, with one pod for each log. */
-function app(name: string, logs: Repeated[][], options: WorkloadOptions = {}): Fixture[] {
-  const objects = workloadFixtures(`shop/${name}`, { nodes: logs.map(() => 'node-1'), ...options }).filter(isObject);
+function app(name: string, logs: Repeated[][], options: WorkloadOptions = {}, namespace = 'shop'): Fixture[] {
+  const objects = workloadFixtures(`${namespace}/${name}`, { nodes: logs.map(() => 'node-1'), ...options }).filter(
+    isObject,
+  );
   const reads = objects.filter(isPod).map((pod, index) => timedLog(pod, logs[index] ?? []));
-  return [...objects, ...reads, serviceFixture(`shop/${name}`, 80, 8080)];
+  return [...objects, ...reads, serviceFixture(`${namespace}/${name}`, 80, 8080)];
 }
 const calling = (...names: string[]) => ({
   env: Object.fromEntries(names.map((name) => [`${name.toUpperCase()}_URL`, `http://${name}`])),
@@ -41,6 +47,9 @@ const gateway: Repeated[] = [
   [request(200), 300, 100],
   [request(502), 96, 0],
 ];
+const proxied = (status: string) => `ERROR GET http://127.0.0.1:9000/stock/#: ${status}`;
+const tcpProbe = { container: { readinessProbe: { tcpSocket: { port: 8080 } } } };
+const sidecar = { spec: { initContainers: [{ name: 'proxy', image: 'envoy:1', restartPolicy: 'Always' }] } };
 const spool = { volumes: [{ name: 'spool', emptyDir: { sizeLimit: '1Gi' } }] };
 
 async function listPlans(evidence: Fixture[]): Promise<string[]> {
@@ -120,6 +129,65 @@ describe('a restart is planned', () => {
       'Restart tickets',
     ],
     [
+      'for the only pod if it loses a server and an external address together, and not for the server',
+      [
+        ...app('billing', [[...failing(timeout('stock')), [timeout('api.example.com'), 92, 0]]], calling('stock')),
+        ...app('stock', [stopped]),
+      ],
+      'Restart billing',
+    ],
+    [
+      'for the only pod if it loses two unrelated servers together',
+      [
+        ...app('feed', [[...failing(timeout('posts')), [timeout('ads'), 88, 0]]], calling('posts', 'ads')),
+        ...app('posts', [[]]),
+        ...app('ads', [[]]),
+      ],
+      'Restart feed',
+    ],
+    [
+      'for a hung server whose caller has always timed out on another address',
+      [
+        ...app('billing', [[...failing(timeout('stock')), [timeout('api.example.com'), 300, 0]]], calling('stock')),
+        ...app('stock', [stopped]),
+      ],
+      'Restart stock',
+    ],
+    [
+      'for a hung server that a pod calls both directly and through a silent one',
+      [
+        ...app('feed', [[...failing(timeout('posts')), [timeout('users'), 88, 0]]], calling('posts', 'users')),
+        ...app('posts', [stopped], calling('users')),
+        ...app('users', [stopped]),
+      ],
+      'Restart users',
+    ],
+    [
+      'for a hung server whose own dependency answers its probe',
+      [
+        ...app('orders', [failing(timeout('stock'))], calling('stock')),
+        ...app('stock', [stopped], calling('prices')),
+        ...app('prices', [[]]),
+      ],
+      'Restart stock',
+    ],
+    [
+      'for a pod whose local proxy refuses connections, whatever its dependency does',
+      [
+        ...app('tickets', [[...gateway, ['ERROR dial tcp 127.0.0.1:15001: connect: connection refused', 96, 0]]], {
+          ...calling('stock'),
+          ...sidecar,
+        }),
+        ...app('stock', [[]], tcpProbe),
+      ],
+      'Restart tickets',
+    ],
+    [
+      'for an only pod that fails requests while its dependency works',
+      [...app('front', [failing('ERROR GET /orders/# 500')], calling('orders')), ...app('orders', [work])],
+      'Restart front',
+    ],
+    [
       'for a full emptyDir',
       app('render', [failing('ERROR ENOSPC: no space left on device, write')], {
         spec: spool,
@@ -164,6 +232,35 @@ describe('no restart is planned', () => {
       'for a new replica that has not been ready yet',
       app('search', [work, []], { unhealthy: { 1: running('app', { ready: false }) } }),
     ],
+    ['for an only pod that reports a bad gateway', app('front', [failing('ERROR GET /orders/# 502')])],
+    ...['500 Internal Server Error', '504 Gateway Time-out'].map((status): [string, Fixture[]] => [
+      `for a pod whose local proxy passes on a ${status}`,
+      [...app('front', [failing(proxied(status))], calling('stock')), ...app('stock', [work])],
+    ]),
+    [
+      'for an only pod that fails requests while its dependency shows no work',
+      [...app('front', [failing('ERROR GET /orders/# 500')], calling('orders')), ...app('orders', [[]])],
+    ],
+    [
+      'for an only pod that fails requests and has an external dependency',
+      app('front', [failing('ERROR GET /orders/# 500')], { env: { DB_URL: 'postgres://db.example.com:5432/shop' } }),
+    ],
+    [
+      'for a silent server that may be waiting for its own dependency',
+      [...caller, ...app('stock', [stopped], calling('prices')), ...app('prices', [[]], tcpProbe)],
+    ],
+    [
+      'for a working server that its caller names in an error',
+      [...app('kasse', [failing('FEHLER ungültiger Preis # von lager')], calling('lager')), ...app('lager', [work])],
+    ],
+    [
+      'if two workloads each lose several destinations',
+      ['billing', 'orders']
+        .flatMap((name) =>
+          app(name, [[...failing(timeout(`${name}-db`)), [timeout('api.example.com'), 92, 0]]], calling(`${name}-db`)),
+        )
+        .concat(app('billing-db', [[]]), app('orders-db', [[]])),
+    ],
     ['if all replicas fail together', app('front', [gateway, gateway])],
     [
       'if the only pod fails because of an external server',
@@ -188,6 +285,50 @@ describe('no restart is planned', () => {
     ],
   ])('%s', async (_, fixtures) => {
     expect((await listPlans(fixtures)).filter((title) => /^(?:Restart|Evict|Delete)/.test(title))).toEqual([]);
+  });
+});
+
+test('a restart is still valid before it runs if the evidence for it is in another namespace', async () => {
+  const host = 'stock.depot.svc.cluster.local';
+  const fixtures = [
+    ...app('billing', [failing(timeout(host))], { env: { STOCK_URL: `http://${host}` } }),
+    ...app('stock', [stopped, stopped], {}, 'depot'),
+  ];
+  const plan = await (await diagnoseExample({ cause: '', evidence: fixtures })).plan('workload.restart');
+  const ports = {
+    clusters: { open: async () => createFakeCluster({ fixtures }) },
+    settings: { read: async () => ({ value: loadConfig(undefined).diagnosis }) },
+  };
+  const context = { ports, proposal: { id: 'p1', tenant: 'default', cluster: 'test', plan }, now: collectedAt };
+  const record = await collectPlanState(context as unknown as Parameters<typeof collectPlanState>[0]);
+  expect(plan?.target.name).toBe('billing');
+  expect(plan?.preconditions.map((item) => revalidatePrecondition(item, record))).toEqual([{ is: 'valid' }]);
+});
+
+describe('an alert on the front', () => {
+  const findObjects = async (fixtures: Fixture[]) => {
+    const { record } = await fromCluster({ fixtures })();
+    const resource = { kind: 'Deployment', namespace: 'shop', name: 'front' };
+    const { findings } = selectFindings(analyzeRecord(record), [resource], () => []).diagnosis;
+    return findings.map(({ cause, object }) => `${object.name} ${cause.id}`);
+  };
+
+  test('leads to a hung server two calls behind it', async () => {
+    const fixtures = [
+      ...app('front', [gateway], calling('orders')),
+      ...app('orders', [failing(timeout('stock'))], { ...calling('stock'), unhealthy: { 0: lostReadiness } }),
+      ...app('stock', [[]]),
+    ];
+    expect(await findObjects(fixtures)).toEqual(['stock workload.pods-stuck']);
+  });
+
+  test('leads to one bad replica behind it in a namespace whose logs are sampled', async () => {
+    const fixtures = [
+      ...app('front', [[...work, [request(500), 96, 0]]], calling('orders')),
+      ...app('orders', [work, work, failing('ERROR pool # is closed')]),
+      ...Array.from({ length: 14 }, (_, index) => app(`other${index}`, [[], [], []])).flat(),
+    ];
+    expect(await findObjects(fixtures)).toEqual(['orders workload.pods-stuck']);
   });
 });
 

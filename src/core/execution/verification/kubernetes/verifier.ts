@@ -9,8 +9,10 @@ import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import { requireCluster } from '../../../access/tenancy/clusters.ts';
+import { isVisibleToProject } from '../../../access/tenancy/projects.ts';
 import { hasFiringAlerts } from '../../../alerts/incoming.ts';
 import { hasHealthyPods, suspectChange } from '../../../causes/changes/suspect-change.ts';
+import { podsStuck } from '../../../causes/dependency/stuck-pods.ts';
 import { getCause } from '../../../causes/registry.ts';
 import { describeFailure } from '../../../diagnosis/changes/failures.ts';
 import { collectClusterState } from '../../../diagnosis/collect/collect.ts';
@@ -98,6 +100,8 @@ export async function collectPlanState({
     source,
     at: now,
     scope: isLocal ? { namespace } : {},
+    // Pods are known to be stuck only next to their dependencies. Without those, they would seem to have recovered.
+    ...(causes.includes(podsStuck.id) && { mayFollow: isVisibleToProject(ports.store, proposal, source) }),
     settings: (await ports.settings.read(proposal.tenant, 'diagnosis')).value,
   });
 }
