@@ -189,6 +189,28 @@ describe('the change that explains a failure', () => {
     expect(plan?.action.params.fields).toEqual([{ path: ['data', 'POOL_SIZE'], before: '10', after: '0' }]);
   });
 
+  it('may precede the failure although a later edit was recorded with it', () => {
+    const prices = crashingApp('prices', 'Ungültiger Wert für POOL_SIZE', readsSettings);
+    const both = updated(settings, 480, ({ data }) => Object.assign(data, { POOL_SIZE: '10', RETRIES: '2' }));
+    const { fixes } = investigate({
+      objects: [...callers, ...prices.objects, settings],
+      reads: prices.reads,
+      changes: [both],
+    });
+    expect(fixes[0]).toBe('Revert data.POOL_SIZE of ConfigMap settings');
+  });
+
+  it('restores all keys that were removed together, although errors name only one', () => {
+    const prices = crashingApp('prices', 'KeyError: REGION', readsSettings);
+    const removal = updated(settings, 610, ({ data }) => Object.assign(data, { REGION: 'north', ZONE: 'b' }));
+    const { fixes } = investigate({
+      objects: [...callers, ...prices.objects, settings],
+      reads: prices.reads,
+      changes: [removal],
+    });
+    expect(fixes[0]).toBe('Revert data.REGION and data.ZONE of ConfigMap settings');
+  });
+
   it('has the time of its latest repetition', () => {
     const undone = updated(configMap('settings', { POOL_SIZE: '10' }), 70_000, ({ data }) => {
       data.POOL_SIZE = '0';

@@ -32,7 +32,8 @@ const toEdit = ({ before, after }: FieldDiff): string => JSON.stringify([before,
 
 /**
  * A volume goes with its mounts, a request with its limit, and the fields of a union with each other. So do the images
- * and init containers of a release: a new version must not start without its migration.
+ * and init containers of a release: a new version must not start without its migration. Entries that were removed
+ * from one map or list were probably removed by one mistake, even if errors name only the first.
  */
 function listGroups(field: FieldDiff): string[] {
   const { path, before, after } = field;
@@ -41,6 +42,7 @@ function listGroups(field: FieldDiff): string[] {
   const volumes = /\.volume(?:s|Mounts)\[[^\]]*\]$/.test(name) ? [value] : [value.volumeMounts ?? []].flat();
   return [
     ...(typeof after === 'string' ? [toEdit(field)] : []),
+    ...(after === undefined ? [`removed from ${formatFieldPath(path.slice(0, -1))}`] : []),
     ...volumes.map((volume) => `volume ${asRecord(volume).name}`),
     ...(/\]\.image(?:PullPolicy)?$|\.initContainers\[[^\]]*\]$/.test(name) ? ['version'] : []),
     ...(path.includes('resources') ? [name.replace(/\.(?:limits|requests)\./, '.')] : []),

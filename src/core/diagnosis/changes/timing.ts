@@ -8,6 +8,8 @@ import type { Failure } from './failures.ts';
 
 /** Clocks differ, and Kubernetes rounds times down to a second. */
 const clockSeconds = 3;
+/** The default interval of the change history. */
+const readIntervalSeconds = 60;
 /** Errors name the values in use, whatever is wrong. So a mention counts only if the failure followed soon. */
 const mentionSeconds = 1800;
 
@@ -22,7 +24,10 @@ const decay = (seconds: number): number => 1 / Math.sqrt(1 + Math.max(0, seconds
  */
 export function weighTime(difference: Difference, failure: Failure | undefined, onset: Instant) {
   const { at, notBefore = at, by, wasHealthy, hasWorked } = difference;
-  if (secondsBetween(onset, notBefore) > clockSeconds) return { weight: 0.04, isClose: false };
+  const lateSeconds = secondsBetween(onset, notBefore);
+  // The edits of one author between two reads are recorded as one change, with the time of the last.
+  const mayBeEarlier = hasWorked === undefined && difference.fields.length > 1 && lateSeconds <= readIntervalSeconds;
+  if (lateSeconds > clockSeconds && !mayBeEarlier) return { weight: 0.04, isClose: false };
   const isOwn = failure === undefined || toTargetKey(difference.target) === toTargetKey(failure.view);
   const { effectiveAt, weight } = isOwn ? { effectiveAt: at, weight: 1 } : weighLoading(difference, failure, onset);
   const delay = secondsBetween(effectiveAt, onset);
@@ -30,6 +35,7 @@ export function weighTime(difference: Difference, failure: Failure | undefined, 
     decay(delay),
     // A change that is only known to lie within a long period may be old.
     Math.max(0.05, decay(secondsBetween(notBefore, at) / 2)),
+    lateSeconds > clockSeconds ? 0.5 : 1,
     wasHealthy === false ? 0.25 : 1,
     hasWorked && failure?.shows === 'pods' ? 0.25 : 1,
     // A human approved it as a fix, and it was verified or rolled back.
