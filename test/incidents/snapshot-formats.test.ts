@@ -59,9 +59,11 @@ test.for([
   }).toEqual({ mendgate: expected, supportBundle: expected, mustGather: expected, clusterInfoDump: expected });
 });
 
-test('ignores the timestamp prefix in must-gather logs', async () => {
-  const contents = await loadContents('094-postgres-became-read-only');
-  const [bundle, gathered] = [await diagnoseFiles(supportBundle(contents)), await diagnoseFiles(mustGather(contents))];
+test('reads must-gather logs behind their timestamp prefix', async () => {
+  const name = '094-postgres-became-read-only';
+  const contents = await loadContents(name);
+  const bundle = await diagnoseFiles(supportBundle(contents));
+  const gathered = await diagnoseFiles(mustGather(contents, loadIncident(incidentsFolder, name).incident.evidence.at));
   expect(bundle.findings.map(({ cause }) => cause.id)).toEqual(['database.read-only']);
   expect(summarize(gathered)).toEqual(summarize(bundle));
 });

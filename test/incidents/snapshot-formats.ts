@@ -139,7 +139,7 @@ const mustGatherKinds: readonly Kind[] = [
 const toYaml = (value: unknown): string => yaml.stringify(value, { aliasDuplicateObjects: false, lineWidth: 0 });
 
 /** Builds the output of `oc adm must-gather`: YAML and timestamped logs. Source: oc, pkg/cli/admin/inspect. */
-export function mustGather(contents: ClusterContents): Files {
+export function mustGather(contents: ClusterContents, loggedAt = '2026-03-03T09:59:01.000Z'): Files {
   const root = 'must-gather.local.5512/quay-io-openshift-release-dev-sha256-9f1e';
   const group = (kind: Kind): string => kinds[kind].group || 'core';
   const files = buildListFiles(
@@ -159,7 +159,7 @@ export function mustGather(contents: ClusterContents): Files {
     const file = `${container}/${container}/logs/${previous ? 'previous' : 'current'}.log`;
     files[`${root}/namespaces/${namespace}/pods/${pod}/${file}`] = log.replace(
       /^(?=.)/gm,
-      '2026-03-03T09:59:01.000000042Z ',
+      loggedAt.replace('Z', '000042Z '),
     );
   }
   return files;

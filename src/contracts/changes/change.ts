@@ -63,6 +63,7 @@ export const Change = z.looseObject({
   wasHealthy: z.boolean().optional(),
 });
 export type Change = z.infer<typeof Change>;
+nameSchema({ Change }, "A change to a resource's desired state.");
 
 /** Formats a path for users, such as `spec.template.spec.containers[app].image`. */
 export const formatFieldPath = (path: FieldPath): string =>

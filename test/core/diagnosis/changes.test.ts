@@ -163,7 +163,7 @@ describe('the change that explains a failure', () => {
   });
 
   it('names the other candidate when it is close, and offers it next', () => {
-    const release = updated(find(silent, 'Deployment', 'prices'), 340, ({ spec }) => {
+    const release = updated(find(silent, 'Deployment', 'prices'), 400, ({ spec }) => {
       spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
     });
     const { finding, fixes } = investigate({

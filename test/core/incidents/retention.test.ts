@@ -64,7 +64,9 @@ describe('after the retention period', () => {
 
     expect(await server.log(id)).toEqual(before.log);
     expect(verifyChain(await server.log(id))).toMatchObject({ ok: true });
-    expect((await server.send('GET', `/api/v1/incidents/${id}`, { as: 'vera' })).body).toEqual(details.body);
+    // The values of changes are evidence too.
+    const { changes: _, ...kept } = details.body;
+    expect((await server.send('GET', `/api/v1/incidents/${id}`, { as: 'vera' })).body).toEqual(kept);
     expect(pickRetainedCounts(server.rowCounts())).toEqual(pickRetainedCounts(before.kept));
     expect(server.errors).toEqual([]);
   });

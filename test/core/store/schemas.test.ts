@@ -14,6 +14,7 @@ import { ask, startServerWithLlm, submitAlert } from '../../server/support/reaso
 import { addRepository } from '../../server/support/repositories.ts';
 import { manualRunbook } from '../../server/support/runbooks.ts';
 import { administer } from '../../server/support/tenancy.ts';
+import { createRecorder } from '../history/recorder.ts';
 
 const byType = new Map<string, ItemSchema<unknown>>(
   Object.values(schemas).map((schema) => [schema.type, schema as unknown as ItemSchema<unknown>]),
@@ -106,7 +107,29 @@ async function collectStoredItems(): Promise<Item[]> {
   await useOptionalFeatures(server);
   // The credential writer does not use the wrapped store.
   const credentialValue = await server.ports.store.get(keys.credentialValue('default', 'api'));
-  return [...stored.values(), ...(credentialValue ? [credentialValue] : [])];
+  return [...stored.values(), ...(credentialValue ? [credentialValue] : []), ...(await collectHistoryItems())];
+}
+/** Records a change and a gap. The demo cluster is not recorded. */
+async function collectHistoryItems(): Promise<Item[]> {
+  const { ports, put, record } = createRecorder();
+  const items: Item[] = [];
+  const write = ports.store.write;
+  ports.store.write = (writes) => {
+    items.push(...writes.flatMap((item) => ('put' in item ? item.put : [])));
+    return write(writes);
+  };
+  put('ConfigMap', 'shop/settings', { data: { MODE: 'a' } });
+  await record();
+  put('ConfigMap', 'shop/settings', { data: { MODE: 'b' } });
+  await record(3600);
+  await ports.store.write([
+    createItem(schemas.trackedProblems, keys.trackedProblems('default', 'prod'), { items: [] }),
+    createItem(schemas.deploymentUsage, keys.deploymentUsage('default', 'prod'), {
+      day: '2026-03-01',
+      counts: { shop: 1 },
+    }),
+  ]);
+  return items;
 }
 /** Adds a connection, runbook and repository, probes a service and silences an alert. */
 async function useOptionalFeatures(server: HttpTestServer): Promise<void> {

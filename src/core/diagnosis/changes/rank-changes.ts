@@ -122,7 +122,7 @@ function weighChange(difference: Difference, hop: Hop, context: Context) {
   const likely = fields.filter(({ weight }) => weight >= top.weight / 2).map(({ field }) => field);
   const all = fields.map(({ field }) => field);
   const chosen = addCoupledFields(likely, all);
-  const others = [...new Set(all).difference(new Set(chosen))];
+  const others = all.filter((field) => !chosen.includes(field));
   return { difference, hop, fields: chosen, otherFields: others, mention: top.mention, weight: base * top.weight };
 }
 
