@@ -89,7 +89,7 @@ export async function listChanges(store: Store, query: ChangeQuery): Promise<Cha
     changes: all.slice(0, limit),
     gaps: gaps
       .filter((gap) => gap.from <= to && gap.to >= from)
-      .map((gap) => ({ ...gap, from: gap.from < from ? from : gap.from, to: gap.to > to ? to : gap.to })),
+      .map((gap) => ({ ...gap, ...(gap.from < from && { from }), ...(gap.to > to && { to }) })),
   };
 }
 

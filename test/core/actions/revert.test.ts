@@ -125,7 +125,8 @@ describe('change.revert', () => {
       web({ image }, { metadata: { labels: { 'argocd.argoproj.io/instance': 'shop' } } });
     const [before, after] = [managed('web:1'), managed('web:2')];
     const context = { target: toTarget(after), cluster: toCluster({ objects: [after] }), guardrails };
-    const { writes } = findAction('change.revert')?.build({ fields: record(before, after) }, context) as ActionDraft;
+    const { writes } = (findAction('change.revert')?.build({ fields: record(before, after) }, context) ??
+      {}) as ActionDraft;
     expect(adaptToManagers({ steps: writes.map(toStep) } as Plan, writes).steps).toMatchObject([
       { type: 'git.change', changes: [{ before: 'web:2', after: 'web:1' }] },
     ]);

@@ -86,7 +86,7 @@ function investigate({ objects, changes = [], reads = [], alert = { severity: 'c
 }
 
 const readsSettings = { container: { envFrom: [{ configMapRef: { name: 'settings' } }] } };
-const settings = configMap('settings', { WÄHRUNG: 'EUR', POOL_SIZE: '0', RETRIES: '3' });
+const settings = configMap('settings', { CURRENCY: 'EUR', POOL_SIZE: '0', RETRIES: '3' });
 const callers = [
   ...appWithService('front', { env: { ORDERS_URL: 'http://orders:80' } }),
   ...appWithService('orders', { env: { PRICES_URL: 'http://prices:80' } }),
@@ -139,10 +139,10 @@ describe('the change that explains a failure', () => {
 
   it.each([
     ['Ungültiger Wert für POOL_SIZE', 'POOL_SIZE'],
-    ['通貨 EUR は使えません', 'WÄHRUNG'],
+    ['通貨 EUR は使えません', 'CURRENCY'],
   ])('is the field of a release that the error "%s" mentions', (line, key) => {
     const prices = crashingApp('prices', line, readsSettings);
-    const both = updated(settings, 610, ({ data }) => Object.assign(data, { WÄHRUNG: 'USD', POOL_SIZE: '10' }));
+    const both = updated(settings, 610, ({ data }) => Object.assign(data, { CURRENCY: 'USD', POOL_SIZE: '10' }));
     const { fixes } = investigate({
       objects: [...callers, ...prices.objects, settings],
       reads: prices.reads,

@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Change } from '../../../../src/contracts/changes/change.ts';
-import {} from '../../../../src/contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { extractChanges } from '../../../../src/core/diagnosis/collect/changes.ts';
 import { ago, collectedAt } from '../builders/objects.ts';
