@@ -259,7 +259,7 @@ describe('stand-ins', () => {
   });
 
   testRunbook('kubernetes-restart-deployment', async (server) => {
-    await server.alert('ConsumerStalled', { namespace: 'shop', deployment: 'web' });
+    await server.alert('ConsumerStalled', { namespace: 'shop', deployment: 'search' });
     await server.finish();
     expect(server.appliedCount()).toBe(1);
   });

@@ -94,7 +94,8 @@ export async function startFakeGateway(
       const { statusCode, headers, body, isBase64Encoded } = await handle({ ...event, rawPath });
       return send(statusCode, isBase64Encoded ? Buffer.from(body, 'base64').toString() : body, headers);
     };
-    void dispatch();
+    // A browser that leaves a page abandons its requests.
+    dispatch().catch((error) => (request.errored ? undefined : Promise.reject(error)));
   });
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
   onTestFinished(async () => {

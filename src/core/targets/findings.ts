@@ -100,7 +100,7 @@ export function selectFindings(
   const distinct = [...new Map(resources.map((resource) => [toTargetKey(resource), resource])).values()];
   const { locate } = interpretEvidence(state.record);
   const subjects = distinct.map((resource) => ({ resource, ...locate(state, resource) }));
-  const objects = subjects.flatMap((subject) => subject.objects ?? []);
+  const objects = [...new Set(subjects.flatMap((subject) => subject.objects ?? []))];
   const explains = (finding: Finding) => subjects.some((subject) => subject.isExplainedBy(finding));
   const all = addAlertingDependents(state, subjects);
   const { own = [], others = [] } = Object.groupBy(followDependencies(state, all, explains, objects), (finding) =>
