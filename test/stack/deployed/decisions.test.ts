@@ -19,29 +19,22 @@ const encryptor = createKmsEncryptor({
   client: new KMSClient(deployment.config),
   keyId: deployment.outputs.KeyArn ?? '',
 });
-const namespaces = ['shop-conflict', 'shop-two-approvals', 'shop-retried', 'shop-aborted'] as const;
-const approvalRequests = new Map<string, ApprovalDetails>();
+let sendAlert: Awaited<ReturnType<typeof deployment.createWebhook>>;
 let ada: string;
 let ben: string;
 
 beforeAll(async () => {
-  const sendAlert = await deployment.createWebhook('decisions');
+  sendAlert = await deployment.createWebhook('decisions');
   ada = await deployment.createUser('decisions-ada', 'approver');
   ben = await deployment.createUser('decisions-ben', 'approver');
-  await Promise.all(
-    namespaces.map(async (namespace) => {
-      await deployWithFault(deployment.admin, namespace, faults.pull, 'cart');
-      expect((await sendAlert(buildAlertPayload(namespace, 'cart'))).status).toBe(202);
-      approvalRequests.set(namespace, await deployment.waitForApprovalRequest(namespace, ada));
-    }),
-  );
 });
 
-const getApprovalRequest = (namespace: (typeof namespaces)[number]): ApprovalDetails => {
-  const approvalRequest = approvalRequests.get(namespace);
-  if (approvalRequest === undefined) throw new Error(`No approval request in ${namespace}`);
-  return approvalRequest;
-};
+/** One at a time: the emulator starts a process for each concurrent invocation, which takes seconds of CPU time. */
+async function openRequest(namespace: string): Promise<ApprovalDetails> {
+  await deployWithFault(deployment.admin, namespace, faults.pull, 'cart');
+  expect((await sendAlert(buildAlertPayload(namespace, 'cart'))).status).toBe(202);
+  return deployment.waitForApprovalRequest(namespace, ada);
+}
 const decide = (approvalRequest: ApprovalDetails, token: string, verdict: 'approved' | 'rejected') =>
   deployment.request('POST', `/api/v1/approvals/${approvalRequest.name}/decision`, {
     token,
@@ -66,7 +59,7 @@ const listWrites = (namespace: string) => filterPersistedWrites(readAudit(deploy
 describe('concurrent decisions', () => {
   test('applies one of two conflicting decisions and returns 409 for the other', async () => {
     const namespace = 'shop-conflict';
-    const approvalRequest = getApprovalRequest(namespace);
+    const approvalRequest = await openRequest(namespace);
     const responses = await Promise.all([
       decide(approvalRequest, ada, 'approved'),
       decide(approvalRequest, ben, 'rejected'),
@@ -84,7 +77,7 @@ describe('concurrent decisions', () => {
 
   test('executes the plan once after two approvals', async () => {
     const namespace = 'shop-two-approvals';
-    const approvalRequest = getApprovalRequest(namespace);
+    const approvalRequest = await openRequest(namespace);
     const responses = await Promise.all([
       decide(approvalRequest, ada, 'approved'),
       decide(approvalRequest, ben, 'approved'),
@@ -98,7 +91,7 @@ describe('concurrent decisions', () => {
 describe('retried approval state', () => {
   test('delivers a decision made between attempts with the new task token', async () => {
     const namespace = 'shop-retried';
-    const approvalRequest = getApprovalRequest(namespace);
+    const approvalRequest = await openRequest(namespace);
     const { incident } = await getRemediation(namespace);
     const before = await loadApprovalRequest(incident, approvalRequest.id);
     expect(before.value).toMatchObject({ status: 'pending', generation: 1 });
@@ -123,7 +116,7 @@ describe('retried approval state', () => {
 describe('aborted execution', () => {
   test('escalates the incident and rejects a later approval', async () => {
     const namespace = 'shop-aborted';
-    const approvalRequest = getApprovalRequest(namespace);
+    const approvalRequest = await openRequest(namespace);
     const { incident, remediation } = await getRemediation(namespace);
     const executionArn = getExecutionArn(deployment.outputs.RemediationArn ?? '', remediation.id);
     await sfn.send(new StopExecutionCommand({ executionArn }));
