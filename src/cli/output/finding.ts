@@ -92,11 +92,14 @@ export function formatEvidence({ evidence, object }: ResourceEvidence, { at, ver
     const text = formatMessage(from, message, at)
       .replace(revisionDetailsPattern, '$1')
       .replace(ownerPrefixPattern, (match, name: string) => (source.includes(` ${name}-`) ? '' : match));
-    return `${source === '' ? '' : `${source}: `}${truncateMiddle(text)}`;
+    return `${source === '' ? '' : `${source}: `}${changePattern.test(text) ? text : truncateMiddle(text)}`;
   });
   const omitted = distinct.length - visible.length;
   return [...visible, ...(omitted > 0 ? [`(${omitted} more with --verbose)`] : [])];
 }
+
+/** The description of a change, whose values are already shortened and whose middle is the new value. */
+const changePattern = /^(?:possibly \(\d+%\): )?\S+ changed from /;
 
 /** Truncates the middle of long text, because wrapped errors start with the operation and end with the cause. */
 function truncateMiddle(message: string): string {

@@ -72,9 +72,20 @@ export const formatFieldPath = (path: FieldPath): string =>
     .join('');
 
 const maxValueLength = 120;
-function formatValue(value: Json): string {
-  const line = (typeof value === 'string' ? value : JSON.stringify(value)).replace(/\s+/g, ' ').trim();
-  const short = line.length > maxValueLength ? `${line.slice(0, maxValueLength)}…` : line;
+/** Shown before the first difference between two long values. */
+const leadLength = 20;
+
+const toLine = (value: Json): string =>
+  (typeof value === 'string' ? value : JSON.stringify(value)).replace(/\s+/g, ' ').trim();
+
+/** A value that is too long is cut to the part where it begins to differ from `other`. */
+function formatValue(value: Json, other: Json = ''): string {
+  const [line, otherLine] = [toLine(value), toLine(other)];
+  let shared = 0;
+  while (shared < line.length && line[shared] === otherLine[shared]) shared++;
+  const start = line.length > maxValueLength && shared > maxValueLength / 2 ? shared - leadLength : 0;
+  const end = start + maxValueLength;
+  const short = `${start > 0 ? '…' : ''}${line.slice(start, end)}${line.length > end ? '…' : ''}`;
   return typeof value === 'string' ? `"${short}"` : short;
 }
 
@@ -89,5 +100,5 @@ export function describeFieldDiff({ path, before, after, context }: FieldDiff): 
   if (context && !before) return `${formatValue(after ?? '')} was added to ${name}`;
   if (after === undefined) return `${name} was removed (it was ${formatValue(before ?? null)})`;
   if (before === undefined) return `${name} was added as ${formatValue(after)}`;
-  return `${name} changed from ${formatValue(before)} to ${formatValue(after)}`;
+  return `${name} changed from ${formatValue(before, after)} to ${formatValue(after, before)}`;
 }

@@ -41,6 +41,10 @@ export interface RankingHints {
   readonly blocksNewPodsOnly?: true;
   /** Omits the finding if its object has another cause: `always`, or only if its pods are `unhealthy` or cannot write. */
   readonly yieldsToOtherCauses?: 'always' | 'unhealthy';
+  /** Set if the cause is inferred from the lack of another. A change that is likely to blame then replaces it. */
+  readonly yieldsToChanges?: true;
+  /** Whether a release can have brought a finding about. By default, it can if a rollback is among the fixes. */
+  readonly canComeFromRelease?: (analysis: AnalysisResult) => boolean;
   /** Set if a human can switch the object off. It is then the root of any cycle of causes that it is part of. */
   readonly breaksCycles?: true;
   /** Set if the pods cannot write, even though they may be ready. */

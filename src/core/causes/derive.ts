@@ -58,27 +58,29 @@ export function deriveActionCalls({ analysis, cluster, guardrails }: FindingCont
 
 type Call = FixValues & { id: string };
 
-/** Orders a rule's fixes and the reverts of the finding's suspects. */
+/** Orders a rule's fixes and the reverts of the finding's suspects. A call may be listed twice; its first place counts. */
 function addUndoCalls(own: readonly Call[], analysis: AnalysisResult): Call[] {
-  const undo = listUndoCalls(analysis);
+  const reverts = listUndoCalls(analysis);
   const [suspect] = analysis.suspects ?? [];
-  const [first, ...others] = undo;
-  if (suspect === undefined || first === undefined) return [...own];
+  const [firstRevert, ...otherReverts] = reverts;
+  if (suspect === undefined || firstRevert === undefined) return [...own];
   const isOnSuspect = ({ target = analysis.object }: Call) => toTargetKey(target) === toTargetKey(suspect.object);
   const rollback = own.find((call) => call.id === 'workload.roll-back' && isOnSuspect(call));
-  // The rollback has the same effect, and can earn autonomy.
-  if (rollback && suspect.isWholeRelease) {
-    const { isLastResort: _, ...promoted } = rollback;
-    const precise = own.filter(
-      (call, index) =>
-        call.source === 'history' && call !== rollback && (rollback.isLastResort || index < own.indexOf(rollback)),
-    );
-    return first.isLastResort ? [...own, ...others] : [...precise, promoted, ...own, ...others];
-  }
+  // The rollback then stands in for the first revert: it has the same effect, and can earn autonomy.
+  if (rollback && suspect.isWholeRelease)
+    return [...(firstRevert.isLastResort ? own : promoteRollback(own, rollback)), ...otherReverts];
+
   const best = own.find(({ inputs, isLastResort }) => inputs === undefined && !isLastResort);
-  if (best === undefined || best === rollback || !isOnSuspect(best)) return [...undo, ...own];
+  if (best === undefined || best === rollback || !isOnSuspect(best)) return [...reverts, ...own];
   // A rule that offers no rollback knows how to make a release work, which keeps what its author wanted.
   const isRelease = suspect.fields?.every(({ path }) => path.includes('template')) === true;
   const keepsRelease = isRelease && rollback === undefined && best.id !== 'workload.restart';
-  return best.source === 'history' || keepsRelease ? [best, ...undo, ...own] : [...undo, ...own];
+  return best.source === 'history' || keepsRelease ? [best, ...reverts, ...own] : [...reverts, ...own];
+}
+
+/** Puts a rollback first, behind only the fixes that the rule prefers to it and that also restore an earlier value. */
+function promoteRollback(own: readonly Call[], rollback: Call): Call[] {
+  const { isLastResort, ...promoted } = rollback;
+  const preferred = isLastResort ? own.filter((call) => call !== rollback) : own.slice(0, own.indexOf(rollback));
+  return [...preferred.filter(({ source }) => source === 'history'), promoted, ...own];
 }

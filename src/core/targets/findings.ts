@@ -212,30 +212,37 @@ function addBlamedChange(
     knownCause: causes.map(({ analysis }) => classifyCause(analysis))[0],
   });
   if (blamed === undefined) return known;
-  const withAnalysis = (analysis: AnalysisResult, { rank, affected }: Pick<Finding, 'rank' | 'affected'>) => {
-    const { object, cause, confidence } = analysis;
-    const evidence = analysis.evidence.map((line) => ({ ...line, id: '' }));
-    return { analysis, finding: { rank, object, cause, confidence, evidence, affected, actions: [] } };
-  };
-  const isLikely = blamed.analysis.confidence >= likelySuspect;
-  const kept = known.filter(({ analysis }) => !(isLikely && blamed.analysis.suspects && yieldsToChange(analysis)));
+  const { suspects, confidence } = blamed.analysis;
+  const isLikely = confidence >= likelySuspect;
+  const { replaced = [], kept = [] } = Object.groupBy(known, ({ analysis }) =>
+    isLikely && suspects && yieldsToChange(analysis) ? 'replaced' : 'kept',
+  );
   const fixable = kept.find(({ analysis }) => suggestActions(analysis).some(({ executable }) => executable));
   if (fixable === undefined) {
-    const replaced = known
-      .filter((item) => !kept.includes(item))
-      .flatMap(({ analysis }) => analysis.evidence.slice(0, 1));
-    const evidence = [
-      ...blamed.analysis.evidence,
-      ...replaced.filter((line) => !blamed.analysis.evidence.some(({ from }) => from === line.from)),
-    ];
-    const added = withAnalysis({ ...blamed.analysis, evidence }, { rank: 0, affected: blamed.affected });
+    const added = toKnownFinding(inheritEvidence(blamed.analysis, replaced), { rank: 0, affected: blamed.affected });
     return isLikely ? [added, ...kept] : [...kept, added];
   }
   const { analysis, finding } = fixable;
-  const { suspects } = blamed.analysis;
   if (suspects === undefined || (analysis.suspects && !isLikely)) return known;
-  const joined = withAnalysis({ ...analysis, suspects, evidence: [...analysis.evidence, ...blamed.changes] }, finding);
-  return kept.map((item) => (item === fixable ? joined : item));
+  const evidence = [...analysis.evidence, ...blamed.changes];
+  return kept.map((item) => (item === fixable ? toKnownFinding({ ...analysis, suspects, evidence }, finding) : item));
+}
+
+/** Adds the first line of evidence of each replaced finding, unless its source is already quoted. */
+function inheritEvidence(analysis: AnalysisResult, replaced: readonly KnownFinding[]): AnalysisResult {
+  const lines = replaced.flatMap((item) => item.analysis.evidence.slice(0, 1));
+  const added = lines.filter((line) => !analysis.evidence.some(({ from }) => from === line.from));
+  return { ...analysis, evidence: [...analysis.evidence, ...added] };
+}
+
+/** The evidence IDs and actions are left to `renumber`. */
+function toKnownFinding(
+  analysis: AnalysisResult,
+  { rank, affected }: Pick<Finding, 'rank' | 'affected'>,
+): KnownFinding {
+  const { object, cause, confidence } = analysis;
+  const evidence = analysis.evidence.map((line) => ({ ...line, id: '' }));
+  return { analysis, finding: { rank, object, cause, confidence, evidence, affected, actions: [] } };
 }
 
 function renumber(findings: readonly Finding[], actions: readonly SuggestedAction[][]): Finding[] {

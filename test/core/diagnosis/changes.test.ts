@@ -245,6 +245,28 @@ describe('the change that explains a failure', () => {
     expect(plan?.steps).toMatchObject([{ type: 'kubernetes.create', ref: { kind: 'Deployment', name: 'prices' } }]);
   });
 
+  it('is named, and left to a human, if it is too large for a plan', () => {
+    const emptied = updated(settings, 610, ({ data }) => {
+      data.RULES = 'allow all;'.repeat(3000);
+    });
+    const { finding, fixes } = investigate({ objects: silent, changes: [emptied], reads: [frontErrors] });
+    expect(finding?.evidence[0]?.message).toMatch(
+      /^data.RULES was removed .* too large for a plan, so undo it manually/,
+    );
+    expect(fixes).toEqual([]);
+  });
+
+  it('is quoted where its long values differ', () => {
+    const options = '-Dfeature=on '.repeat(20);
+    const tuned = configMap('settings', { JAVA_OPTS: `${options}-Xmx1m` });
+    const change = updated(tuned, 610, ({ data }) => {
+      data.JAVA_OPTS = `${options}-Xmx1g`;
+    });
+    const objects = silent.map((item) => (item === settings ? tuned : item));
+    const { finding } = investigate({ objects, changes: [change], reads: [frontErrors] });
+    expect(finding?.evidence[0]?.message).toMatch(/changed from "….{9,30}-Xmx1g" to "….{9,30}-Xmx1m"/);
+  });
+
   it('is not a deletion that has been undone', () => {
     expect(investigate({ objects: silent, changes: [deleted(settings, 610)], reads: [frontErrors] }).fixes).toEqual([]);
   });
@@ -257,6 +279,16 @@ describe('an alert that nothing in the cluster confirms', () => {
 
   it('gets a plan with a low confidence if it is severe', () => {
     expect(investigate({ objects: silent, changes: [release] }).plan?.confidence).toBeLessThan(0.5);
+  });
+
+  it.each([
+    ['no plan that would widen access', { privileged: true }, 0],
+    ['a plan that would narrow it', { privileged: false }, 1],
+  ])('gets %s', (_, securityContext, count) => {
+    const change = updated(find(silent, 'Deployment', 'orders'), 320, ({ spec }) => {
+      spec.template.spec.containers[0].securityContext = securityContext;
+    });
+    expect(investigate({ objects: silent, changes: [change] }).fixes).toHaveLength(count);
   });
 
   it('otherwise only names the change', () => {

@@ -66,6 +66,18 @@ test("an incident's evidence has no changes from another project", async () => {
   expect(await read(undefined)).toEqual(['finance', 'kube-system', 'shop']);
 });
 
+test("a project's incident learns which fields of a node changed, but not their values", async () => {
+  const { openForIncident, ports } = await changeAfterRead(['shop']);
+  const items = [
+    { id: 'shop', description: '', connections: [], scopes: [{ cluster: ref.cluster, namespace: 'shop' }] },
+  ];
+  await ports.store.write([createItem(schemas.projects, keys.projects(ref.tenant), { items })]);
+  const changes = (await openForIncident('shop').readHistory?.('shop'))?.items;
+  const node = changes?.find(({ object }) => object.kind === 'Node');
+  expect(node).toMatchObject({ message: 'updated', fields: ['metadata.labels.pool'] });
+  expect(node).not.toHaveProperty('diff');
+});
+
 test('the history is merged with the changes of a signal source, and outlives its failure', async () => {
   const { collectChanges, openForIncident, state } = await changeAfterRead(['shop']);
   const reported = { at: state.now, object: { kind: 'SecurityGroup', name: 'sg-1' }, message: 'rule revoked' };

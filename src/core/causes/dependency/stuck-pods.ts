@@ -33,11 +33,16 @@ const replaceWith = (action: 'pod.delete' | 'pod.evict' | 'workload.restart'): F
   },
 });
 
+/** A replica that works rules out the causes that all replicas share. */
+const confidences = { somePods: 0.75, allPods: 0.62 };
+
 /** Detects running pods that have stopped working: hung, cut off from the network, or with bad state in memory. */
 export const podsStuck = defineCause({
   id: 'workload.pods-stuck',
   title: 'Running pod has stopped working',
   yieldsToOtherCauses: 'always',
+  yieldsToChanges: true,
+  canComeFromRelease: ({ confidence }) => confidence <= confidences.allPods,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service', 'Event'],
   facts: {},
@@ -51,8 +56,7 @@ export const podsStuck = defineCause({
     return createFinding({
       view,
       pods,
-      // A replica that works rules out the causes that all replicas share.
-      confidence: isSome ? 0.75 : 0.62,
+      confidence: confidences[isSome ? 'somePods' : 'allPods'],
       evidence: evidence.slice(0, 5),
       facts: {},
       causedBy: isSome ? nodes : [...nodes, ...listSharedCauses(cluster, candidate, view, affected)],

@@ -30,26 +30,34 @@ export function listSameRelease(
 
 const toEdit = ({ before, after }: FieldDiff): string => JSON.stringify([before, after]);
 
-/**
- * A volume goes with its mounts, a request with its limit, and the fields of a union with each other. So do the images
- * and init containers of a release: a new version must not start without its migration. Entries that were removed
- * from one map or list were probably removed by one mistake, even if errors name only the first.
- */
+/** Fields whose paths put them into one group. The group's name can use the captures of the pattern. */
+const pathGroups: readonly (readonly [path: RegExp, group: string])[] = [
+  // A new version must not start without its migration.
+  [/^.*\]\.image(?:PullPolicy)?$/, 'version'],
+  [/^.*\.initContainers\[[^\]]*\]$/, 'version'],
+  // A request must not exceed its limit.
+  [/^(.*\.resources)\.(?:limits|requests)\.(.+)$/, '$1.$2'],
+  // The API server accepts only one member of each of these unions.
+  [/^(.*?[sS]trategy)\..+$/, '$1'],
+  [/^(.*Probe)\.(?:httpGet|exec|tcpSocket|grpc)$/, '$1'],
+  [/^(.*?\.(?:env|volumes)\[[^\]]*\])\..+$/, '$1'],
+  // These are valid only in certain combinations.
+  [/^spec\.(?:type|external\w+|ports.*nodePort)$/, 'exposure'],
+  [/^.*\.serviceAccount(?:Name)?$/, 'service account'],
+  [/^.*\.dns(?:Policy|Config).*$/, 'DNS'],
+];
+
+/** Names the groups of a field. Fields with a group in common are reverted together. */
 function listGroups(field: FieldDiff): string[] {
   const { path, before, after } = field;
   const name = formatFieldPath(path);
+  const groups = pathGroups.flatMap(([pattern, group]) => (pattern.test(name) ? name.replace(pattern, group) : []));
+  // One value was replaced in several places.
+  if (typeof after === 'string') groups.push(toEdit(field));
+  // One mistake probably removed all of these entries, even if errors name only the first.
+  if (after === undefined) groups.push(`removed from ${formatFieldPath(path.slice(0, -1))}`);
+  // A volume goes with its mounts, and with a container that has them.
   const value = asRecord(after ?? before);
   const volumes = /\.volume(?:s|Mounts)\[[^\]]*\]$/.test(name) ? [value] : [value.volumeMounts ?? []].flat();
-  return [
-    ...(typeof after === 'string' ? [toEdit(field)] : []),
-    ...(after === undefined ? [`removed from ${formatFieldPath(path.slice(0, -1))}`] : []),
-    ...volumes.map((volume) => `volume ${asRecord(volume).name}`),
-    ...(/\]\.image(?:PullPolicy)?$|\.initContainers\[[^\]]*\]$/.test(name) ? ['version'] : []),
-    ...(path.includes('resources') ? [name.replace(/\.(?:limits|requests)\./, '.')] : []),
-    ...(/^.*?(?:[sS]trategy|Probe(?=\.(?:httpGet|exec|tcpSocket|grpc)$)|\.env\[[^\]]*\]|\.volumes\[[^\]]*\])(?=\.)/.exec(
-      name,
-    ) ?? []),
-    ...(/^spec\.(?:type|external\w+|ports.*nodePort)$/.test(name) ? ['exposure'] : []),
-    ...(/\.serviceAccount(?:Name)?$|\.dns(?:Policy|Config)/.exec(name)?.map((match) => match.slice(0, 4)) ?? []),
-  ];
+  return [...groups, ...volumes.map((volume) => `volume ${asRecord(volume).name}`)];
 }

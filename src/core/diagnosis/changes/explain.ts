@@ -7,9 +7,8 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { suspectChange } from '../../causes/changes/suspect-change.ts';
-import { podsStuck } from '../../causes/dependency/stuck-pods.ts';
 import { listDerivableActions } from '../../causes/derive.ts';
-import { isSymptom } from '../../causes/registry.ts';
+import { getCause, isSymptom } from '../../causes/registry.ts';
 import { findDependencyPath, type Hop } from '../../model/dependencies/dependency-path.ts';
 import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { toTargetKey } from '../../model/format.ts';
@@ -94,7 +93,8 @@ export function blameChanges(cluster: ClusterState, ranking: Ranking): Ranking {
 
 /** Whether a finding only restates a failure, or guesses that a restart helps, so that a likely change replaces it. */
 export const yieldsToChange = (analysis: AnalysisResult): boolean =>
-  analysis.analyzer === podsStuck.id || (isSymptom(analysis) && listDerivableActions(analysis.analyzer).length === 0);
+  getCause(analysis.analyzer)?.yieldsToChanges ??
+  (isSymptom(analysis) && listDerivableActions(analysis.analyzer).length === 0);
 
 function addComparison(cluster: ClusterState, analysis: AnalysisResult): AnalysisResult {
   const found = isSymptom(analysis) ? findTarget({ cluster, target: analysis.object }) : undefined;
@@ -124,14 +124,13 @@ function explainFinding(cluster: ClusterState, analysis: AnalysisResult): Explan
     : undefined;
 }
 
-/** From this confidence on, a pod is stuck although other replicas with the same template work. */
-const oneReplicaConfidence = 0.7;
-
 /** Says whether a finding names a cause, and whether a release can bring it. */
 export function classifyCause(analysis: AnalysisResult): Clues['knownCause'] {
   if (isSymptom(analysis)) return undefined;
-  if (analysis.analyzer === podsStuck.id && analysis.confidence < oneReplicaConfidence) return 'release';
-  return listDerivableActions(analysis.analyzer).includes('workload.roll-back') ? 'release' : 'elsewhere';
+  const canComeFromRelease =
+    getCause(analysis.analyzer)?.canComeFromRelease?.(analysis) ??
+    listDerivableActions(analysis.analyzer).includes('workload.roll-back');
+  return canComeFromRelease ? 'release' : 'elsewhere';
 }
 
 /** What an alert says about a failure. */
@@ -209,7 +208,10 @@ const addSuspects = (cluster: ClusterState, explanation: Explanation, analysis: 
 function listSuspects(cluster: ClusterState, { changes }: Explanation): Suspect[] {
   const [first] = changes;
   const whole = { ...first, fields: [...first.fields, ...first.otherFields], confidence: first.confidence / 2 };
+  // Undoing a less likely change instead of a large one would only mislead the approver.
+  if (isTooLarge(first)) return [];
   return [...changes, ...(first.otherFields.length > 0 ? [whole] : [])]
+    .filter((change) => !isTooLarge(change))
     .map(({ difference: { target, at, notBefore, by, manifest }, fields, confidence }): Suspect => {
       const unproven = listDifferences(cluster, target.namespace)
         .filter((item) => item.hasWorked === false && toTargetKey(item.target) === toTargetKey(target))
@@ -222,14 +224,17 @@ function listSuspects(cluster: ClusterState, { changes }: Explanation): Suspect[
         ...(fields.length > 0 ? { fields } : manifest && { manifest }),
         ...(unproven.length > 0 && unproven.every((field) => fields.includes(field)) && { isWholeRelease: true }),
       };
-    })
-    .filter((suspect) => JSON.stringify(suspect).length <= maxSuspectLength);
+    });
 }
+
+const isTooLarge = ({ fields, difference }: RankedChange): boolean =>
+  JSON.stringify(fields.length > 0 ? fields : (difference.manifest ?? {})).length > maxSuspectLength;
 
 const maxFields = 4;
 
 function describeChanges({ changes }: Explanation): Evidence[] {
-  return changes.map(({ difference, fields, mention, onset, confidence }, index) => {
+  return changes.map((change, index) => {
+    const { difference, fields, mention, onset, confidence } = change;
     const { target, type, at, notBefore, by, revision } = difference;
     const more = fields.length > maxFields ? [`${fields.length - maxFields} more fields`] : [];
     const what =
@@ -242,6 +247,7 @@ function describeChanges({ changes }: Explanation): Evidence[] {
       revision,
       describeDelay(notBefore ?? at, onset),
       mention && `errors mention "${mention}"`,
+      isTooLarge(change) && 'too large for a plan, so undo it manually',
     ];
     const prefix = index === 0 && confidence >= likelySuspect ? '' : `possibly (${Math.round(confidence * 100)}%): `;
     return {
