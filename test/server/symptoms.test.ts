@@ -82,6 +82,7 @@ const chatter = 'INFO handled a message';
 describe('recovered', () => {
   test.each<[string, Surroundings]>([
     ['requests at the caller succeed again', { logs: { web: { before: [nginx(502)], after: [nginx(200)] } } }],
+    ['a caller rejects requests, as it did before', { logs: { web: { before: [nginx(404)], after: [nginx(404)] } } }],
     ['the error at the caller stops', { logs: { web: { before: [refused], after: [] } } }],
     [
       'an error continues that is older than the incident',
@@ -154,6 +155,17 @@ describe('applied, not verified', () => {
     [
       'a new error continues at the caller',
       { logs: { web: { earlier: [chatter], before: [ledger], after: [ledger] } } },
+      /web still logs .*out of balance/,
+    ],
+    [
+      'the caller rejects the requests that it failed before',
+      { logs: { web: { before: [nginx(502)], after: [nginx(404)] } }, hasRequestAlert: true },
+      /only 0 of the last \d+ requests to Deployment shop\/web succeeded/,
+    ],
+    ['the ready pods reject every request', { logs: { cart: { after: [json(401)] } } }, /only 0 of the last/],
+    [
+      'an error that used to be rare still fills the log',
+      { logs: { web: { earlier: [ledger, ...Array(200).fill(chatter)], before: [ledger], after: [ledger] } } },
       /web still logs .*out of balance/,
     ],
     ['the ready pods log only errors', { logs: { cart: { after: [ledger] } } }, /cart keeps logging/],

@@ -22,7 +22,7 @@ export const Symptom = z.discriminatedUnion('type', [
     perSecond: z.number(),
     /** Of all log entries. */
     share: z.number(),
-    /** Set if a log from before the incident could be read, and does not have the error. */
+    /** Set if a log from before the incident could be read, and the error is absent or rare in it. */
     isNew: z.boolean(),
   }),
   // An error rate or a latency.

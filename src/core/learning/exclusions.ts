@@ -1,6 +1,7 @@
 import { isRevertAction } from '../../contracts/changes/revert.ts';
-import { hasFailed } from '../../contracts/learning/episode.ts';
+import { type AppliedFix, hasFailed } from '../../contracts/learning/episode.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
+import { isJsonEqual } from '../common/json.ts';
 import { describeExhaustion, findExhaustedField, isNoStronger, listAmounts, listInsufficientFixes } from './amounts.ts';
 import { getStrategyName, hashFix } from './fixes.ts';
 import type { History } from './history.ts';
@@ -9,6 +10,7 @@ import type { History } from './history.ts';
 export function findExclusion(plan: Plan, history: History): string | undefined {
   const { strategies, earlier, thread, settings, now } = history;
   const hash = hashFix(plan);
+  const hasValues = Object.keys(plan.action.params).length > 0;
   const amounts = listAmounts(plan) ?? [];
   const insufficient = listInsufficientFixes(strategies, settings, now);
   const exhausted = findExhaustedField(insufficient);
@@ -24,7 +26,10 @@ export function findExclusion(plan: Plan, history: History): string | undefined 
   const inThread = strategies
     .flatMap(({ fixes }) => fixes)
     .filter(({ last }) => thread !== undefined && last?.thread === thread && !last.worked);
-  if ([...earlier.filter(hasFailed).map(({ fix }) => fix), ...inThread].some((fix) => fix.hash === hash))
+  // The hash includes the values that a fix replaces, which someone may have edited since.
+  const isSame = (fix: AppliedFix) =>
+    fix.hash === hash || (hasValues && isJsonEqual(fix.call, { ...plan.action, target: plan.target }));
+  if ([...earlier.filter(hasFailed).map(({ fix }) => fix), ...inThread].some(isSame))
     return 'every available fix has already failed';
 
   const stronger = amounts.length > 0 && insufficient.findLast((fix) => isNoStronger(amounts, fix.amounts));

@@ -307,6 +307,15 @@ it("leads an alert to a rule's cause two services away", () => {
   expect(investigate({ objects: [...callers, ...stopped] }).finding?.object.name).toBe('prices');
 });
 
+it('scales a stopped workload to the count that the history has', () => {
+  const stopped = [...app('prices', { spec: { replicas: 0 }, pod: 'none' }), service('prices')];
+  const change = updated(find(stopped, 'Deployment', 'prices'), 320, ({ spec }) => {
+    spec.replicas = 6;
+  });
+  const { plan } = investigate({ objects: [...callers, ...stopped], changes: [change] });
+  expect(plan?.action).toMatchObject({ id: 'workload.scale', params: { replicas: 6 } });
+});
+
 it('follows a queue to a worker that has no Service', () => {
   const queue = { QUEUE_ADDR: 'queue:80' };
   const objects = [

@@ -190,6 +190,18 @@ describe('if two sides disagree', () => {
     expect([causes[0], plan]).toEqual(['service.target-port-not-served', undefined]);
   });
 
+  test.each([
+    ['a database', 80, port(5432, 'pg'), undefined],
+    ['another database', 3306, port(6379, 'resp'), undefined],
+    ['monitoring', 80, port(9102, 'metrics'), undefined],
+    ['the application', 80, port(3000, 'app'), 'service.set-port'],
+    ['its own database', 5432, port(5432, 'pg'), 'service.set-port'],
+  ])('traffic goes to the only port of the pods, that of %s, only if it fits', async (_, number, container, id) => {
+    const site = service('site', 'store', { ports: [{ port: number, targetPort: 'main' }] });
+    const { causes, plan } = await diagnose(workloadFixtures('shop/store', { container }), site);
+    expect([causes[0], plan?.action.id]).toEqual(['service.target-port-not-served', id]);
+  });
+
   test('a release that renamed a port is rolled back', async () => {
     const { plan } = await diagnose(released('db', port(5432, 'sql'), { container: port(5432) }), db('db'));
     expect(plan).toMatchObject({ action: { id: 'workload.roll-back' }, target: { name: 'db' } });

@@ -1,7 +1,9 @@
+import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { findAutoscaler } from '../../actions/workloads/rollouts.ts';
 import { listItems, type Workload } from '../../actions/workloads/workload.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
+import { toTargetKey } from '../../model/format.ts';
 import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { findScaleToZeroEvent } from '../../model/workloads/scaling.ts';
@@ -14,7 +16,12 @@ import { onWorkload, type WorkloadContext } from './workloads.ts';
 export const scaleUp: Fix = {
   action: 'workload.scale',
   derive: onWorkload(({ cluster, workload, analysis }) => {
-    const before = Number(/from (\d{1,4})\b/.exec(findScaleToZeroEvent(cluster, workload.object)?.message ?? '')?.[1]);
+    const recorded = analysis.suspects
+      ?.filter(({ object }) => toTargetKey(object) === toTargetKey(analysis.object))
+      .flatMap(({ fields = [] }) => fields)
+      .find(({ path }) => formatFieldPath(path) === 'spec.replicas');
+    const event = findScaleToZeroEvent(cluster, workload.object);
+    const before = Number(recorded?.before ?? /from (\d{1,4})\b/.exec(event?.message ?? '')?.[1]);
     const counts: [number, FixSource, string][] = [
       [before, 'history', 'It had this many replicas before it was scaled to zero.'],
       [countStatefulSetClaims(cluster, workload), 'linked', 'It has PVCs for this many replicas.'],

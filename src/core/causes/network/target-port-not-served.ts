@@ -4,6 +4,7 @@ import { readObject } from '../../actions/objects/define.ts';
 import { findRecentFieldChange } from '../../model/cluster-state/recent-changes.ts';
 import { correctTypo } from '../../model/configuration/typos.ts';
 import { buildCallerLogQueries, findCallerErrors, unreachableKinds } from '../../model/dependencies/caller-errors.ts';
+import { isDataStorePort } from '../../model/dependencies/data-stores.ts';
 import { type Caller, toCallerTargets } from '../../model/dependencies/edges.ts';
 import { findServiceCallers } from '../../model/dependencies/inferred-edges.ts';
 import { createFinding, type Evidence, formatObjectRef, formatPodRef, toTarget } from '../../model/finding.ts';
@@ -27,6 +28,7 @@ import { rollBack } from '../fixes/rollback.ts';
 import { listDisplacedWorkloads, listPorts, listServicesOf, pickExclusiveSelector } from '../fixes/services.ts';
 import { findRefusedPort } from './refused-port.ts';
 import {
+  auxiliaryPortPattern,
   type DeclaredPort,
   formatDeclaredPort,
   forService,
@@ -180,7 +182,7 @@ export const targetPortNotServed = defineCause({
         const { port, suggestedPort, suggestedProtocol } = context.facts;
         const { displaced, released, isShared } = findChangedSide(context);
         if (displaced.length > 0) return undefined;
-        if (suggestedPort === undefined || released !== undefined || isShared)
+        if (suggestedPort === undefined || released !== undefined || isShared || isForOtherTraffic(context))
           return {
             params: { port },
             inputs: [
@@ -235,6 +237,28 @@ function findChangedSide(context: FixContext<{ targetPort: number | string }>) {
     ),
   };
 }
+
+/** Whether the suggested port serves something else than the Service's port does: monitoring, or a data store's protocol. */
+function isForOtherTraffic({
+  cluster,
+  analysis,
+  facts,
+}: FixContext<{ port: number; suggestedPort: string | number | undefined }>): boolean {
+  const service = readObject(cluster, analysis.object, Service);
+  const port = service?.spec.ports?.find((item) => item.port === facts.port);
+  const suggested = (service ? listSelectedWorkloads(cluster, service) : [])
+    .flatMap(listPorts)
+    .find(({ name, number }) => name === facts.suggestedPort || number === facts.suggestedPort);
+  if (port === undefined || suggested === undefined || suggested.number === port.port) return false;
+  if (suggested.name !== undefined && suggested.name === port.name) return false;
+  const labels = `${service?.metadata.name} ${port.name} ${port.targetPort}`;
+  return isDataStorePort(suggested.number)
+    ? isDataStorePort(port.port) ||
+        webPorts.includes(port.port) ||
+        /http|web|grpc/.test(`${port.name} ${port.targetPort}`)
+    : auxiliaryPortPattern.test(suggested.name ?? '') && !auxiliaryPortPattern.test(labels);
+}
+const webPorts = [80, 443, 8000, 8080, 8443];
 
 /** Errors from callers of other ports are not evidence about this port. */
 const filterCallersByPort = (callers: readonly Caller[], port: number): Caller[] =>

@@ -50,7 +50,7 @@ function explain(
   const least = minConfidence[clues.knownCause ? 'knownCause' : 'unknownCause'];
   const [first, ...rest] = rankChanges(cluster, path, clues).filter(({ confidence }) => confidence >= least);
   if (first === undefined) return undefined;
-  const failing = [...path.values()].filter((hop) => showsFailure(hop, { cluster }) !== 'nothing');
+  const failing = [...path.values()].filter((hop) => showsFailure(hop, { ...clues, cluster }) !== 'nothing');
   return { changes: [first, ...rest.slice(0, maxSuspects - 1)], failing };
 }
 

@@ -59,7 +59,7 @@ export function rankChanges(cluster: ClusterState, path: ReadonlyMap<string, Hop
   const onset = [clues.since, ...[...failures.values()].map((failure) => failure?.since)].filter(Boolean).sort()[0];
   const errors = [clues.text.toLowerCase(), ...[...failures.values()].map((failure) => failure?.text)].join('\n');
   const selectedLabels = listSelectedLabels(cluster, namespaces);
-  const context = { cluster, failures, errors, onset, selectedLabels };
+  const context = { cluster, failures, errors, onset, selectedLabels, knownCause: clues.knownCause };
   const weighed = differences
     .flatMap((difference) => hops.flatMap((hop) => weighChange(difference, hop, context) ?? []))
     .sort((a, b) => b.weight - a.weight);
@@ -82,7 +82,7 @@ export function rankChanges(cluster: ClusterState, path: ReadonlyMap<string, Hop
     }));
 }
 
-interface Context {
+interface Context extends Pick<Clues, 'knownCause'> {
   cluster: ClusterState;
   failures: ReadonlyMap<Hop, Failure | undefined>;
   errors: string;
@@ -152,11 +152,17 @@ const listWorkloads = (hop: Hop, direction: 'callers' | 'dependencies', context:
   hop[direction].flatMap((next) => (context.failures.get(next) ? [next] : [next, ...next[direction]]));
 
 /** Says how a hop fails. A missing object, a Service without pods and a workload without replicas fail like pods do. */
-export function showsFailure(hop: Hop, { cluster }: Pick<Context, 'cluster'>): Failure['shows'] {
+export function showsFailure(
+  hop: Hop,
+  { cluster, knownCause }: Pick<Context, 'cluster' | 'knownCause'>,
+): Failure['shows'] {
   const { object, target } = hop;
   if (object === undefined) return cluster.get({ ...target, kind: 'Service' }).is === 'absent' ? 'pods' : 'nothing';
   if (object.kind !== 'Service') {
-    const isStopped = asRecord(object.spec).replicas === 0 && hop.callers.some((caller) => hasNoPods(cluster, caller));
+    // No replicas can be deliberate, unless a rule objects or a Service on the path depends on them.
+    const isNeeded =
+      (hop.distance === 0 && knownCause !== undefined) || hop.callers.some((caller) => hasNoPods(cluster, caller));
+    const isStopped = asRecord(object.spec).replicas === 0 && isNeeded;
     return describeFailure(cluster, object)?.shows ?? (isStopped ? 'pods' : 'nothing');
   }
   return hop.dependencies.length === 0 && hasNoPods(cluster, hop) ? 'pods' : 'nothing';

@@ -62,6 +62,9 @@ const productList: readonly DataStoreProduct[] = Object.entries(products).map(([
   ...product,
 }));
 
+/** Whether a port is the default of a well-known database, cache or broker. */
+export const isDataStorePort = (number: number): boolean => productList.some(({ port }) => port === number);
+
 /** Returns the data store products whose keywords appear in a line. */
 export const detectDataStoreProducts = (line: string): readonly DataStoreProduct[] =>
   productList.filter(({ words }) => words.test(line));

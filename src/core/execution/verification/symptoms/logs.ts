@@ -11,7 +11,10 @@ export interface LogSummary {
   seconds: number;
   entries: number;
   requests: number;
+  /** Those with a 5xx status. */
   failedRequests: number;
+  /** Those with a status below 400. */
+  servedRequests: number;
   /** By template, most frequent first. */
   errors: ReadonlyMap<string, { line: string; count: number }>;
 }
@@ -28,6 +31,8 @@ const minFailedShare = 0.05;
 /** An error that first appears after the fix may be usual for a workload that was down, unless it fills the log. */
 const dominantShare = 0.5;
 const residualErrorShare = 0.02;
+/** Clients cause some 4xx responses. With fewer successes than this, the workload rejects what it should serve. */
+const minServedShare = 0.1;
 
 /** Counts the requests and errors in the logs of a workload's containers, which cover `seconds`. */
 export function summarizeLogs(logs: readonly string[], seconds: number, at: Instant): LogSummary {
@@ -47,6 +52,7 @@ export function summarizeLogs(logs: readonly string[], seconds: number, at: Inst
     entries: entries.length,
     requests: statuses.length,
     failedRequests: statuses.filter((status) => status >= 500).length,
+    servedRequests: statuses.filter((status) => status < 400).length,
     errors: new Map([...errors].sort(([, a], [, b]) => b.count - a.count)),
   };
 }
@@ -82,7 +88,11 @@ export function findLogSymptoms(
   object: Resource,
   { recent, earlier, evidence }: { recent: LogSummary; earlier: LogSummary | undefined; evidence: LogSummary },
 ): { symptoms: Symptom[]; watched: WatchedWorkload } {
-  const usualErrors = [...(earlier?.errors.keys() ?? [])].filter((template) => !evidence.errors.has(template));
+  // An error that was rare and is now frequent is as good as new.
+  const earlierErrors = [...(earlier?.errors ?? [])]
+    .filter(([, { count }]) => count > (residualErrorShare / 2) * (earlier?.entries ?? 0))
+    .map(([template]) => template);
+  const usualErrors = earlierErrors.filter((template) => !evidence.errors.has(template));
   const usualFailedShare = earlier === undefined ? 0 : getFailedShare(earlier);
   const symptoms = listFrequentErrors(recent, minErrorShare)
     .filter(([template]) => !usualErrors.includes(template))
@@ -95,7 +105,7 @@ export function findLogSymptoms(
         line,
         perSecond: count / recent.seconds,
         share: count / recent.entries,
-        isNew: earlier !== undefined && earlier.entries > 0 && !earlier.errors.has(template),
+        isNew: earlier !== undefined && earlier.entries > 0 && !earlierErrors.includes(template),
       }),
     );
   const share = getFailedShare(recent);
@@ -125,7 +135,13 @@ export function assessRequests(
   const name = formatResource(object);
   if (symptom && log.requests === 0) return toOpen(`${name} has logged no request that shows whether they still fail`);
   const share = getFailedShare(log);
-  if (share <= getToleratedShare(usualFailedShare) || (!symptom && log.failedRequests < 2)) return ended;
+  if (share <= getToleratedShare(usualFailedShare) || (!symptom && log.failedRequests < 2)) {
+    // 4xx responses may be usual for a workload that answered without errors before the fix.
+    const isRejecting = log.requests >= minOccurrences && log.servedRequests < minServedShare * log.requests;
+    return isRejecting && (symptom || !hadRequests)
+      ? toOpen(`only ${log.servedRequests} of the last ${log.requests} requests to ${name} succeeded`)
+      : ended;
+  }
   const message = `${log.failedRequests} of the last ${log.requests} requests to ${name} failed`;
   const before = symptom?.share ?? (hadRequests ? 0 : 1);
   if (log.failedRequests < minOccurrences || usualFailedShare >= unchangedShare * share) return toOpen(message);
