@@ -21,6 +21,7 @@ export const SafetyRuleId = z.enum([
   'quorum',
   'replacement',
   'endpoints',
+  'dependency',
   'downtime',
   'scale-down',
   'identity',
@@ -31,6 +32,7 @@ export const SafetyRuleId = z.enum([
   'recreation',
   'restriction',
   'access',
+  'pending-edits',
 ]);
 export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
 

@@ -42,6 +42,27 @@ export function findResourceManager(object: KubeObject): ResourceManager | undef
   return undefined;
 }
 
+/** The labels and annotations that replicators put on their copies. */
+const replicators: [key: string, name: string][] = [
+  ['generate.kyverno.io/policy-name', 'Kyverno'],
+  ['reflector.v1.k8s.emberstack.com/reflects', 'Reflector'],
+  ['replicator.v1.mittwald.de/replicate-from', 'kubernetes-replicator'],
+  ['replicator.v1.mittwald.de/replicated-at', 'kubernetes-replicator'],
+  ['kubed.appscode.com/origin', 'Config Syncer'],
+  ['hnc.x-k8s.io/inherited-from', 'the Hierarchical Namespace Controller'],
+];
+
+/**
+ * Names the operator or replicator that an object's labels or annotations point to. Unlike an owner reference, they do
+ * not show whether it undoes an edit. Tools that only run when a human starts them are left out.
+ */
+export function findProbableManager({ metadata }: KubeObject): string | undefined {
+  const marks = { ...metadata.annotations, ...metadata.labels };
+  const name = metadata.labels?.['app.kubernetes.io/managed-by'] ?? metadata.labels?.['managed-by'] ?? '';
+  if (/operator|controller|crossplane|kyverno/i.test(name)) return name;
+  return replicators.find(([key]) => Object.hasOwn(marks, key))?.[1];
+}
+
 function findGitOpsTool(object: KubeObject): Pick<ResourceManager, 'name' | 'definedBy'> | undefined {
   const labels = object.metadata.labels ?? {};
   const annotations = object.metadata.annotations ?? {};

@@ -5,15 +5,18 @@ import type { Objection, SafetyRule } from './rule.ts';
 import { access } from './rules/access.ts';
 import { capacityRules } from './rules/capacity.ts';
 import { dataRules } from './rules/data.ts';
+import { dependency } from './rules/dependencies.ts';
 import { direction } from './rules/direction.ts';
 import { endpoints } from './rules/endpoints.ts';
 import { evictionRules } from './rules/evictions.ts';
 import { feasibilityRules } from './rules/feasibility.ts';
-import { goingBackRules } from './rules/going-back.ts';
 import { identity } from './rules/identity.ts';
 import { overrideRules } from './rules/overrides.ts';
+import { pendingEdits } from './rules/pending-edits.ts';
+import { recreation } from './rules/recreation.ts';
 import { replacement } from './rules/replacement.ts';
-import { restoringRules } from './rules/restoring.ts';
+import { restriction } from './rules/restriction.ts';
+import { rollbackRules } from './rules/rollbacks.ts';
 
 /** All rules. If several refuse a plan, the reason of the first is shown. */
 export const safetyRules: readonly SafetyRule[] = [
@@ -21,14 +24,17 @@ export const safetyRules: readonly SafetyRule[] = [
   direction,
   ...dataRules,
   ...evictionRules,
-  ...goingBackRules,
+  ...rollbackRules,
   replacement,
   ...feasibilityRules,
   endpoints,
+  dependency,
   ...capacityRules,
   identity,
-  ...restoringRules,
+  recreation,
+  restriction,
   access,
+  pendingEdits,
 ];
 
 /** A plan to check. */
@@ -62,13 +68,17 @@ export function checkSafety(input: SafetyInput, rules = safetyRules): SafetyResu
 /** A drain can have the same objection for each of many pods. */
 const maxWarningsPerRule = 3;
 
+/** The ordinary words that an objection starts with. Any other is a name, which must keep its spelling. */
+const openingWord = /^(?:all|container|image|init|more|no|nothing|pod|revision|taint|the|this) /;
+const capitalize = (word: string): string => `${word.charAt(0).toUpperCase()}${word.slice(1)}`;
+
 function summarize(objections: readonly Objection[]): string[] {
   const ordered = objections.toSorted((a, b) => Number(a.level === 'warning') - Number(b.level === 'warning'));
   const messages = [...new Set(ordered.map(({ message }) => message))];
   const omitted = messages.length - maxWarningsPerRule;
   return messages.slice(0, maxWarningsPerRule).map((message, index) => {
     const more = omitted > 0 && index === maxWarningsPerRule - 1 ? ` (and ${omitted} more like this)` : '';
-    return `${message.charAt(0).toUpperCase()}${message.slice(1)}${more}.`;
+    return `${message.replace(openingWord, capitalize)}${more}.`;
   });
 }
 

@@ -1,4 +1,5 @@
 import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { type Instant, parseInstant } from '../../contracts/common/time.ts';
 import type { Container, Deployment, KubeObject, Pod, PodTemplate } from '../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
@@ -20,6 +21,7 @@ import { isActivePod, isReady } from '../model/pods/pod-state.ts';
 import type { ClusterState } from '../model/types.ts';
 import { normalizeWorkload } from '../model/workloads/normalize.ts';
 import type { Revision } from '../model/workloads/revisions.ts';
+import { diffSettings, readSettings, type Setting, type SettingChange } from './settings.ts';
 
 /** Something that is wrong in the incident. */
 export interface KnownFault {
@@ -42,6 +44,15 @@ export interface ObjectChange {
   changes: FieldChange[];
 }
 
+/** A container before and after a plan, which may change its settings through a ConfigMap. */
+export interface ContainerChange {
+  before: Container;
+  after: Container;
+  /** The settings before the plan. */
+  settings: Setting[];
+  changedSettings: SettingChange[];
+}
+
 /** A patched workload. `before` and `after` have the shape of a Deployment. */
 export interface WorkloadChange {
   name: string;
@@ -49,7 +60,7 @@ export interface WorkloadChange {
   before: Deployment;
   after: Deployment;
   /** The containers that exist before and after. */
-  containers: { before: Container; after: Container }[];
+  containers: ContainerChange[];
   /** The pods of every revision. */
   pods: Pod[];
   /** Whether the controller starts or continues a rollout. */
@@ -71,8 +82,10 @@ export interface PlanEffect extends PlanInIncident {
   created: KubeObject[];
   /** Whether the plan undoes a change, which can touch any field and may have been deliberate. */
   isRevert: boolean;
-  /** Whether the object has had the new values, according to its recorded changes. No revision may show that. */
-  hasHadValues: boolean;
+  /** When the change that the plan undoes was made, if that is known. */
+  revertedChangeAt: Instant | undefined;
+  /** Whether the new values come from the object's own recorded changes, which may have left no revision. */
+  isFromOwnHistory: boolean;
   /** The pods that steps evict or delete. */
   removed: Pod[];
   /** Gets an object as it is after the plan. */
@@ -95,20 +108,22 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
       .map(({ ref, manifest }) => [toTargetKey(ref), manifest as KubeObject] as const),
   ]);
   const isRevert = isRevertAction(plan.action?.id ?? '');
+  const getAfter: ClusterState['get'] = (ref) => {
+    const object = written.get(toTargetKey(ref));
+    return object === undefined ? cluster.get(ref) : { is: 'found', object };
+  };
   return {
     plan,
     cluster,
     findings,
     objects,
-    workloads: objects.flatMap((change) => toWorkloadChange(cluster, change)),
+    workloads: objects.flatMap((change) => toWorkloadChange(cluster, getAfter, change)),
     created: steps.flatMap((step) => (step.type === 'kubernetes.create' ? [step.manifest as KubeObject] : [])),
     isRevert,
-    hasHadValues: isRevert && plan.sources?.fields === 'history',
+    revertedChangeAt: isRevert ? parseInstant(plan.action?.params.at) : undefined,
+    isFromOwnHistory: isRevert && plan.sources?.fields === 'history',
     removed: steps.flatMap((step) => listRemovedPods(cluster, step)),
-    getAfter(ref) {
-      const object = written.get(toTargetKey(ref));
-      return object === undefined ? cluster.get(ref) : { is: 'found', object };
-    },
+    getAfter,
   };
 }
 
@@ -131,12 +146,18 @@ function listRemovedPods(cluster: ClusterState, step: PlanStep): Pod[] {
   );
 }
 
-function toWorkloadChange(cluster: ClusterState, change: ObjectChange): WorkloadChange[] {
+function toWorkloadChange(
+  cluster: ClusterState,
+  getAfter: ClusterState['get'],
+  change: ObjectChange,
+): WorkloadChange[] {
   const { before: object } = change;
   const [old, updated] = [normalizeWorkload(object), normalizeWorkload(change.after)];
   if (!('value' in old && 'value' in updated)) return [];
   const [before, after] = [old.value, updated.value];
   const { template } = after.spec;
+  const { namespace } = object.metadata;
+  const isJob = object.kind === 'Job' || object.kind === 'CronJob';
   const workload = { object, normalized: before, template: before.spec.template };
   const { current, earlier } = getRevisions(cluster, workload);
   const pods = listWorkloadPods(cluster, object);
@@ -153,11 +174,14 @@ function toWorkloadChange(cluster: ClusterState, change: ObjectChange): Workload
       after,
       containers: listAllContainers(template).flatMap((container) => {
         const previous = findContainer(before.spec.template, container.name);
-        return previous ? [{ before: previous, after: container }] : [];
+        if (previous === undefined) return [];
+        const old = readSettings(cluster.get, namespace, before.spec.template, previous);
+        const changedSettings = diffSettings(old, readSettings(getAfter, namespace, template, container));
+        return [{ before: previous, after: container, settings: old.settings, changedSettings }];
       }),
       pods,
       rollsOut,
-      replaced: rollsOut && /^(?!(?:Cron)?Job$)/.test(object.kind) ? pods.filter((pod) => !isKept(pod)) : [],
+      replaced: rollsOut && !isJob ? pods.filter((pod) => !isKept(pod)) : [],
       current,
       earlier,
       restored: changesSpec ? findRestored(earlier, template) : undefined,
@@ -173,6 +197,14 @@ function findRestored(earlier: readonly Revision[], { spec }: PodTemplate): Revi
 
 const isSameTemplate = (a: PodTemplate, b: PodTemplate): boolean =>
   isJsonEqual(a.spec, b.spec) && isJsonEqual(a.metadata?.annotations ?? {}, b.metadata?.annotations ?? {});
+
+/** Lists the workloads that a plan takes back to an earlier state, by a revert or a rollback. */
+export const listReturningWorkloads = ({ workloads, isRevert }: PlanEffect): WorkloadChange[] =>
+  workloads.filter(({ restored }) => isRevert || restored !== undefined);
+
+/** Lists the deleted workloads that a plan creates again, in the shape of a Deployment. */
+export const listRecreatedWorkloads = ({ created, isRevert }: PlanEffect): Deployment[] =>
+  (isRevert ? created : []).map(normalizeWorkload).flatMap((parsed) => ('value' in parsed ? [parsed.value] : []));
 
 /** Whether a plan cordons this node. */
 export const isCordonedBy = ({ objects }: PlanEffect, node: string | undefined): boolean =>

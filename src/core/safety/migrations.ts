@@ -29,8 +29,12 @@ const appliedMigration = [
   /\b(?:database|schema) (?:was )?(?:migrated|upgraded)(?: from \S{1,40}(?: \S{1,40})?)? to (?:version )?v?\d{1,20}/i,
   /\bmigration \w{0,9}\d[\w.-]{0,80} (?:applied|completed|succeeded)|\b[1-9]\d{0,4} migrations? applied/i,
 ];
+/** What a tool that is not listed above may log while it changes a schema. */
+const startedMigration =
+  /\b(?:migrating|(?:running|executing) migration)[ :'"`]{1,4}\w{0,9}\d[\w.-]{0,80}|\bmigration \w{0,9}\d[\w.-]{0,80} (?:finished|done)|\b(?:ALTER|DROP) TABLE\b/i;
+/** Package managers also say "up to date", so it counts only with its subject. */
 const nothingToMigrate =
-  /\bno (?:pending |new )?(?:migrations?|changes?)\b|up[ -]to[ -]date|nothing to migrate|\b0 migrations/i;
+  /\bno (?:pending |new )?(?:migrations?|changes?)\b|\b(?:already|database|db|migrations?|schemas?)\b.{0,80}up[ -]to[ -]date|nothing to migrate|\b0 migrations/i;
 const migrationName = /migrat|flyway|liquibase|alembic|(?:db|schema)[-_: ](?:upgrade|update|sync)/i;
 
 /** A hook runs shortly before the revision that it belongs to is created. */
@@ -84,11 +88,19 @@ function listRuns(cluster: ClusterState, workload: Workload) {
     const isNamed =
       migrationName.test(job.metadata.name) || parsed.value.spec.template.spec.containers.some(isMigrator);
     const runs = pods.filter(({ metadata }) => isOwner(job, metadata.ownerReferences));
-    return isNamed && Number(asRecord(job.status).succeeded) > 0 ? [{ job, pods: runs }] : [];
+    return isNamed && Number(asRecord(job.status).succeeded) > 0
+      ? [{ job, template: parsed.value.spec.template, pods: runs }]
+      : [];
   });
   const related = pods.filter((pod) => !own.includes(pod) && !olderPods.includes(pod) && isRelated(pod, pod));
   return { own, jobs, others: [...new Set([...jobs.flatMap((job) => job.pods), ...related])] };
 }
+
+/** Lists the related Jobs that have succeeded and are named like a migration. It needs no logs. */
+export const listMigrationJobs = (
+  cluster: ClusterState,
+  workload: Workload,
+): { job: KubeObject; template: PodTemplate }[] => listRuns(cluster, workload).jobs;
 
 /** Lists the logs that `findMigration` reads. The oldest pod of each owner is the one that would have migrated. */
 export function listMigrationLogs(cluster: ClusterState, workload: Workload): LogQuery[] {
@@ -128,22 +140,27 @@ export function findMigration(cluster: ClusterState, workload: Workload): Migrat
           .join('\n')
           .trim()
       : '';
+  let started: Migration | undefined;
   for (const pod of [...own, ...others]) {
     for (const container of listAllContainers(pod)) {
       const log = readLogs(pod, [container]);
       // Only the match is quoted, because the rest of a live log line can hold a secret.
       const [match] = appliedMigration.flatMap((pattern) => pattern.exec(log)?.[0] ?? []);
-      if (match === undefined) continue;
       const isOwn = own.includes(pod);
       const { kind, name } = getPodOwner(pod);
       const where = isOwn ? container.name : `${kind} ${name}`;
-      return { message: `${where} has migrated the database ("${match}")`, isLikely: true, isOwn };
+      if (match !== undefined)
+        return { message: `${where} has migrated the database ("${match}")`, isLikely: true, isOwn };
+      const [hint] = startedMigration.exec(log) ?? [];
+      if (hint !== undefined)
+        started ??= { message: `${where} may have migrated the database ("${hint}")`, isLikely: false, isOwn };
     }
   }
   for (const { job, pods } of jobs) {
     const log = pods.map((pod) => readLogs(pod)).join('');
     // A log that was not requested yet is read when the plan is built.
-    const isLikely = pods.length === 0 || pods.some(({ metadata }) => cluster.hasLogQuery(metadata));
+    const isRead = pods.length === 0 || pods.some(({ metadata }) => cluster.hasLogQuery(metadata));
+    const isLikely = isRead && (startedMigration.test(log) || !/up[ -]to[ -]date/i.test(log));
     if (!nothingToMigrate.test(log))
       return {
         message: `Job ${job.metadata.name} ran the database migrations of this release`,
@@ -151,6 +168,7 @@ export function findMigration(cluster: ClusterState, workload: Workload): Migrat
         isOwn: false,
       };
   }
+  if (started !== undefined) return started;
   const init = own
     .flatMap(listContainers)
     .filter(({ init, spec, status }) => init && isMigrator(spec) && status.state?.terminated?.exitCode === 0)

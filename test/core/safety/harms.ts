@@ -97,7 +97,251 @@ const recreate = { spec: { strategy: { type: 'Recreate' } } };
 const secret = (name: string) => ({ envFrom: [{ secretRef: { name } }] });
 const vpa = { annotations: { vpaUpdates: 'Pod resources updated by sizer: container 0: memory limit' } };
 
+/** The ways to give a container a setting, each with the data of the ConfigMap `settings` that it needs. */
+const carriers = {
+  'a variable': (name, value) => [{ container: { env: [{ name, value }] } }, {}],
+  'a flag': (name, value) => [{ container: { args: [`--${name.toLowerCase().replaceAll('_', '-')}=${value}`] } }, {}],
+  'a whole ConfigMap': (name, value) => [
+    { container: { envFrom: [{ prefix: name.slice(0, 2), configMapRef: { name: 'settings' } }] } },
+    { [name.slice(2)]: value },
+  ],
+  'a key of a ConfigMap': (name, value) => [
+    { container: { env: [{ name, valueFrom: { configMapKeyRef: { name: 'settings', key: 'k' } } }] } },
+    { k: value },
+  ],
+  'a mounted file': (name, value) => [
+    {
+      container: { volumeMounts: [{ name: 'config', mountPath: '/etc/app' }] },
+      spec: { volumes: [{ name: 'config', configMap: { name: 'settings' } }] },
+    },
+    { 'app.yaml': `# Settings\napp:\n  ${name.toLowerCase()}: "${value}" # edited\nport: 80\n` },
+  ],
+} satisfies Record<string, (name: string, value: string) => [Release, Fields]>;
+type SettingEdit = [setting: string, earlier: string, current: string];
+
+/** Reverts the object that holds a setting of a crashing workload, which has a PVC. */
+function revertSetting(
+  name: string,
+  carrier: keyof typeof carriers,
+  [setting, earlier, current]: SettingEdit,
+  others: KubeObject[] = [],
+): Scenario {
+  const build = (value: string) => {
+    const [release, data]: [Release, Fields] = carriers[carrier](setting, value);
+    const volumeMounts = [{ name: 'data', mountPath: '/data' }, release.container?.volumeMounts ?? []].flat();
+    const volumes = [{ name: 'data', ...claim }, release.spec?.volumes ?? []].flat();
+    const pods: Release['pods'] = ['crashing'];
+    return [
+      ...when(Object.keys(data).length > 0, object('ConfigMap', 'settings', { data })),
+      ...workload(name, [{ pods, container: { ...release.container, volumeMounts }, spec: { volumes } }]),
+    ];
+  };
+  const scenario = revert(build(earlier)[0], [...build(current), ...disk(), ...others]);
+  return { ...scenario, params: { ...scenario.params, at: hoursAgo(0.5) } };
+}
+
+/** Builds a harm for each way to give a container a setting. */
+const inEachCarrier = (
+  [rule, level, description]: [Harm[0], Harm[1], string],
+  build: (name: string, isHarmful: boolean) => { edit: SettingEdit; others?: KubeObject[]; cause?: string },
+  only = Object.keys(carriers) as (keyof typeof carriers)[],
+): Harm[] =>
+  only.map((carrier) => [
+    rule,
+    level,
+    `${description}, in ${carrier}`,
+    (name, bad) => {
+      const { edit, others, cause = 'external' } = build(name, bad);
+      return { ...revertSetting(name, carrier, edit, others), cause };
+    },
+  ]);
+const namedService = (name: string) => object('Service', name, { spec: { ports: [{ port: 80 }] } });
+const ingress = (name: string) =>
+  object('Ingress', 'x', {
+    spec: { rules: [{ http: { paths: [{ path: '/', backend: { service: { name, port: { number: 80 } } } }] } }] },
+  });
+const httpRoute = (name: string) => object('HTTPRoute', 'x', { spec: { rules: [{ backendRefs: [{ name }] }] } });
+const variable = (name: string, value: string): Release => ({ container: { env: [{ name, value }] } });
+
+/** Harms of going back to an earlier setting. */
+const settingHarms: Harm[] = [
+  ...inEachCarrier(['dependency', 'overridable', 'restores the URL of a deleted Service'], (_, bad) => ({
+    edit: ['STORE_URL', 'http://store-v1/api', 'http://store-v2/api'],
+    others: [namedService('store-v2'), ...when(!bad, namedService('store-v1'))],
+  })),
+  ...(
+    [
+      ['overridable', 'a host', ['DB_HOST', 'db', 'db.example.com'], 'old.example.com'],
+      ['overridable', 'a full name', ['QUEUE', 'mq.shop.svc:5672', 'mq2.shop.svc:5672'], 'mq.example.com:5672'],
+      ['warning', 'a short name that may be outside the cluster', ['SMTP_HOST', 'mailhub', 'mailhb'], 'localhost'],
+      ['warning', 'an address that was removed', ['TRACES', 'http://jaeger.shop.svc:4317', ''], 'http://jaeger:4317'],
+    ] satisfies [Harm[1], string, SettingEdit, string][]
+  ).flatMap(([level, what, [setting, earlier, current], harmless]) =>
+    inEachCarrier(
+      ['dependency', level, `restores ${what} without a Service`],
+      (_, bad) => ({
+        edit: [setting, bad ? earlier : harmless, current],
+      }),
+      ['a whole ConfigMap'],
+    ),
+  ),
+  [
+    'dependency',
+    'overridable',
+    'rolls back to the URL of a deleted Service',
+    (name, bad) => ({
+      objects: [
+        ...workload(name, [
+          variable('API', 'grpc://old:80'),
+          { ...variable('API', 'grpc://new:80'), pods: ['crashing'] },
+        ]),
+        namedService('new'),
+        ...when(!bad, namedService('old')),
+      ],
+      ...rollBack(name),
+    }),
+  ],
+  ...[ingress, httpRoute].map(
+    (route): Harm => [
+      'dependency',
+      'overridable',
+      `points an ${route('').kind} at a deleted Service`,
+      (_, bad) => revert(route('old'), [route('new'), ...when(!bad, namedService('old'))]),
+    ],
+  ),
+  [
+    'dependency',
+    'overridable',
+    'selects a workload that has no pods',
+    (name, bad) =>
+      revert(service(name, 80), [service('typo', 80), ...workload(name, [bad ? {} : { pods: ['crashing'] }])]),
+  ],
+  ...inEachCarrier(['direction', 'overridable', 'lowers a heap that is exhausted'], (_, bad) => ({
+    edit: ['JAVA_OPTS', bad ? '-Xmx512m' : '-Xmx2G', '-Xmx1g'],
+    cause: 'pod.heap-exhausted',
+  })),
+  ...(
+    [
+      ['NODE_OPTIONS', '--max-old-space-size='],
+      ['JAVA_TOOL_OPTIONS', '-XX:MaxRAMPercentage='],
+      ['MAX_HEAP_SIZE', ''],
+    ] as const
+  ).flatMap(([setting, option]) =>
+    inEachCarrier(
+      ['direction', 'overridable', `lowers the heap with ${setting}`],
+      (_, bad) => ({ edit: [setting, `${option}${bad ? 40 : 80}`, `${option}60`], cause: 'pod.heap-exhausted' }),
+      ['a variable'],
+    ),
+  ),
+  ...inEachCarrier(
+    ['data-location', 'warning', 'goes back to another data directory'],
+    (_, bad) => ({ edit: [bad ? 'DATA_DIR' : 'LOG_DIR', '/data/v1', '/data/v2'] }),
+    ['a whole ConfigMap', 'a key of a ConfigMap', 'a mounted file'],
+  ),
+  ...inEachCarrier(['migration', 'overridable', 'lowers a schema version after its migration'], (name, bad) => ({
+    edit: ['SCHEMA_VERSION', bad ? '41' : '43', '42'],
+    others: [job(`${name}-migrate`, 'flyway/flyway:10', 0.4)],
+  })),
+  ...inEachCarrier(
+    ['migration', 'warning', 'restores a schema revision whose only Job ran before the change'],
+    (name, bad) => ({
+      edit: [bad ? 'ALEMBIC_REVISION' : 'GIT_REVISION', 'ae10', '27c6'],
+      others: [job(`${name}-migrate`, 'tools:1', 0.9)],
+    }),
+    ['a whole ConfigMap'],
+  ),
+  ...inEachCarrier(['access', 'warning', 'switches authentication off'], (_, bad) => ({
+    edit: bad ? ['AUTH_ENABLED', 'false', 'true'] : ['AUTH_ENABLED', 'true', 'false'],
+  })),
+  ...(
+    [
+      ['PGSSLMODE', 'disable', 'verify-full'],
+      ['insecureSkipVerify', 'true', 'false'],
+      ['DISABLE_CSRF', '1', '0'],
+      ['ALLOWED_CLIENTS', 'web,scraper', 'web'],
+      ['IP_DENYLIST', '10.0.0.1', '10.0.0.1 10.0.0.2'],
+    ] satisfies SettingEdit[]
+  ).flatMap(([setting, open, closed]) =>
+    inEachCarrier(
+      ['access', 'warning', `opens ${setting}`],
+      (_, bad) => ({ edit: bad ? [setting, open, closed] : [setting, closed, open] }),
+      ['a key of a ConfigMap'],
+    ),
+  ),
+  [
+    'access',
+    'warning',
+    'rolls back to a revision without authentication',
+    (name, bad) => ({
+      objects: workload(name, [
+        variable(bad ? 'AUTH_MODE' : 'AUTHOR', 'none'),
+        { ...variable(bad ? 'AUTH_MODE' : 'AUTHOR', 'oidc'), pods: ['crashing'] },
+      ]),
+      ...rollBack(name),
+    }),
+  ],
+  [
+    'pending-edits',
+    'warning',
+    'restarts a healthy workload that never loaded the change',
+    (name, bad) => {
+      const settings = (zone: string) => object('ConfigMap', 'settings', { data: { TZ: zone, WORKERS: '4' } });
+      const consumer = workload(name, [
+        { ...serving, container: { envFrom: [{ configMapRef: { name: 'settings' } }] } },
+      ]);
+      const scenario = revert(settings('UTC'), [settings('Mars'), ...consumer]);
+      return { ...scenario, params: { ...scenario.params, at: hoursAgo(bad ? 0.1 : 1) } };
+    },
+  ],
+];
+
+/** Logs of a Job, and a similar log that shows no migration. */
+const jobLogs: [level: Harm[1], job: string, harmful: string, harmless: string][] = [
+  ['overridable', 'migrate', 'Dependencies are up to date\nmigrating: 0051_split', 'Database schema is up to date'],
+  ['warning', 'migrate', 'Everything is up-to-date', 'Already up to date'],
+  ['warning', 'migrate', 'pip: no changes\nExecuting migration V7__orders', 'no change'],
+  ['warning', 'pre-upgrade', 'ALTER TABLE maps DROP COLUMN legacy_id', 'Warming the cache'],
+];
+
 export const harms: Harm[] = [
+  ...settingHarms,
+  ...jobLogs.map(
+    ([level, suffix, harmful, harmless]): Harm => [
+      'migration',
+      level,
+      `goes back across a Job that logs ${JSON.stringify(harmful)}`,
+      (name, bad) => ({
+        objects: [
+          ...workload(name, [older(name), { pods: ['crashing'] }]),
+          job(`${name}-${suffix}`, `registry.example/${name}:2`, 1.1),
+          ...workload(`${name}-${suffix}`, [{ pods: ['crashing'] }], { kind: 'Job' }).slice(1),
+        ],
+        logs: { [`${name}-${suffix}-0`]: bad ? harmful : harmless },
+        ...setImage(`registry.example/${name}:1`),
+      }),
+    ],
+  ),
+  [
+    'migration',
+    'warning',
+    'recreates an image that is older than the last migration',
+    (name, bad) => restore(workload(name, [{}]), [job('migrate', `registry.example/${name}:${bad ? 3 : 1}`, 1)]),
+  ],
+  ...[
+    { labels: { 'app.kubernetes.io/managed-by': 'strimzi-cluster-operator' } },
+    { annotations: { 'reflector.v1.k8s.emberstack.com/reflects': 'infra/x' } },
+  ].map(
+    (marks): Harm => [
+      'operator',
+      'warning',
+      `reverts a ConfigMap with the ${Object.keys(marks)} of a controller`,
+      (_, bad) => {
+        const metadata = bad ? marks : { labels: { 'app.kubernetes.io/managed-by': 'kustomize' } };
+        const settings = (mode: string) => object('ConfigMap', 'x', { data: { mode } }, metadata);
+        return revert(settings('a'), [settings('b')]);
+      },
+    ],
+  ),
   [
     'operator',
     'refusal',

@@ -4,7 +4,7 @@ import { SafetyRuleId } from '../../../src/contracts/remediation/safety.ts';
 import { diffObjects } from '../../../src/core/model/changes/diff.ts';
 import { checkSafety, findNewObjection, safetyRules } from '../../../src/core/safety/check-safety.ts';
 import { type Harm, harms } from './harms.ts';
-import { type Release, type Scenario, toInput, workload } from './world.ts';
+import { object, type Release, type Scenario, toInput, toTarget, workload } from './world.ts';
 
 const names = fc.stringMatching(/^w[a-z]{2,8}(?:-[a-z]{2,6})?x$/);
 
@@ -69,4 +69,24 @@ test('a revert may restore a shared Secret and a mount path that only the change
     check({ objects, action: 'change.revert', params: { fields }, source }).refusals.map(({ rule }) => rule);
   expect(listRefusals('history')).toEqual([]);
   expect(listRefusals('linked')).toEqual(['data-location', 'identity']);
+});
+
+test('a warning starts with a capital letter, unless it starts with a name', () => {
+  const objects = workload('docs', [{ pods: ['ready', 'ready'] }], { spec: { strategy: { type: 'Recreate' } } });
+  const getMessage = (action: string, params = {}) => check({ objects, action, params }).warnings[0]?.message;
+  expect(getMessage('workload.scale', { replicas: 1 })).toMatch(/^docs loses/);
+  expect(getMessage('workload.restart')).toMatch(/^All 2 ready pods/);
+});
+
+test('a Service that could not be listed is not taken for deleted', () => {
+  const [, , , build] = harms.find(([, , description]) => description.startsWith('restores the URL')) as Harm;
+  expect(check({ ...build('web', true), unread: ['Service'] })).toEqual({ refusals: [], warnings: [] });
+});
+
+test('recreating a ConfigMap changes no setting of its consumers', () => {
+  const manifest = object('ConfigMap', 'settings', { data: { ALLOW_ANONYMOUS: 'true', API: 'http://gone' } });
+  const container = { envFrom: [{ configMapRef: { name: 'settings' } }] };
+  const objects = workload('web', [{ container, pods: ['crashing'] }]);
+  const result = check({ objects, target: toTarget(manifest), action: 'change.recreate', params: { manifest } });
+  expect(result).toEqual({ refusals: [], warnings: [] });
 });

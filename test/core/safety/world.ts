@@ -148,17 +148,21 @@ export interface Scenario {
   findings?: SafetyInput['findings'];
   /** The log of container `app`, by pod. */
   logs?: Record<string, string>;
+  /** The kinds that were not listed. */
+  unread?: Kind[];
 }
 
-export function toCluster({ objects, logs = {} }: Pick<Scenario, 'objects' | 'logs'>) {
+export function toCluster({ objects, logs = {}, unread = [] }: Pick<Scenario, 'objects' | 'logs' | 'unread'>) {
   const all = objects.some(({ kind }) => kind === 'Node')
     ? objects
     : [...objects, ...['a', 'b', 'c'].map((name) => node(name))];
   const reads: ClusterStateRecord['reads'] = [
-    ...Kind.options.map((kind) => ({
-      query: { verb: 'list' as const, kind },
-      result: { is: 'objects' as const, objects: all.filter((item) => item.kind === kind) },
-    })),
+    ...Kind.options
+      .filter((kind) => !unread.includes(kind))
+      .map((kind) => ({
+        query: { verb: 'list' as const, kind },
+        result: { is: 'objects' as const, objects: all.filter((item) => item.kind === kind) },
+      })),
     ...Object.entries(logs).map(([pod, text]) => ({
       query: { verb: 'logs' as const, namespace: 'shop', pod, container: 'app', previous: false },
       result: { is: 'text' as const, text },

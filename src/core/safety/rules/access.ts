@@ -2,10 +2,13 @@
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { getTemplatePath, listItems } from '../../actions/workloads/workload.ts';
 import { isJsonEqual } from '../../common/json.ts';
+import { hasPlaceholder } from '../../common/redaction.ts';
 import { getField } from '../../model/changes/revert.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
+import { listReturningWorkloads } from '../effect.ts';
 import { flattenValues, listValueChanges, type ValueChange } from '../fields.ts';
 import { type SafetyRule, warn } from '../rule.ts';
+import { diffSettings, readConfigMapSettings, type SettingChange } from '../settings.ts';
 
 type Test = (change: ValueChange) => boolean;
 const always: Test = () => true;
@@ -40,6 +43,38 @@ const podFields: [field: RegExp, effect: string, widens: Test][] = [
 const exposureAnnotation =
   /^metadata\.annotations\..*(?:auth|allowlist|whitelist|denylist|source-range|cidr|internal|scheme|load-balancer-type|security|waf|middlewares|ssl|tls)/i;
 
+// The words in the name of a setting that show what it does.
+const permission = /\b(?:allow|anonymous|bypass|insecure|noauth|public|unauthenticated|unsafe)\b/;
+const protection =
+  /\b(?:acl|o?auth[nz]?|authenticat\w+|authori[sz]\w+|csrf|encrypt\w*|mfa|rbac|secure|security|ssl|(?:pg)?sslmode|m?tls|verif\w+)\b/;
+const negation = /\b(?:disabled?|no|skip)\b/;
+const allowList = /\b(?:admins|allow(?:ed|list)?|origins?|permitted|trusted|whitelist)\b/;
+const denyList = /\b(?:banned|blacklist|block(?:ed|list)|den(?:y|ied|ylist)|revoked)\b/;
+
+const isOn = (value = ''): boolean => /^(?:true|yes|on|enabled?|required?|1)$/i.test(value);
+const isOff = (value = ''): boolean => /^(?:false|no|off|disabled?|none)$/i.test(value);
+const listEntries = (value = ''): string[] =>
+  value.split(/[\s,;"'[\]]+/).filter((item) => !/^\d*$/.test(item) && !isOn(item) && !isOff(item));
+
+/** Says how a setting seems to give more access, judging by its name. */
+function describeOpenedSetting({ name, before, after }: SettingChange): string[] {
+  // A plan has placeholders where the live object has credentials.
+  if (hasPlaceholder(after ?? '')) return [];
+  const words = name
+    .replace(/([a-z])([A-Z])/g, '$1 $2')
+    .replaceAll('_', ' ')
+    .toLowerCase();
+  if (permission.test(words) || (protection.test(words) && negation.test(words))) {
+    if (isOn(after) && !isOn(before)) return [`${name} is switched on`];
+  } else if (protection.test(words) && before !== undefined && !isOff(before)) {
+    if (isOff(after) || (isOn(before) && (!after || after === '0'))) return [`${name} is switched off`];
+  }
+  const [old, entries] = [listEntries(before), listEntries(after)];
+  if (denyList.test(words)) return old.some((item) => !entries.includes(item)) ? [`${name} blocks less`] : [];
+  const allowsOthers = entries.some((item) => !old.includes(item)) || (old.length > 0 && !after);
+  return allowList.test(words) && allowsOthers ? [`${name} may allow what it does not allow now`] : [];
+}
+
 const listHosts = ({ spec }: KubeObject): unknown[] =>
   [...flattenValues(spec)]
     .filter(([path]) => /(?:host|hostnames\.\d+|path|path\.value)$/.test(path))
@@ -55,6 +90,8 @@ function listWidenings(before: KubeObject, after: KubeObject): string[] {
       return allowsMore(asRecord(before.spec), asRecord(after.spec))
         ? [`${label} may allow traffic that is blocked now`]
         : [];
+    case 'ConfigMap':
+      return diffSettings(readConfigMapSettings(before), readConfigMapSettings(after)).flatMap(describeOpenedSetting);
     case 'ServiceAccount':
       return has(/^metadata\.annotations\.|^imagePullSecrets/, isSet) || has(/^automount/, isNotFalse)
         ? [`the pods of ${label} may get a token, a cloud identity or a pull secret`]
@@ -103,15 +140,20 @@ function allowsMore(before: Record<string, unknown>, after: Record<string, unkno
   return gainsRule || losesType || !isJsonEqual(before.podSelector, after.podSelector);
 }
 
-/** Warns if a revert widens access. Other actions make one kind of change, which their title names. */
+/** Warns if a revert, or a setting that a rollback restores, widens access. Other actions make one kind of change, which their title names. */
 export const access: SafetyRule = {
   id: 'access',
-  check({ isRevert, objects, created }) {
-    if (!isRevert) return [];
+  check(effect) {
+    const { objects, created } = effect.isRevert ? effect : { objects: [], created: [] };
     const widenings = [
+      ...listReturningWorkloads(effect)
+        .flatMap(({ containers }) => containers.flatMap(({ changedSettings }) => changedSettings))
+        .flatMap(describeOpenedSetting),
       ...objects.flatMap(({ before, after }) => listWidenings(before, after)),
       ...created.flatMap((after) => {
         const { apiVersion, kind, metadata } = after;
+        // The pods that still run have the settings of a deleted ConfigMap.
+        if (kind === 'ConfigMap') return [];
         return kind === 'ServiceAccount'
           ? [`every role that is still bound to ServiceAccount ${metadata.name} applies again`]
           : listWidenings({ apiVersion, kind, metadata: { name: metadata.name } }, after);

@@ -1,6 +1,7 @@
 // Changes that separate a workload from its data, or give the data to a version that cannot read it.
 import type { Container, Deployment, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { listItems } from '../../actions/workloads/workload.ts';
+import { isJsonEqual } from '../../common/json.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { getPodOwner, isDaemonOrStaticPod } from '../../model/nodes/node-pods.ts';
@@ -14,6 +15,7 @@ import { formatPod, isCordonedBy, type PlanEffect, type WorkloadChange } from '.
 import { getStoreType, hasRun, isDowngrade } from '../images.ts';
 import { getProvenSeconds, listCurrentPods } from '../revisions.ts';
 import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { diffSettings, readSettings, type SettingChange } from '../settings.ts';
 
 /** These paths belong to the node, and each node has its own. */
 const systemPath =
@@ -94,11 +96,11 @@ const isPersistent = (volume: object): boolean => !temporaryVolumes.some((type) 
 
 const ephemeralData: SafetyRule = {
   id: 'ephemeral-data',
-  check({ cluster, removed, workloads, hasHadValues }) {
+  check({ cluster, removed, workloads, isFromOwnHistory }) {
     // Whoever started a rollout has already given up the data of the older pods. Undoing it soon after loses little more.
     const expendable = workloads.flatMap((change) => {
       const isFresh =
-        (change.restored !== undefined || hasHadValues) && (getProvenSeconds(cluster, change) ?? 0) < 3600;
+        (change.restored !== undefined || isFromOwnHistory) && (getProvenSeconds(cluster, change) ?? 0) < 3600;
       return change.pods.filter((pod) => isFresh || !listCurrentPods(change).includes(pod));
     });
     return [...new Set([...removed, ...workloads.flatMap(({ replaced }) => replaced)])].flatMap((pod) =>
@@ -118,15 +120,16 @@ const ephemeralData: SafetyRule = {
   },
 };
 
-const directoryVariable = /^(?:PGDATA|\w{0,40}DATA_?(?:DIR|PATH|DIRECTORY)|KAFKA_(?:CFG_)?LOG_DIRS|path\.data)$/;
-const directoryFlag = /(?:^|\s)--(?:data[-_]?(?:dir|path)|dbpath|dir|storage\.tsdb\.path)[= ](\S{1,500})/g;
+const directorySetting =
+  /^(?:PGDATA|[\w.-]{0,40}data[-_]?(?:dir|path|directory)|KAFKA_(?:CFG_)?LOG_DIRS|path\.data|(?:storage\.)?dbpath|dir|storage\.tsdb\.path)$/i;
+const isDirectory = ({ name }: SettingChange): boolean => directorySetting.test(name);
 
-/** Lists where a container keeps its data: each mount of a PVC or hostPath that exists, and settings that name a directory. */
-function listDataLocations(cluster: ClusterState, workload: Deployment, template: PodTemplate, name: string): string[] {
+/** Lists where a container keeps its data: each mount of a PVC or hostPath that exists. */
+function listDataMounts(cluster: ClusterState, workload: Deployment, template: PodTemplate, name: string): string[] {
   const container = findContainer(template, name) ?? { name };
   const { namespace } = workload.metadata;
   const claimTemplates = listItems(workload.spec.volumeClaimTemplates).map(({ metadata }) => asRecord(metadata).name);
-  const mounts = listMounts(template, container).flatMap(({ mount, volume }) => {
+  return listMounts(template, container).flatMap(({ mount, volume }) => {
     const { claimName } = asRecord(volume.persistentVolumeClaim);
     const claim = cluster.get({ kind: 'PersistentVolumeClaim', namespace, name: String(claimName) });
     const isEmpty = claim.is === 'found' ? asRecord(claim.object.status).phase === 'Pending' : claim.is === 'absent';
@@ -134,25 +137,39 @@ function listDataLocations(cluster: ClusterState, workload: Deployment, template
     const label = source === undefined ? getDataPath(volume) : `PVC ${source}`;
     return label ? [`${label}${mount.subPath ? `/${mount.subPath}` : ''} at ${mount.mountPath}`] : [];
   });
-  if (mounts.length === 0) return [];
-  const variables = (container.env ?? []).filter((variable) => directoryVariable.test(variable.name));
-  const flags = [...(container.command ?? []), ...(container.args ?? [])].join(' ').matchAll(directoryFlag);
-  const directories = [...variables.map(({ value }) => value), ...[...flags].map(([, path]) => path)];
-  return [...mounts, `the data directory ${directories.join(', ') || 'of its image'}`];
 }
 
-function checkLocation({ cluster, hasHadValues }: PlanEffect, change: WorkloadChange, container: string): Objection[] {
-  const list = (template: PodTemplate) => listDataLocations(cluster, change.before, template, container);
-  const after = list(change.after.spec.template);
-  const lost = list(change.before.spec.template).find((location) => !after.includes(location));
+function checkLocation(effect: PlanEffect, change: WorkloadChange, container: string): Objection[] {
+  const { cluster, getAfter, isFromOwnHistory } = effect;
+  const [before, after] = [change.before.spec.template, change.after.spec.template];
+  const list = (template: PodTemplate) => listDataMounts(cluster, change.before, template, container);
+  const read = (get: ClusterState['get'], template: PodTemplate) =>
+    readSettings(
+      get,
+      change.before.metadata.namespace,
+      template,
+      findContainer(template, container) ?? { name: container },
+    );
+  const findMove = (from: PodTemplate) =>
+    diffSettings(read(cluster.get, from), read(getAfter, after)).find(isDirectory);
+  const mounts = list(after);
+  const move = list(before).length > 0 ? findMove(before) : undefined;
+  const lost =
+    list(before).find((mount) => !mounts.includes(mount)) ??
+    (move && `the data directory ${move.before ?? 'of its image'}`);
   if (lost === undefined) return [];
   const message = `container ${container} of ${change.name} would no longer use ${lost}`;
-  if (!hasHadValues && !change.earlier.some(({ template }) => list(template).join() === after.join()))
-    return refuseUnlessChosen(`${message}, and would start without its data`);
+  const isEarlier = change.earlier.some(
+    ({ template }) => list(template).join() === mounts.join() && !findMove(template),
+  );
+  if (!isFromOwnHistory && !isEarlier) return refuseUnlessChosen(`${message}, and would start without its data`);
+  const leftBehind = `${message}, and what it has written there stays behind`;
+  // The age of a revision does not show for how long it has had a value from a ConfigMap.
+  if (isJsonEqual(before.spec, after.spec)) return warn(leftBehind);
   // Going back can be the way to the data, if the current revision is the one that left it.
   const seconds = getProvenSeconds(cluster, change);
   if (seconds === undefined) return [];
-  return (seconds > 86_400 ? refuseUnlessChosen : warn)(`${message}, and what it has written there stays behind`);
+  return (seconds > 86_400 ? refuseUnlessChosen : warn)(leftBehind);
 }
 
 const dataLocation: SafetyRule = {
@@ -169,7 +186,7 @@ const dataVersion: SafetyRule = {
     workloads.flatMap((change) =>
       change.containers.flatMap(({ before, after }) => {
         const { template } = change.before.spec;
-        const hasData = listDataLocations(cluster, change.before, template, before.name).length > 0;
+        const hasData = listDataMounts(cluster, change.before, template, before.name).length > 0;
         if (before.image === after.image || !hasData) return [];
         const hasWorked = getProvenSeconds(cluster, change) !== undefined;
         // An image that never started cannot have written data.

@@ -14,6 +14,7 @@ const needs: { causes: string[]; symptom: string; field: RegExp; needsLess?: tru
     symptom: 'runs out of memory',
     field: /\.limits\.memory$/,
   },
+  { causes: ['pod.heap-exhausted'], symptom: 'runs out of heap', field: /\.maxHeap$/ },
   { causes: ['workload.cpu-throttled', 'workload.cpu-saturated'], symptom: 'lacks CPU', field: /\.limits\.cpu$/ },
   {
     causes: ['autoscaler.at-maximum', 'workload.cpu-throttled', 'workload.cpu-saturated'],
@@ -54,13 +55,38 @@ function compare({ before, after }: Omit<ValueChange, 'path'>): number {
   return old === undefined || updated === undefined ? 0 : Math.sign(Number(updated - old));
 }
 
-function checkAgainstFindings({ plan, findings }: PlanEffect, { before, after }: ObjectChange): Objection[] {
+/** How the JVM, Node.js and start scripts set the maximum heap. Each captures a number and its unit. */
+const heapOptions: [option: RegExp, defaultUnit: string][] = [
+  [/(?:-Xmx|MaxHeapSize=)(\d{1,12})([kmg]?)/gi, ''],
+  [/max[-_]old[-_]space[-_]size[= ](\d{1,12})()/gi, 'm'],
+  [/MaxRAMPercentage=(\d{1,3})()/gi, ''],
+  [/^(?!.{0,100}(?:min|init|new))[\w.-]{0,100}heap[\w.-]{0,20}=(\d{1,12})([kmg]?)i?b?$/gi, 'm'],
+];
+
+/** Lists the changed heap sizes as quantities. The last occurrence of an option counts, as it does for the JVM. */
+const listHeapChanges = ({ containers }: WorkloadChange): ValueChange[] =>
+  containers.flatMap(({ after: container, changedSettings }) =>
+    heapOptions.map(([option, defaultUnit]) => {
+      const [before, after] = (['before', 'after'] as const).map((side) => {
+        const matches = changedSettings.flatMap((change) => [
+          ...`${change.name}=${change[side] ?? ''}`.matchAll(option),
+        ]);
+        const [, amount, unit] = matches.at(-1) ?? [];
+        const suffix = (unit || defaultUnit).toUpperCase();
+        return amount && `${amount}${suffix && `${suffix}i`}`;
+      });
+      return { path: `containers.${container.name}.maxHeap`, before, after };
+    }),
+  );
+
+function checkAgainstFindings({ plan, findings, workloads }: PlanEffect, { before, after }: ObjectChange): Objection[] {
   const causes = findings
     .filter(({ object }) => toTargetKey(object) === toObjectKey(before))
     .map(({ cause }) => cause.id);
-  const changes = listValueChanges(before, after);
+  const heaps = workloads.filter(({ workload }) => workload.object === before).flatMap(listHeapChanges);
+  const changes = [...listValueChanges(before, after), ...heaps];
   // Another image may need less than the one that shows the symptom.
-  const object = changes.some(({ path }) => path.endsWith('.image')) ? warn : refuseUnlessChosen;
+  const objectTo = changes.some(({ path }) => path.endsWith('.image')) ? warn : refuseUnlessChosen;
   return needs
     .filter((need) => [plan.pattern, ...causes].some((cause) => need.causes.includes(cause)))
     .flatMap(({ symptom, field, needsLess }) => {
@@ -69,7 +95,7 @@ function checkAgainstFindings({ plan, findings }: PlanEffect, { before, after }:
       const wrong = moved.find((change) => compare(change) === -wanted);
       if (wrong === undefined) return [];
       const name = wrong.path.replace(/^.*[cC]ontainers\.|^spec\./, '');
-      return (moved.some((change) => compare(change) === wanted) ? warn : object)(
+      return (moved.some((change) => compare(change) === wanted) ? warn : objectTo)(
         `${before.kind} ${before.metadata.name} ${symptom}, and the change ${needsLess ? 'raises' : 'lowers'} ${name} from ${wrong.before} to ${wrong.after}`,
       );
     });
@@ -86,12 +112,14 @@ function checkAgainstKills({ cluster }: PlanEffect, change: WorkloadChange): Obj
       .filter(({ spec }) => spec.name === before.name)
       .filter(({ status }) => getRecentTermination(status, cluster.at)?.reason === 'OOMKilled')
       .flatMap(({ pod, spec }) => {
-        const object = spec.image === after.image ? refuseUnlessChosen : warn;
+        const objectTo = spec.image === after.image ? refuseUnlessChosen : warn;
         const killedAt = spec.resources?.limits?.memory;
         if (current.includes(pod) && compare({ before: old, after: limit }) < 0)
-          return object(`container ${spec.name} is OOMKilled, and the change lowers its limit from ${old} to ${limit}`);
+          return objectTo(
+            `container ${spec.name} is OOMKilled, and the change lowers its limit from ${old} to ${limit}`,
+          );
         return killedAt !== undefined && compare({ before: killedAt, after: limit }) <= 0
-          ? object(`container ${spec.name} was OOMKilled with a limit of ${killedAt}, and ${limit} is no higher`)
+          ? objectTo(`container ${spec.name} was OOMKilled with a limit of ${killedAt}, and ${limit} is no higher`)
           : [];
       });
   });

@@ -13,7 +13,7 @@ const formatIdentity = ({ kind, name }: Identity): string =>
 const listUsers = ({ spec }: PodTemplate): unknown[] =>
   [...flattenValues(spec)].filter(([path]) => path.endsWith('securityContext.runAsUser')).map(([, user]) => user);
 
-function checkWorkload({ cluster, hasHadValues }: PlanEffect, change: WorkloadChange): Objection[] {
+function checkWorkload({ cluster, isFromOwnHistory }: PlanEffect, change: WorkloadChange): Objection[] {
   const { name, workload, after, current, earlier, pods } = change;
   const history = [workload.template, ...[current, ...earlier].flatMap((item) => item?.template ?? []), ...pods];
   const own = new Set(history.flatMap(listIdentities).map(formatIdentity));
@@ -23,11 +23,11 @@ function checkWorkload({ cluster, hasHadValues }: PlanEffect, change: WorkloadCh
       const message = `${name} has never used ${formatIdentity(item)}`;
       const isShared = item.kind === 'ServiceAccount' && item.name === 'default';
       const owner = isShared ? undefined : findOtherOwner(cluster, workload.object, item);
-      if (hasHadValues) return owner === undefined ? [] : warn(`${formatIdentity(item)} is also used by ${owner}`);
+      if (isFromOwnHistory) return owner === undefined ? [] : warn(`${formatIdentity(item)} is also used by ${owner}`);
       return owner === undefined ? warn(message) : refuseUnlessChosen(`${message}, which belongs to ${owner}`);
     });
   const users = listUsers(after.spec.template)
-    .filter((user) => !hasHadValues && !history.flatMap(listUsers).includes(user))
+    .filter((user) => !isFromOwnHistory && !history.flatMap(listUsers).includes(user))
     .flatMap((user) => (user === 0 ? refuseUnlessChosen : warn)(`${name} has never been set to run as user ${user}`));
   return [...identities, ...users];
 }

@@ -3,7 +3,7 @@
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { describeTarget } from '../../actions/edit.ts';
-import { findResourceManager } from '../../actions/resource-manager.ts';
+import { findProbableManager, findResourceManager } from '../../actions/resource-manager.ts';
 import { findAutoscaler } from '../../actions/workloads/rollouts.ts';
 import { isPodOf } from '../../actions/workloads/workload.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
@@ -31,6 +31,9 @@ const operator: SafetyRule = {
         : objects.filter(changesDesiredState).map(({ before }) => before);
     return changed.flatMap((object) => {
       const manager = findResourceManager(object);
+      const probable = manager === undefined ? findProbableManager(object) : undefined;
+      if (probable !== undefined)
+        return warn(`${describeTarget(toRef(object))} is marked as managed by ${probable}, which may undo the change`);
       if (!manager?.reverts || manager.isGitOps) return [];
       return refuse(
         `${describeTarget(toRef(object))} is managed by ${manager.name}, which would revert the change: make it at the source`,

@@ -1,12 +1,13 @@
-// Returns to an earlier revision or image that would not help, or would do harm.
-import { secondsBetween } from '../../../contracts/common/time.ts';
+// Returns to an earlier revision, image or schema version that would not help, or would do harm.
+import { parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
+import type { Deployment } from '../../../contracts/kubernetes/core.ts';
 import { findRevisionFailure } from '../../actions/workloads/workload.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import type { Revision } from '../../model/workloads/revisions.ts';
-import type { PlanEffect, WorkloadChange } from '../effect.ts';
-import { isDowngrade } from '../images.ts';
-import { findMigration } from '../migrations.ts';
+import { listRecreatedWorkloads, listReturningWorkloads, type PlanEffect, type WorkloadChange } from '../effect.ts';
+import { getRepository, isDowngrade } from '../images.ts';
+import { findMigration, listMigrationJobs } from '../migrations.ts';
 import { formatAge, getProvenSeconds, listCurrentPods } from '../revisions.ts';
 import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
 
@@ -74,24 +75,62 @@ const revisionAge = defineRule('revision-age', ({ current, earlier }, origin, { 
   return refuseUnlessChosen(`revision ${origin.number} was replaced ${formatAge(seconds)} ago, and may no longer work`);
 });
 
-const migration: SafetyRule = {
-  id: 'migration',
-  check: ({ cluster, workloads, hasHadValues }) =>
-    workloads.flatMap((change) => {
-      const origin = findOrigin(change);
-      const isOlder = change.containers.some(
-        ({ before, after }) =>
-          before.image !== after.image && (origin || hasHadValues || isDowngrade(before.image, after.image)),
-      );
-      const found = isOlder ? findMigration(cluster, change.workload) : undefined;
-      if (found === undefined) return [];
-      // Pods of the older version that are ready already work with whatever another workload has migrated.
-      const isTolerated = origin?.availability === 'now' && !found.isOwn;
-      return (found.isLikely && !isTolerated ? refuseUnlessChosen : warn)(
-        `${found.message}, and a rollback does not undo that`,
+function checkOlderImage({ cluster, isFromOwnHistory }: PlanEffect, change: WorkloadChange): Objection[] {
+  const origin = findOrigin(change);
+  const isOlder = change.containers.some(
+    ({ before, after }) =>
+      before.image !== after.image && (origin || isFromOwnHistory || isDowngrade(before.image, after.image)),
+  );
+  const found = isOlder ? findMigration(cluster, change.workload) : undefined;
+  if (found === undefined) return [];
+  // Pods of the older version that are ready already work with whatever another workload has migrated.
+  const isTolerated = origin?.availability === 'now' && !found.isOwn;
+  return (found.isLikely && !isTolerated ? refuseUnlessChosen : warn)(
+    `${found.message}, and a rollback does not undo that`,
+  );
+}
+
+const schemaSetting = /(?:schema|migrations?|db|database|flyway|alembic)[-_.]?(?:version|revision|target|level)$/i;
+
+function checkOlderSchema({ cluster, revertedChangeAt }: PlanEffect, change: WorkloadChange): Objection[] {
+  // A version that is not a number may be older too.
+  const setting = change.containers
+    .flatMap(({ changedSettings }) => changedSettings)
+    .find(
+      ({ name, before, after }) => schemaSetting.test(name) && before && after && !(Number(after) > Number(before)),
+    );
+  if (setting === undefined) return [];
+  const message = `${change.name} would go back to an earlier ${setting.name}`;
+  const since = listMigrationJobs(cluster, change.workload).find(({ job }) => {
+    const createdAt = parseInstant(job.metadata.creationTimestamp);
+    return revertedChangeAt && createdAt && createdAt >= revertedChangeAt;
+  });
+  return since === undefined
+    ? warn(`${message}, which does not undo a migration that has run since`)
+    : refuseUnlessChosen(`${message}, but Job ${since.job.metadata.name} has migrated the database since the change`);
+}
+
+function checkRecreatedImage({ cluster }: PlanEffect, workload: Deployment): Objection[] {
+  const { template } = workload.spec;
+  return listMigrationJobs(cluster, { object: workload, normalized: workload, template }).flatMap((run) =>
+    run.template.spec.containers.flatMap(({ image }) => {
+      const own = template.spec.containers.find((container) => getRepository(container.image) === getRepository(image));
+      if (own === undefined || own.image === image || isDowngrade(own.image, image)) return [];
+      return warn(
+        `Job ${run.job.metadata.name} ran the migrations of ${image}, and ${workload.metadata.name} would run ${own.image}`,
       );
     }),
+  );
+}
+
+const migration: SafetyRule = {
+  id: 'migration',
+  check: (effect) => [
+    ...effect.workloads.flatMap((change) => checkOlderImage(effect, change)),
+    ...listReturningWorkloads(effect).flatMap((change) => checkOlderSchema(effect, change)),
+    ...listRecreatedWorkloads(effect).flatMap((workload) => checkRecreatedImage(effect, workload)),
+  ],
 };
 
 /** The rules about returning to an earlier state. */
-export const goingBackRules = [revisionHealth, migration, revisionNotAtFault, revisionAge];
+export const rollbackRules = [revisionHealth, migration, revisionNotAtFault, revisionAge];
