@@ -110,7 +110,7 @@ export function selectFindings(
     const analysis = state.analyses[finding.rank - 1];
     return analysis ? { finding, analysis } : [];
   });
-  const kept = addBlamedChange(state, known, { objects, alerts }, suggestActions);
+  const kept = addBlamedChange(state, known, { resources: distinct, objects, alerts }, suggestActions);
   const analyses = kept.map(({ analysis }) => analysis);
   const findings = renumber(
     kept.map(({ finding }) => finding),
@@ -188,6 +188,13 @@ interface KnownFinding {
   analysis: AnalysisResult;
 }
 
+/** The firing alerts, what they are about, and the objects that this was found to be. */
+interface Alerting {
+  alerts: readonly Pick<Alert, 'severity' | 'startedAt'>[];
+  resources: readonly Resource[];
+  objects: readonly KubeObject[];
+}
+
 /** Below this, a rule's cause may be an effect of a change that it does not know. */
 const certainConfidence = 0.8;
 
@@ -198,7 +205,7 @@ const certainConfidence = 0.8;
 function addBlamedChange(
   { cluster }: StateAnalysis,
   known: readonly KnownFinding[],
-  { objects, alerts }: { objects: readonly KubeObject[]; alerts: readonly Pick<Alert, 'severity' | 'startedAt'>[] },
+  { resources, objects, alerts }: Alerting,
   suggestActions: (analysis: AnalysisResult) => SuggestedAction[],
 ): readonly KnownFinding[] {
   const causes = known.filter(({ analysis }) => !isSymptom(analysis));
@@ -207,6 +214,7 @@ function addBlamedChange(
     causes.some(({ analysis }) => analysis.confidence >= certainConfidence);
   if (alerts.length === 0 || isExplained) return known;
   const blamed = explainAlert(cluster, objects, {
+    resources,
     since: alerts.flatMap(({ startedAt }) => startedAt ?? []).sort()[0],
     isSevere: alerts.some(({ severity }) => severity === 'critical' || severity === 'high'),
     knownCause: causes.map(({ analysis }) => classifyCause(analysis))[0],

@@ -53,10 +53,18 @@ interface Situation {
   changes?: Change[];
   reads?: RecordedQuery[];
   alert?: Pick<Alert, 'severity' | 'startedAt'>;
+  /** The kind by which the alert names `front`. */
+  kind?: string;
 }
 
 /** Diagnoses an alert on Service `front`, which began five minutes ago. */
-function investigate({ objects, changes = [], reads = [], alert = { severity: 'critical' } }: Situation) {
+function investigate({
+  objects,
+  changes = [],
+  reads = [],
+  alert = { severity: 'critical' },
+  kind = 'Service',
+}: Situation) {
   const history: RecordedQuery = {
     query: { verb: 'signals', of: 'changes' },
     result: { is: 'changes', items: changes },
@@ -64,7 +72,7 @@ function investigate({ objects, changes = [], reads = [], alert = { severity: 'c
   const record = cluster(objects, { reads: [...reads, history] });
   const { diagnosis: result, analyses } = selectFindings(
     analyzeRecord(record),
-    [{ kind: 'Service', namespace: 'shop', name: 'front' }],
+    [{ kind, namespace: 'shop', name: 'front' }],
     (analysis) => suggestRemediations(analysis, guardrails, record),
     [{ startedAt: at(300), ...alert }],
   );
@@ -265,6 +273,20 @@ describe('the change that explains a failure', () => {
     const objects = silent.map((item) => (item === settings ? tuned : item));
     const { finding } = investigate({ objects, changes: [change], reads: [frontErrors] });
     expect(finding?.evidence[0]?.message).toMatch(/changed from "….{9,30}-Xmx1g" to "….{9,30}-Xmx1m"/);
+  });
+
+  it.each([
+    ['Service', 'Service'],
+    ['Service', 'Application'],
+    ['Deployment', 'Workload'],
+  ])('can be the deletion of the %s that an alert on the %s is about', (goneKind, kind) => {
+    const gone = find(silent, goneKind, 'front');
+    const release = updated(find(silent, 'Deployment', 'orders'), 340, ({ spec }) => {
+      spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
+    });
+    const objects = silent.filter((item) => item !== gone);
+    const { fixes } = investigate({ objects, changes: [release, deleted(gone, 320)], kind });
+    expect(fixes[0]).toBe(`Recreate ${goneKind} front`);
   });
 
   it('is not a deletion that has been undone', () => {

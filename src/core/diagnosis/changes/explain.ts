@@ -1,6 +1,7 @@
 import { describeFieldDiff } from '../../../contracts/changes/change.ts';
 import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { Json } from '../../../contracts/common/json.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
@@ -137,6 +138,8 @@ export function classifyCause(analysis: AnalysisResult): Clues['knownCause'] {
 export interface AlertClues extends Omit<Clues, 'text'> {
   /** Whether it is severe enough to undo a change for, even if nothing in the cluster shows a failure. */
   isSevere: boolean;
+  /** What it is about, which may no longer exist. */
+  resources: readonly Resource[];
 }
 
 /** An alert alone is weaker evidence than errors are: it may be a false alarm, or about something outside the cluster. */
@@ -148,7 +151,7 @@ const unconfirmedFactor = 0.6;
  * @returns The finding, the objects that must recover, and the lines of its evidence that describe the changes.
  */
 export function explainAlert(cluster: ClusterState, objects: readonly KubeObject[], clues: AlertClues) {
-  const found = explain(cluster, objects, { ...clues, text: '' });
+  const found = explain(cluster, [...objects, ...listDeleted(cluster, clues.resources)], { ...clues, text: '' });
   if (found === undefined) return undefined;
   const affected = [
     ...objects.map(toTarget),
@@ -171,6 +174,17 @@ export function explainAlert(cluster: ClusterState, objects: readonly KubeObject
     },
   };
 }
+
+/** Lists the deleted objects that resources stand for. An alert may name a workload or application without its kind. */
+const listDeleted = (cluster: ClusterState, resources: readonly Resource[]): Target[] =>
+  resources.flatMap(({ kind, namespace, name }) =>
+    listDifferences(cluster, namespace)
+      .flatMap(({ type, target }) => (type === 'deleted' && target.namespace === namespace ? target : []))
+      .filter((target) => target.name === name && listAlertKinds(target.kind).includes(kind)),
+  );
+
+const listAlertKinds = (kind: string): string[] =>
+  isWorkloadKind(kind) ? [kind, 'Workload', 'Application'] : kind === 'Service' ? [kind, 'Application'] : [kind];
 
 function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: AnalysisResult): AnalysisResult {
   const [{ difference, confidence }] = explanation.changes;

@@ -78,6 +78,7 @@ export function weighLink(
       if (isAt('scheduling')) return type === 'updated' ? 0.7 : 0;
       return type === 'updated' && view.problems.some(({ pod }) => pod.spec.nodeName === target.name) ? 0.1 : 0;
   }
+  if (target.kind === 'Namespace' && type === 'created') return 0;
   // Without its limits, a quota rejects nothing.
   if (target.kind === 'ResourceQuota' && type !== 'created' && difference.fields.every(({ after }) => !after)) return 0;
   if (admissionKinds.test(target.kind)) return isAt('creation') ? 1 : type !== 'deleted' && isAt('crash') ? 0.1 : 0;

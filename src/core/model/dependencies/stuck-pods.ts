@@ -288,7 +288,10 @@ function findInternalFailure(context: Context): Suspicion | undefined {
   }
   const errors = listNewErrors(cluster, view);
   const isSudden = errors.some(({ since }) => since !== undefined && hadWorked(pod, since));
-  const isFailing = errors.some(({ template }) => template.endsWith(' 5xx')) || hasClientImpact(cluster, object, view);
+  const isFailing =
+    failsToCall(context, object) ||
+    errors.some(({ template }) => template.endsWith(' 5xx')) ||
+    hasClientImpact(cluster, object, view);
   if (!isSudden || !isFailing || (failedCalls.length === 0 && mayBeRelaying(context))) return undefined;
   const message = 'worked before, and nothing points to a dependency';
   return { pods: [pod], evidence: [...errors.map(toNovelEvidence), describe(pod, message)] };

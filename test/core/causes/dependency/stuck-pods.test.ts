@@ -129,6 +129,11 @@ describe('a restart is planned', () => {
       'Restart tickets',
     ],
     [
+      'for a pod whose local proxy hangs, although nothing logs a status',
+      app('billing', [failing('ERROR Get "http://127.0.0.1:15001/v1/#": context deadline exceeded')], sidecar),
+      'Restart billing',
+    ],
+    [
       'for the only pod if it loses a server and an external address together, and not for the server',
       [
         ...app('billing', [[...failing(timeout('stock')), [timeout('api.example.com'), 92, 0]]], calling('stock')),
