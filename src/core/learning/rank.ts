@@ -1,3 +1,4 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy, StrategyCounts, Weights } from '../../contracts/learning/strategy.ts';
@@ -91,8 +92,10 @@ function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: Hist
     ...(lastFailure ? [`retry after "${lastFailure.fix.title}" failed`] : []),
     plan.basis,
   ].join('; ');
+  // That reverts of other changes have worked does not make this change more likely to be the cause.
+  const stated = isRevertAction(plan.action.id) && !hasWorkedHere ? Math.min(estimate, plan.confidence) : estimate;
   // Rounding down keeps an estimate from reaching a threshold that it is below.
-  const confidence = strategies.some(hasHistory) ? Math.floor(estimate * 100 + 1e-6) / 100 : plan.confidence;
+  const confidence = strategies.some(hasHistory) ? Math.floor(stated * 100 + 1e-6) / 100 : plan.confidence;
   const advice = suggestion === undefined ? 0 : { prefer: 1, avoid: -1 }[suggestion.kind];
   return { plan: { ...plan, strategy, basis, confidence }, estimate, advice, lastResult: getLastResult(records.fix) };
 }

@@ -2,9 +2,10 @@ import { expect, test } from 'vitest';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import type { Episode } from '../../../src/contracts/learning/episode.ts';
+import type { Strategy } from '../../../src/contracts/learning/strategy.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
-import { findExclusion } from '../../../src/core/learning/exclusions.ts';
 import { hashFix } from '../../../src/core/learning/fixes.ts';
+import { rankPlans } from '../../../src/core/learning/rank.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../src/core/planning/build-plan.ts';
 import { app, deployment, guardrails, podTemplate, target, toState } from '../actions/fixtures.ts';
 
@@ -32,5 +33,24 @@ test.each([
   const fix = { title: failed.title, hash: hashFix(failed), call: { ...failed.action, target: failed.target } };
   const earlier = [{ fix, decision: 'approved', outcome: 'failure' } as Episode];
   const history = { strategies: [], attempts: earlier, earlier, settings: learning, now: toInstant(0) };
-  expect(findExclusion(planImage(from, to), history)).toBe(exclusion);
+  expect(rankPlans([{ plan: planImage(from, to) }], history).refusals[0]).toBe(exclusion);
+});
+
+test.each([
+  ['workload.set-image', 0.76],
+  ['change.revert', 0.3],
+])('after four successes of %s elsewhere, a plan with a confidence of 0.3 states %d', (id, confidence) => {
+  const built = planImage('cart:3', 'cart:2');
+  const plan = { ...built, action: { ...built.action, id }, confidence: 0.3 };
+  const now = toInstant(0);
+  const counts = { attempts: 4, successes: 4, failures: 0, unknown: 0, recurrences: 0, rejections: 0, edits: 0 };
+  const record: Partial<Strategy> = {
+    name: id,
+    scope: { level: 'cause' },
+    counts,
+    weights: { good: 4, bad: 0, at: now },
+    fixes: [],
+  };
+  const history = { strategies: [record as Strategy], attempts: [], earlier: [], settings: learning, now };
+  expect(rankPlans([{ plan }], history).plans[0]?.confidence).toBe(confidence);
 });
