@@ -16,7 +16,7 @@ import {
   released,
 } from '../causes/examples/cart.ts';
 import { diagnoseExample } from '../causes/examples/example.ts';
-import { configMap } from '../diagnosis/builders/network.ts';
+import { configMap, object } from '../diagnosis/builders/network.ts';
 import { ago, container, crashLoopStatus, service, waiting } from '../diagnosis/builders/objects.ts';
 import { type Fixture, type UnknownRecord, workloadFixtures } from '../diagnosis/scenarios/fixtures.ts';
 
@@ -165,6 +165,51 @@ test.each([
   expect(plan).toBeUndefined();
   expect(suggestions[0]).toMatchObject({ id: 'workload.set-pull-secret', inputs: [{ name: 'name' }] });
   expect(JSON.stringify(suggestions)).not.toContain(other);
+});
+
+describe('a similar name', () => {
+  const old = { creationTimestamp: ago(9000) };
+  const running = (name: string, serviceName = name) => [
+    ...workloadFixtures(`shop/${name}`),
+    service(serviceName, name),
+  ];
+  const route = (name: string) => {
+    const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } }];
+    return object('Ingress', 'shop', { metadata: old, spec: { rules: [{ http: { paths } }] } });
+  };
+  const scaler = (name: string, target: string) =>
+    object('HorizontalPodAutoscaler', name, {
+      metadata: old,
+      spec: { maxReplicas: 5, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: target } },
+    });
+
+  test.each<[string, Fixture[], string]>([
+    ['a backend without its suffix', [route('ledger-api'), ...running('ledger')], 'ledger'],
+    ['a backend with another suffix', [route('tiles-http'), ...running('tiles-server')], 'tiles-server'],
+    ['the remaining Service of a workload', [route('vault'), ...running('vault', 'vault-admin')], 'vault-admin'],
+    ['a workload named like the HPA', [scaler('mailer', 'sender'), ...running('mailer')], 'mailer'],
+    ['a workload named like the HPA without its suffix', [scaler('etl-hpa', 'etl-v1'), ...running('etl')], 'etl'],
+    [
+      'a workload whose name starts with that of a Service',
+      [
+        service('billing', 'billing', { selector: { app: 'billing', team: 'pay' } }),
+        ...workloadFixtures('shop/billing-worker', { labels: { team: 'pay' } }),
+      ],
+      'billing-worker',
+    ],
+  ])('is only suggested: %s', async (_, fixtures, name) => {
+    const { plan, suggestions } = await diagnose(fixtures);
+    expect(plan).toBeUndefined();
+    const suggested = suggestions.flatMap(({ inputs = [] }) => inputs.flatMap((input) => input.suggestions ?? []));
+    expect(suggested).toEqual([expect.stringContaining(name)]);
+  });
+
+  test.each<[string, Fixture[], object]>([
+    ['a backend', [route('legder'), ...running('ledger')], { service: 'ledger' }],
+    ['a scale target', [scaler('main', 'mialer'), ...running('mailer')], { workload: 'mailer' }],
+  ])('is used if %s is an evident typo', async (_, fixtures, params) => {
+    expect((await diagnose(fixtures)).plan?.action.params).toMatchObject(params);
+  });
 });
 
 describe('if two sides disagree', () => {

@@ -122,22 +122,30 @@ export const ingressBackendMissing = defineCause({
         const route = findSubject(context);
         if (route === undefined || facts.namespace !== object.namespace) return undefined;
         const from = { service: facts.service };
-        const intended = findIntendedService(context, route, from.service);
-        if (intended === undefined)
+        const candidates = listSimilarServices(context);
+        const keepsPort = (service: Service) =>
+          getRouteBackends(route).every(
+            (backend) => backend.service !== from.service || exposesPort(service, backend.port),
+          );
+        const intended = candidates.find(({ metadata }) => metadata.name === facts.suggested);
+        if (intended === undefined) {
+          const suggestions = candidates.slice(0, 5).map(({ metadata }) => metadata.name);
+          const needsPort = candidates.length > 0 && !candidates.some(keepsPort);
           return {
             params: { from },
-            inputs: [askText('service', `The Service to use instead of ${from.service}`)],
+            inputs: [
+              { ...askText('service', `The Service to use instead of ${from.service}`), suggestions },
+              ...(needsPort ? [askInteger('port', 'The port of that Service')] : []),
+            ],
             reason: 'No running Service is a clear replacement.',
           };
+        }
         const service = intended.metadata.name;
-        const keepsPort = getRouteBackends(route).every(
-          (backend) => backend.service !== from.service || exposesPort(intended, backend.port),
-        );
-        const port = keepsPort ? undefined : pickOnly(intended.spec.ports ?? [])?.port;
+        const port = keepsPort(intended) ? undefined : pickOnly(intended.spec.ports ?? [])?.port;
         return {
           params: { from, service, ...(port !== undefined && { port }) },
-          source: service === facts.suggested ? 'typo' : findNamesake(context) ? 'linked' : 'estimate',
-          reason: `${service} is the only running Service that matches the name of the backend or its workload.`,
+          source: 'typo',
+          reason: `${service} is the only running Service with a nearly identical name.`,
         };
       },
     },
@@ -245,21 +253,15 @@ const findNamesake = ({ analysis, cluster, facts }: FixContext<{ service: string
     ({ object, hasReplicas }) => hasReplicas && object.metadata.name === facts.service,
   );
 
-function findIntendedService(
-  context: FixContext<{ service: string; suggested: string | undefined }>,
-  route: KubeObject,
-  missing: string,
-): Service | undefined {
-  const { cluster, facts } = context;
+/** Lists the running Services of the missing backend's workload, or else those with a similar name. */
+function listSimilarServices(context: FixContext<{ service: string; suggested: string | undefined }>): Service[] {
+  const { analysis, cluster, facts } = context;
   const namesake = findNamesake(context);
   const candidates =
     namesake === undefined
-      ? [...(getServicesByName(cluster, route.metadata.namespace)?.values() ?? [])]
+      ? [...(getServicesByName(cluster, analysis.object.namespace)?.values() ?? [])].filter(
+          ({ metadata: { name } }) => name === facts.suggested || stripRole(name) === stripRole(facts.service),
+        )
       : listServicesOf(cluster, namesake);
-  const services = candidates.filter((service) => isServing(cluster, service));
-  if (namesake !== undefined) return pickOnly(services);
-  return (
-    services.find(({ metadata }) => metadata.name === facts.suggested) ??
-    pickOnly(services.filter(({ metadata }) => stripRole(metadata.name) === stripRole(missing)))
-  );
+  return candidates.filter((service) => isServing(cluster, service));
 }

@@ -169,8 +169,8 @@ export const selectorMatchesNothing = defineCause({
         if (service === undefined || closest === undefined || !mayServe(closest.workload, service)) return undefined;
         const { workload, differences, hasSameName } = closest;
         const isTypo = differences.every(({ expected, actual = '' }) => isEvidentTypo(expected, actual));
-        const isRelated =
-          hasSameName || isTypo || workload.object.metadata.name.startsWith(`${service.metadata.name}-`);
+        const isCertain = hasSameName || isTypo;
+        const isRelated = isCertain || workload.object.metadata.name.startsWith(`${service.metadata.name}-`);
         // A sibling component with a Service of its own does not replace a deleted workload.
         if (!isRelated && listServicesOf(cluster, workload).length > 0) return undefined;
         const sameKeys = Object.fromEntries(
@@ -179,7 +179,7 @@ export const selectorMatchesNothing = defineCause({
         const withStable = { ...sameKeys, ...getStableLabels(workload.object) };
         const hasAllKeys = differences.every(({ actual }) => actual !== undefined);
         const selector = pickExclusiveSelector(cluster, workload, hasAllKeys ? [sameKeys, withStable] : [withStable]);
-        if (selector !== undefined && !isRelated)
+        if (selector !== undefined && !isCertain)
           return askFor(
             {},
             {

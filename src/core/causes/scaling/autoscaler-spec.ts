@@ -161,26 +161,21 @@ export const autoscalerTargetMissing = defineCause({
           )
           .filter((workload) => listAutoscalers(cluster, workload).every(({ metadata }) => metadata.name === ownName));
         if (unscaled.length === 0) return undefined;
-        const names = [
-          missing,
-          correctTypo(
-            missing,
-            unscaled.map(({ name }) => name),
-          ),
-          ownName.replace(/-(?:hpa|autoscaler)$/, ''),
-        ];
-        const [match] = names.flatMap((name) => pickOnly(unscaled.filter((workload) => workload.name === name)) ?? []);
+        const find = (name: string | undefined) => pickOnly(unscaled.filter((workload) => workload.name === name));
+        const names = unscaled.map(({ name }) => name);
+        const match = find(missing) ?? find(correctTypo(missing, names));
         if (match !== undefined)
           return {
             params: { kind: match.kind, workload: match.name },
-            source: match.name === missing ? 'state' : match.name === names[1] ? 'typo' : 'estimate',
-            reason: `${match.name} has no other autoscaler and matches the name of the HPA or its target.`,
+            source: match.name === missing ? 'state' : 'typo',
+            reason: `${match.name} has no other autoscaler and matches the name of the HPA's target.`,
           };
-        const kind = oldKind === 'StatefulSet' ? oldKind : 'Deployment';
+        const namesake = find(ownName.replace(/-(?:hpa|autoscaler)$/, ''));
+        const kind = namesake?.kind ?? (oldKind === 'StatefulSet' ? oldKind : 'Deployment');
         return {
           params: { kind },
-          inputs: [askText('workload', `The ${kind} to scale`)],
-          reason: 'No workload has a similar name.',
+          inputs: [{ ...askText('workload', `The ${kind} to scale`), suggestions: namesake ? [namesake.name] : [] }],
+          reason: `No workload is a clear replacement for ${missing}.`,
         };
       },
     },
