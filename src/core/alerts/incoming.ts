@@ -78,6 +78,10 @@ export function takeAlertBatch<T>(alerts: readonly T[]): T[] {
 /** Whether any of the incident's alerts has not resolved. */
 export const hasFiringAlerts = ({ alerts, resolvedAlerts = 0 }: Incident): boolean => alerts > resolvedAlerts;
 
+/** Whether an alert fires, or the problem has returned since the alerts resolved. */
+export const hasOutage = (incident: Incident): boolean =>
+  hasFiringAlerts(incident) || incident.recurredAt !== undefined;
+
 /** The possible results of ingesting an alert. */
 export const IngestResult = ['opened', 'joined', 'refired', 'counted', 'repeated', 'resolved', 'ignored'] as const;
 export type IngestResult = (typeof IngestResult)[number];

@@ -24,8 +24,11 @@ export type RevalidationResult =
    * The problem is no longer detected. Only `healthy` proves recovery; `absent` and `idle` (no desired pods) do not.
    */
   | { is: 'gone'; state: 'healthy' | 'absent' | 'idle'; message: string }
-  /** `signal: 'gone'` means that no problem is detected but the workload is not yet confirmed healthy. */
-  | { is: 'changed'; message: string; signal?: 'gone' }
+  /**
+   * `signal` is `gone` if no problem is detected but the workload is not yet confirmed healthy, and `present` if the same
+   * analyzer reports it with other facts.
+   */
+  | { is: 'changed'; message: string; signal?: 'gone' | 'present' }
   | { is: 'unknown'; message: string };
 
 /**
@@ -72,7 +75,8 @@ export function revalidatePrecondition(precondition: Precondition, record: Clust
       ) {
         return { is: 'valid' };
       }
-      return { is: 'changed', message: `${objectRef}: ${describeFactChanges(precondition.facts, current.facts)}` };
+      const message = `${objectRef}: ${describeFactChanges(precondition.facts, current.facts)}`;
+      return { is: 'changed', message, signal: 'present' };
     }
     case 'healthy': {
       const { analyses, view } = analyzeCandidate(cluster, object);

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { Precondition } from '../../../src/contracts/remediation/plan.ts';
 import { analyzeCluster } from '../../../src/core/diagnosis/analyze-cluster.ts';
 import { revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.ts';
+import { runChecks } from '../execution/verification/fixtures.ts';
 import {
   clusterRecord,
   container,
@@ -33,6 +34,14 @@ const precondition = ((): Precondition => {
 })();
 
 const bigger = container({ resources: { limits: { memory: '512Mi' } } });
+test("a verification does not give the plan's own change as the reason for not confirming a recovery", () => {
+  const objects = withContainerStatus(crashLoopStatus('app', 137, 'OOMKilled'), [bigger]);
+  const revalidation = revalidatePrecondition(precondition, clusterRecord(objects));
+  expect(runChecks([{ at: 700, revalidation }]).message).toBe(
+    'Recovery was not confirmed in time: Deployment cart: the original problem is still present.',
+  );
+});
+
 const rows: [string, Precondition, KubeObject[], Parameters<typeof clusterRecord>[1], string, RegExp][] = [
   ['unchanged state', precondition, unhealthy, {}, 'valid', /^$/],
   [

@@ -10,7 +10,7 @@ import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import { requireCluster } from '../../../access/tenancy/clusters.ts';
 import { isVisibleToProject } from '../../../access/tenancy/projects.ts';
-import { hasFiringAlerts } from '../../../alerts/incoming.ts';
+import { hasOutage } from '../../../alerts/incoming.ts';
 import { hasHealthyPods, suspectChange } from '../../../causes/changes/suspect-change.ts';
 import { podsStuck } from '../../../causes/dependency/stuck-pods.ts';
 import { getCause } from '../../../causes/registry.ts';
@@ -36,7 +36,7 @@ import {
   listRemovedPods,
   listSubjects,
 } from './subjects.ts';
-import { checkWorkload } from './workload.ts';
+import { checkWorkload, describeUnresolved } from './workload.ts';
 
 const Subject = z.strictObject({ object: Target, baseline: Baseline.optional() });
 type Subject = z.infer<typeof Subject>;
@@ -63,7 +63,7 @@ export const changeChecker: PreconditionChecker = {
   async check(precondition, context) {
     const { tenant, incident } = context.proposal;
     const stored = await loadItem(context.ports.store, schemas.incident, keys.incident(tenant, incident));
-    return stored && !hasFiringAlerts(stored.value)
+    return stored && !hasOutage(stored.value)
       ? { is: 'gone', state: 'healthy', message: 'all alerts have resolved' }
       : analyzerChecker.check(precondition, context);
   },
@@ -196,8 +196,7 @@ async function readObject(
 function toFindingCheck(unresolved: RevalidationResult | undefined): RecoveryCheck {
   if (unresolved === undefined) return { is: 'passed' };
   if (unresolved.is === 'unknown') return unresolved;
-  const message = unresolved.is === 'valid' ? 'the original problem is still present' : unresolved.message;
-  return { is: 'waiting', message, isReady: true };
+  return { is: 'waiting', message: describeUnresolved(unresolved), isReady: true };
 }
 
 /** A degraded workload in the same namespace blocks recovery. It may be a coincidence, so it causes no rollback. */

@@ -54,8 +54,7 @@ export function checkWorkload(options: {
     checkRollout(rollout, isObserved, baseline) ??
     checkPods(rollout) ??
     checkEndpoints(namespaceHealth.health.services, rollout, baseline);
-  const problem =
-    unready ?? (revalidation?.is === 'valid' ? 'the original problem is still present' : revalidation?.message);
+  const problem = unready ?? (revalidation && describeUnresolved(revalidation));
   if (problem === undefined) return toPassedCheck(rollout.pods ?? []);
   return {
     is: 'waiting',
@@ -66,6 +65,12 @@ export function checkWorkload(options: {
     ...(isObserved && measureProgress(rollout)),
   };
 }
+
+/** Says why a finding has not resolved. Its facts differ because of the plan's own change, which is not the reason. */
+export const describeUnresolved = (result: RevalidationResult): string =>
+  result.is === 'valid' || (result.is === 'changed' && result.signal === 'present')
+    ? 'the original problem is still present'
+    : result.message;
 
 /** Builds a passed check that lets the caller notice restarts and readiness changes of these pods between checks. */
 export function toPassedCheck(pods: readonly Pod[]): RecoveryCheck {
