@@ -2,7 +2,7 @@ import Box from '@cloudscape-design/components/box';
 import ColumnLayout from '@cloudscape-design/components/column-layout';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
-import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { describeRejections, type IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { findMatchingPage } from '../../src/contracts/incidents/matching-page.ts';
 import { useIncidentLog } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
@@ -57,6 +57,11 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
             <Box>
               <InlineText text={incident.reason} maxLength={1000} />
             </Box>
+            {[...new Set(describeRejections(details))].map((text) => (
+              <Box key={text}>
+                <InlineText text={text} maxLength={1000} />
+              </Box>
+            ))}
             {incident.triage !== undefined && (
               <Box color="text-body-secondary">
                 <InlineText text={incident.triage.summary} maxLength={600} />

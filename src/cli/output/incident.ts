@@ -1,4 +1,4 @@
-import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import { describeRejections, type IncidentDetails } from '../../contracts/api/incidents.ts';
 import { summarizeChanges } from '../../contracts/changes/report.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
@@ -34,7 +34,7 @@ export function formatIncident(details: IncidentDetails, commandPrefix: string):
           `${draft.runbook.name}: ${draft.message} Review it: ${commandPrefix} runbooks show ${draft.runbook.name}`,
         )
       : []),
-    ...section('Status', incident.reason),
+    ...formatSection('Status', [incident.reason, ...describeRejections(details)].map(sanitizeLine), options),
     ...(incident.assignee
       ? section('Assignee', `${incident.assignee}${incident.acknowledged ? ' (acknowledged)' : ''}`)
       : []),

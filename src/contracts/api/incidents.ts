@@ -99,6 +99,17 @@ export const listWaitingPlans = ({ approvalRequests, remediations }: IncidentDet
       status === 'approved' && remediations.some((item) => item.proposal === proposal && item.status === 'waiting'),
   );
 
+/** Describes each plan that a user rejected, oldest first. Declining a question about a running plan is not one. */
+export const describeRejections = ({ decisions, approvalRequests, proposals }: IncidentDetails): string[] =>
+  decisions
+    .filter(({ verdict }) => verdict === 'rejected')
+    .sort((a, b) => a.at.localeCompare(b.at))
+    .flatMap(({ approvalRequest, by, reason }) => {
+      const request = approvalRequests.find(({ id, kind }) => id === approvalRequest && kind === 'plan_approval');
+      const plan = proposals.find(({ id }) => id === request?.proposal)?.plan;
+      return plan ? `${by} rejected "${plan.title}"${reason ? `: ${reason}` : ''}` : [];
+    });
+
 const KubernetesName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'must be a Kubernetes name');
 
 /** An alert that a user submits for investigation. */
