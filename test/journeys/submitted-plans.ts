@@ -104,8 +104,8 @@ export async function runSubmittedPlansJourney(target: JourneyTarget): Promise<v
 
   const readProgress = async () => (await owner.call<SubmissionStatus>(`/incidents/${incident}/proposals`)).proposals;
   await until(
-    'both plans to be verified',
-    async () => (await readProgress()).filter(({ status }) => status === 'recovered').length === 2,
+    'both plans to be applied',
+    async () => (await readProgress()).filter(({ status }) => status === 'unverified').length === 2,
   );
   expect(await readProgress()).toMatchObject([
     { approvedBy: [by] },

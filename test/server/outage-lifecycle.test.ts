@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { scenarios } from '../../src/adapters/demo/scenarios.ts';
+import { formatIncident } from '../../src/cli/output/incident.ts';
 import { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { secondsBetween } from '../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../src/contracts/config/settings.ts';
 import { isNoStronger } from '../../src/core/learning/amounts.ts';
 import { startRunbookServer } from './support/executions.ts';
@@ -84,6 +86,21 @@ describe('a rejection', () => {
     expect(server.appliedCount(), 'only the test has written').toBe(1);
   });
 
+  test('is shown on the incident while the next fix waits', async () => {
+    const server = await start();
+    const source = manualRunbook.replace('MailQueueBacklogGrowing', cart.alertname);
+    await server.send('POST', '/api/v1/runbooks', { as: 'owner', body: { source } });
+    await server.send('POST', '/api/v1/runbooks/mail-queue/active', { as: 'owner', body: { version: 1 } });
+    await server.fire(cart);
+    const request = await server.until('a plan', () => findPendingApproval(server));
+    const body = { verdict: 'rejected', planHash: request.planHash, reason: 'wrong queue' } as const;
+    await server.decide(request, { as: 'ada', body });
+    await server.until('the next plan', () => findPendingApproval(server));
+    expect(formatIncident(await server.details(request.incident), 'mendgate')).toMatch(
+      /ada rejected ".+":\s+wrong\s+queue/,
+    );
+  });
+
   test('rules out another action that makes the same change', async () => {
     const server = await start({ scenario: 'demo-image' });
     await server.fire({ ...cart, deployment: 'checkout' });
@@ -102,6 +119,58 @@ describe('a rejection', () => {
       'workload.set-resources',
     ]);
   });
+});
+
+describe('an alert that resolves before the fix is rolled back', () => {
+  const search = { ...cart, deployment: 'search' };
+  async function rollBack(maxAttempts: number) {
+    const server = await start({
+      scenario: 'demo-leak',
+      config: (defaults) => ({ ...config(defaults), workflow: { ...defaults.workflow, maxAttempts } }),
+    });
+    await server.fire(search);
+    const request = await server.until('a plan', () => findPendingApproval(server));
+    await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+    await server.until('the change', async () => server.appliedCount() || undefined);
+    await server.resolve(search);
+    await server.until('the rollback', async () =>
+      (await server.log(request.incident)).find(({ event }) => event === 'outcome_learned'),
+    );
+    await server.pass(300);
+    return server;
+  }
+
+  test('leaves the incident escalated, until the alert has fired and resolved again', async () => {
+    const server = await rollBack(1);
+    expect(await server.incident()).toMatchObject({ status: 'escalated' });
+    await server.fire(search);
+    await server.resolve(search);
+    await server.pass(120);
+    expect(await server.incident()).toMatchObject({ status: 'closed', closedAs: 'resolved' });
+  });
+
+  test('does not withdraw the next fix, or close the incident when that is rejected', async () => {
+    const server = await rollBack(3);
+    expect(await server.decideAll('rejected')).toHaveLength(1);
+    await server.pass(120);
+    expect(await server.incident()).toMatchObject({ status: 'escalated' });
+  });
+});
+
+test('a flapping alert must stay resolved for longer than its cycle before a fix counts', async () => {
+  const server = await start();
+  for (let cycle = 0; cycle < 4; cycle++) {
+    await server.fire(cart);
+    await server.until('a plan', () => findPendingApproval(server));
+    await server.pass(300);
+    await server.resolve(cart);
+  }
+  const resolvedAt = server.now();
+  expect(await server.incident()).toMatchObject({ status: 'waiting', flapping: true });
+  await server.decideAll('approved');
+  const { status, closedAt = resolvedAt } = await server.incident();
+  expect(status).toBe('recovered');
+  expect(secondsBetween(resolvedAt, closedAt)).toBeGreaterThan(300);
 });
 
 test('a runbook is skipped for an incident that it did not help, until it has a new version', async () => {

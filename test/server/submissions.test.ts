@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ApprovalList } from '../../src/contracts/api/approvals.ts';
 import { SubmissionStatus } from '../../src/contracts/api/submissions.ts';
 import { IncidentState, StateStep } from '../../src/contracts/incidents/state.ts';
@@ -6,7 +6,13 @@ import { pollUntil } from '../../tools/k8s/poll.ts';
 import { propose, runSubmittedPlansJourney } from '../journeys/submitted-plans.ts';
 import { expectProblem, type HttpTestServer, startTestServer, type TestRequest } from './support/http.ts';
 import { editUser, signInByLink } from './support/sign-in.ts';
-import { findEndedIncident, findPendingApproval, type TestUserName, tokenFor } from './support/test-server.ts';
+import {
+  findEndedIncident,
+  findPendingApproval,
+  type TestServerOptions,
+  type TestUserName,
+  tokenFor,
+} from './support/test-server.ts';
 
 const location = { cluster: 'demo', namespace: 'shop' };
 const scale = (replicas: number) => propose('workload.scale', 'web', { replicas });
@@ -92,6 +98,34 @@ test('needs another user under a policy that auto-approves everything, and ignor
   expect(server.appliedCount()).toBe(0);
   await approveNext(server);
   expect(await server.until('the end', () => findEndedIncident(server))).toMatchObject({ status: 'recovered' });
+});
+
+describe('a plan without a cause', () => {
+  async function run(proposal: object, options: TestServerOptions) {
+    const server = await startTestServer(options);
+    const { incident } = (await submit(server, { proposals: [proposal] })).body;
+    await approveNext(server);
+    const { status, reason } = await server.until('the end', () => findEndedIncident(server));
+    const { body } = await server.send('GET', `/api/v1/incidents/${incident}/proposals`, { as: 'bob' });
+    return { status, reason, ...SubmissionStatus.parse(body) };
+  }
+
+  test.each([
+    ['scales', scale(3)],
+    ['restarts', propose('workload.restart', 'web')],
+    ['gives more memory to', setMemory('512Mi')],
+  ])('that %s a healthy workload is applied, not verified, and needs nobody', async (_, proposal) => {
+    expect(await run(proposal, { scenario: 'demo-healthy' })).toMatchObject({
+      status: 'closed',
+      reason: expect.stringMatching(/^Applied, not verified: .*no symptom/),
+      succeeded: true,
+      proposals: [{ status: 'unverified' }],
+    });
+  });
+
+  test('is "Recovered" if it ends a symptom', async () => {
+    expect(await run(setMemory('256Mi'), {})).toMatchObject({ status: 'recovered', succeeded: true });
+  });
 });
 
 test('the submitter cannot approve through a sign-in link that they created for another user', async () => {

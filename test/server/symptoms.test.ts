@@ -8,13 +8,17 @@ import type { Cluster } from '../../src/core/ports.ts';
 import { buildAlertmanagerPayload, startTestServer } from './support/http.ts';
 import { findEndedIncident, findPendingApproval } from './support/test-server.ts';
 
-/** `earlier` is long before the incident, and `before` is just before the fix. */
-type Phase = 'earlier' | 'before' | 'after';
+/** `earlier` is long before the incident, `opening` is when it opened, and `before` is just before the fix. */
+type Phase = 'earlier' | 'opening' | 'before' | 'after';
 interface Surroundings {
   /** The lines that a workload logs every ten seconds. */
   logs?: Record<string, Partial<Record<Phase, string[] | 'forbidden'>>>;
   /** Further series. `seconds` counts from the approval, and is 0 before it. */
   metrics?: (seconds: number, now: number) => MetricSeries[];
+  /** Whether an external check of the Service `cart` passes. Without a value, it is not reported. */
+  check?: { before: boolean; after?: boolean };
+  /** For how long the plan waits for approval. */
+  waitSeconds?: number;
   /** Adds an alert on the requests to `cart`. */
   hasRequestAlert?: boolean;
   /** Whether the analyzers see the logs too. */
@@ -22,7 +26,9 @@ interface Surroundings {
   resolves?: boolean;
 }
 
-async function applyFix({ logs = {}, metrics, hasRequestAlert, isDiagnosed, resolves = true }: Surroundings) {
+async function applyFix(surroundings: Surroundings) {
+  const { logs = {}, metrics, check, hasRequestAlert, isDiagnosed, waitSeconds = 0, resolves = true } = surroundings;
+  const getPhase = () => (server.appliedCount() > 0 ? 'after' : 'before');
   let approvedAt: number | undefined;
   const getNow = () => toMillis(server.now()) / 1000;
   const observe = (cluster: Cluster): Cluster => ({
@@ -31,7 +37,7 @@ async function applyFix({ logs = {}, metrics, hasRequestAlert, isDiagnosed, reso
       const phases = logs[query.pod.split('-')[0] ?? ''];
       if (phases === undefined || (query.period === undefined && !isDiagnosed)) return cluster.logs(query);
       const { sinceSeconds = 60, untilSeconds } = query.period ?? {};
-      const lines = phases[untilSeconds ? 'earlier' : server.appliedCount() > 0 ? 'after' : 'before'] ?? [];
+      const lines = phases[!untilSeconds ? getPhase() : untilSeconds > waitSeconds + 900 ? 'earlier' : 'opening'] ?? [];
       if (lines === 'forbidden') throw new MendgateError('Forbidden', 'denied', 'Allow pods/log.');
       return `${lines.join('\n')}\n`.repeat(Math.ceil((sinceSeconds - (untilSeconds ?? 0)) / 10));
     },
@@ -39,6 +45,10 @@ async function applyFix({ logs = {}, metrics, hasRequestAlert, isDiagnosed, reso
       async read<S extends SignalType>(
         ...[signal, query]: [S, Parameters<NonNullable<Cluster['signals']>['read']>[1]]
       ) {
+        if (signal === 'checks' && check !== undefined && approvedAt !== undefined) {
+          const [ok, target] = [check[getPhase()], { kind: 'Service', namespace: 'shop', name: 'cart', port: 80 }];
+          return (ok === undefined ? [] : [{ type: 'http', target, ok }]) as SignalItem<S>[];
+        }
         if (signal !== 'metrics' || metrics === undefined || approvedAt === undefined)
           return cluster.signals?.read(signal, query);
         return metrics(getNow() - approvedAt, getNow()) as SignalItem<S>[];
@@ -60,6 +70,7 @@ async function applyFix({ logs = {}, metrics, hasRequestAlert, isDiagnosed, reso
   const alerts = [server.alertPayload(), ...(hasRequestAlert ? [buildAlertmanagerPayload(labels)] : [])];
   for (const alert of alerts) await server.deliver(alert);
   const request = await server.until('a plan', () => findPendingApproval(server));
+  server.advance(waitSeconds);
   approvedAt = getNow();
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   await server.until('the change', async () => server.appliedCount() || undefined);
@@ -96,6 +107,15 @@ describe('recovered', () => {
       'a workload that does not call the target keeps failing',
       { logs: { search: { before: [nginx(500)], after: [nginx(500)] } } },
     ],
+    [
+      'an error from when the incident opened stays away',
+      { logs: { web: { opening: [ledger], after: [chatter] } }, waitSeconds: 1200 },
+    ],
+    [
+      'an error from before the incident comes and goes',
+      { logs: { web: { earlier: [ledger], opening: [ledger], after: [ledger, chatter, chatter] } }, waitSeconds: 1200 },
+    ],
+    ['a failing external check passes', { check: { before: false, after: true }, hasRequestAlert: true }],
   ])('in one window if %s', async (_, surroundings) => {
     const { result } = await applyFix(surroundings);
     expect(result).toMatchObject({ verdict: 'recovered', message: 'All checks passed for 60 s (60 s required).' });
@@ -167,6 +187,21 @@ describe('applied, not verified', () => {
       'an error that used to be rare still fills the log',
       { logs: { web: { earlier: [ledger, ...Array(200).fill(chatter)], before: [ledger], after: [ledger] } } },
       /web still logs .*out of balance/,
+    ],
+    [
+      'an error from when the incident opened was absent at the approval, and returns',
+      { logs: { web: { opening: [ledger], after: [ledger, chatter, chatter] } }, waitSeconds: 1200 },
+      /web still logs .*out of balance/,
+    ],
+    [
+      'an external check still fails',
+      { check: { before: false, after: false }, hasRequestAlert: true },
+      /the http\/80 check of Service shop\/cart still fails/,
+    ],
+    [
+      'a failing external check disappears',
+      { check: { before: false }, hasRequestAlert: true },
+      /check of Service shop\/cart is no longer reported/,
     ],
     ['the ready pods log only errors', { logs: { cart: { after: [ledger] } } }, /cart keeps logging/],
     [

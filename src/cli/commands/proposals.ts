@@ -16,7 +16,7 @@ interface Options {
 }
 
 const waitOptions = [
-  new Option('--wait', 'Wait for the result, and exit with 1 unless every plan was executed and verified'),
+  new Option('--wait', 'Wait for the result, and exit with 1 unless every plan was executed and passed its checks'),
   new Option('--timeout <seconds>', 'How long to wait').argParser(parseSeconds).default(3600),
 ];
 

@@ -98,7 +98,7 @@ export const Incident = z.strictObject({
   review: z.strictObject({ expiresAt: Instant.optional() }).optional(),
   /** The current investigation, from the second one on. The first execution is named after the incident. */
   investigation: z.strictObject({ number: z.int(), execution: z.string(), startedAt: Instant }).optional(),
-  /** When Mendgate saw the problem return after a recovery. Alerts that resolved before then do not end the incident. */
+  /** When the problem returned, after a recovery or by a rollback. Alerts that resolved before then do not end the incident. */
   recurredAt: Instant.optional(),
   /** When a user last restarted the investigation. Fixes that were rejected or failed before may be offered again. */
   restartedAt: Instant.optional(),

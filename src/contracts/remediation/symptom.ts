@@ -20,7 +20,7 @@ export const Symptom = z.discriminatedUnion('type', [
     template: z.string(),
     line: z.string(),
     perSecond: z.number(),
-    /** Of all log entries. */
+    /** Of all log entries. It is 0 if the error was frequent when the incident opened, but not just before the fix. */
     share: z.number(),
     /** Set if a log from before the incident could be read, and the error is absent or rare in it. */
     isNew: z.boolean(),

@@ -1,8 +1,10 @@
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import { hasFiringAlerts } from '../alerts/incoming.ts';
+import { hasOutage } from '../alerts/incoming.ts';
 import type { Store } from '../ports.ts';
+import { keys } from '../store/keys.ts';
 import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
+import { loadItem } from '../store/read.ts';
 import { type Stored, schemas, updateItem } from '../store/schemas.ts';
 import { buildFollowUpRow } from './history.ts';
 import { deriveActiveStatus, deriveFinalStatus } from './status.ts';
@@ -25,7 +27,8 @@ export async function buildOutcome(
     );
   const end: Ending | undefined = deriveFinalStatus(
     remediations,
-    hasFiringAlerts(incident) || incident.recurredAt !== undefined,
+    hasOutage(incident),
+    await listRoutineChanges(store, remediations),
   );
   const isRollback = ended.outcome === 'rolled_back';
   const reconciliation = await queueReconciliation(store, { tenant: incident.tenant, incident: incident.id, now });
@@ -49,4 +52,16 @@ export async function buildOutcome(
     if (ended.outcome !== 'refused') end.announceAs = isRollback ? 'rolled_back' : 'escalated';
   }
   return combine({ writes }, await buildEnding(store, stored, end, fromStep('close-remediation', now)));
+}
+
+/** Lists the submitted plans that passed their checks and had no symptom to end. */
+async function listRoutineChanges(store: Store, remediations: readonly Remediation[]): Promise<string[]> {
+  const ids: string[] = [];
+  for (const { id, tenant, incident, proposal, source, outcome } of remediations) {
+    if (source.type !== 'submission' || outcome !== 'unverified') continue;
+    const { plan } = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal)))?.value ?? {};
+    const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
+    if (plan?.preconditions.length === 0 && verification?.value.verdict === 'unverifiable') ids.push(id);
+  }
+  return ids;
 }

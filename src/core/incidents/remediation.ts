@@ -58,6 +58,7 @@ export async function buildRemediationUpdate(
   context: RemediationContext,
   now: string,
   next: Partial<Remediation>,
+  incidentChanges?: Pick<Incident, 'recurredAt'>,
 ): Promise<Write[]> {
   // A delayed step must not modify a finished remediation.
   if (context.remediation.value.status === 'ended')
@@ -70,8 +71,9 @@ export async function buildRemediationUpdate(
     context.incident.value.status,
   );
   const writes = [updateItem(schemas.remediation, context.remediation, value)];
-  if (status !== context.incident.value.status)
-    writes.push(updateItem(schemas.incident, context.incident, { ...context.incident.value, status, updatedAt: now }));
+  const incident = { ...context.incident.value, ...incidentChanges, status, updatedAt: now };
+  if (incidentChanges !== undefined || status !== context.incident.value.status)
+    writes.push(updateItem(schemas.incident, context.incident, incident));
   return writes;
 }
 

@@ -6,18 +6,23 @@ import type { Remediation } from '../../contracts/remediation/remediation.ts';
  * Derives an incident's final status from its remediations: `recovered` if all were verified, `closed` if the rest were
  * withdrawn, and `escalated` otherwise. A rejection is about the plan, so it closes only an incident without an outage.
  *
+ * @param routineChanges - The IDs of remediations that are not verified because nothing was wrong. They need no user.
  * @returns Undefined if there are no remediations or one is still in progress.
  */
 export function deriveFinalStatus(
   remediations: readonly Remediation[],
   hasOutage: boolean,
+  routineChanges: readonly string[] = [],
 ): { status: Extract<IncidentStatus, 'recovered' | 'escalated' | 'closed'>; reason: string } | undefined {
   if (remediations.length === 0 || remediations.some((remediation) => remediation.status !== 'ended')) return undefined;
   const reason = [...new Set(remediations.map((remediation) => remediation.reason))].join('; ');
   const outcomes = new Set(remediations.map((remediation) => remediation.outcome));
   if (outcomes.size === 1 && outcomes.has('recovered')) return { status: 'recovered', reason };
   const canClose = remediations.every(
-    ({ outcome }) => outcome === 'recovered' || outcome === 'withdrawn' || (outcome === 'rejected' && !hasOutage),
+    ({ id, outcome }) =>
+      outcome === 'recovered' ||
+      outcome === 'withdrawn' ||
+      (!hasOutage && (outcome === 'rejected' || routineChanges.includes(id))),
   );
   return { status: canClose ? 'closed' : 'escalated', reason };
 }

@@ -48,7 +48,12 @@ export const recheckRecovery = defineStep({
     if (!isRechecked(previous, now) || !isCurrent(initial.incident.value, input.remediation)) return done;
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
     const checks = createCheckContext(ports, proposal, now);
-    const observation = await observeRecovery(checks, reopenVerification(previous, now), settings);
+    const observation = await observeRecovery(
+      checks,
+      initial.incident.value,
+      reopenVerification(previous, now),
+      settings,
+    );
     return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
       const stored = await loadVerification();
       const context = await loadRemediationContext(store, input);

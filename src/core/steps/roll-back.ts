@@ -42,9 +42,18 @@ export const rollBack = defineStep({
     return commit<Output>(store, { tenant, incident, receipt: `rollback-ended#${proposal.id}` }, async () => {
       const latest = await loadRemediationContext(store, input);
       const cause = describeWorkflowFailure(state) ?? latest.remediation.value.reason;
+      const outcome = describeOutcome(cause, result, hasRemainingChanges);
+      // A rollback restores the fault, so an alert that resolved while the fix was in place no longer shows anything.
+      const isFaultBack = result.undone.length > 0 && (latest.incident.value.resolvedAlerts ?? 0) > 0;
       return {
         output: { verdict: 'ended' },
-        writes: await buildRemediationUpdate(store, latest, now, describeOutcome(cause, result, hasRemainingChanges)),
+        writes: await buildRemediationUpdate(
+          store,
+          latest,
+          now,
+          outcome,
+          isFaultBack ? { recurredAt: now } : undefined,
+        ),
         log: [
           buildSystemEntry('roll-back', now, 'rolled_back', proposal.id, {
             operations: result.undone.length,

@@ -27,12 +27,18 @@ export const verifyRecovery = defineStep({
   async run(ports, input) {
     const { tenant, incident, now } = input;
     const { store } = ports;
-    const proposal = (await loadRemediationContext(store, input)).proposal.value;
+    const initial = await loadRemediationContext(store, input);
+    const proposal = initial.proposal.value;
     const key = keys.verification(tenant, incident, proposal.id);
     const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
     const checkContext = createCheckContext(ports, proposal, now);
-    const observation = await observeRecovery(checkContext, (await loadVerification()).value, settings);
+    const observation = await observeRecovery(
+      checkContext,
+      initial.incident.value,
+      (await loadVerification()).value,
+      settings,
+    );
     const receipt = getStepIdempotencyKey('verify-recovery', input);
     return commit<Output>(store, { tenant, incident, receipt }, async () => {
       const stored = await loadVerification();

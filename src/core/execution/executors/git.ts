@@ -2,7 +2,7 @@ import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { PlannedPullRequest } from '../../../contracts/gitops/source.ts';
 import type { GitStep } from '../../../contracts/remediation/step.ts';
-import { hasFiringAlerts } from '../../alerts/incoming.ts';
+import { hasOutage } from '../../alerts/incoming.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import {
   findPullRequest,
@@ -131,7 +131,7 @@ async function waitForCommit(step: GitStep, context: ExecutionContext): Promise<
   if (state === 'absent') return { outcome: 'refused', message: `${name} no longer exists` };
   const incident = await loadItem(ports.store, schemas.incident, keys.incident(proposal.tenant, proposal.incident));
   // Later steps depend on the patch, so only the last one may end without it.
-  if (incident !== undefined && !hasFiringAlerts(incident.value))
+  if (incident !== undefined && incident.value.alerts > 0 && !hasOutage(incident.value))
     return {
       outcome: context.index === proposal.plan.steps.length - 1 ? 'already_done' : 'refused',
       message: 'the alerts resolved without the patch',

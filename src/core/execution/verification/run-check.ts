@@ -2,6 +2,7 @@ import { sendsResolveEvent } from '../../../contracts/alerts/alert.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Verification } from '../../../contracts/remediation/remediation.ts';
 import { redactText } from '../../common/redaction.ts';
 import { incidentPartition, prefixes } from '../../store/keys.ts';
@@ -15,6 +16,7 @@ import { type Observation, updateVerification } from './verify.ts';
 /** Runs a plan's own checks and, if its objects are healthy, those of the incident's symptoms. */
 export async function observeRecovery(
   context: CheckContext,
+  incident: Incident,
   previous: Verification,
   settings: RecoverySettings,
 ): Promise<Observation> {
@@ -27,9 +29,9 @@ export async function observeRecovery(
     const next = updateVerification({ previous, check, settings, now });
     // While a finding remains there is no stable period, so the time counts from the end of the rollout.
     const stableSince = next.stableSince ?? next.progressAt ?? next.firstCheckAt ?? now;
-    const symptoms = await checkSymptoms(context, previous, { settings, stableSince });
-    const alerts = await loadAlerts(ports.store, proposal);
-    const firing = alerts.find(({ alert, resolvedAt }) => resolvedAt === undefined && sendsResolveEvent(alert));
+    const monitors = (await loadAlerts(ports.store, proposal)).filter(({ alert }) => sendsResolveEvent(alert));
+    const symptoms = await checkSymptoms(context, previous, { incident, monitors, settings, stableSince });
+    const firing = monitors.find(({ resolvedAt }) => resolvedAt === undefined);
     return { check, settings, now, symptoms, firingAlert: firing?.alert.title, otherFix: await findOtherFix(context) };
   } catch (thrown) {
     // An error does not show that the fix failed, so it counts as an evidence gap.

@@ -35,7 +35,7 @@ export const describeNewSubmission = ({ id, project }: Incident, proposals: read
  * @throws MendgateError `NotFound` if the incident does not exist.
  */
 export async function loadSubmissionStatus(store: Store, tenant: string, incident: string): Promise<SubmissionStatus> {
-  const { project, status, remediations } = (await requireIncident(store, { tenant, incident })).value;
+  const { project, status, closedAs, remediations } = (await requireIncident(store, { tenant, incident })).value;
   const proposals = await Promise.all(
     remediations.map(async (id): Promise<ProposalProgress> => {
       const { remediation, proposal } = await loadRemediationContext(store, { tenant, incident, remediation: id });
@@ -51,7 +51,11 @@ export async function loadSubmissionStatus(store: Store, tenant: string, inciden
     }),
   );
   const done = status === 'recovered' || status === 'closed' || status === 'escalated';
-  return { incident, project, done, succeeded: status === 'recovered', proposals };
+  // A plan that is not verified closes its incident only if it had no symptom to end.
+  const wereApplied =
+    proposals.length > 0 && proposals.every((item) => item.status === 'recovered' || item.status === 'unverified');
+  const succeeded = status === 'recovered' || (status === 'closed' && closedAs === undefined && wereApplied);
+  return { incident, project, done, succeeded, proposals };
 }
 
 function getStatus({ status, outcome }: Remediation, request: ApprovalRequest | undefined): ProposalProgress['status'] {

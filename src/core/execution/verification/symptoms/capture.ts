@@ -112,11 +112,22 @@ async function captureLogs(reader: SymptomReader, view: WorkloadView, { plan, si
   };
   const sinceSeconds = Math.min(recentLog.maxSeconds, Math.max(recentLog.minSeconds, age + recentLog.leadSeconds));
   const recent = (await read({ sinceSeconds })) ?? summarizeLogs([], sinceSeconds, now);
-  const earlier = hasFailures(recent)
+  // After a long wait for approval, the recent log no longer covers the start of the incident.
+  const missedSeconds = age + recentLog.leadSeconds - sinceSeconds;
+  const opening =
+    missedSeconds > 0
+      ? await read({ sinceSeconds: sinceSeconds + missedSeconds, untilSeconds: missedSeconds })
+      : undefined;
+  const earlier = [recent, opening].some((log) => log && hasFailures(log))
     ? await read({ sinceSeconds: age + earlierLog.sinceSeconds, untilSeconds: age + earlierLog.untilSeconds })
     : undefined;
   const cited = plan.evidence.map(({ message }) => message);
-  return findLogSymptoms(toTarget(view), { recent, earlier, evidence: summarizeLogs(cited, sinceSeconds, now) });
+  return findLogSymptoms(toTarget(view), {
+    recent,
+    opening,
+    earlier,
+    evidence: summarizeLogs(cited, sinceSeconds, now),
+  });
 }
 
 /** Finds what a workload ran out of, and otherwise how long its failure took to appear. */
@@ -205,7 +216,7 @@ function getRecurrenceSeconds(view: WorkloadView, { plan, since, gapFactor }: Sy
 
 /** Whether a plan is verified only by the health of workloads that are healthy already. */
 function isAlreadyHealthy(plan: Plan, planned: readonly Located<Resource>[]): boolean {
-  // A submitted change has no finding, so nothing is said to be wrong. A user's rule is itself the symptom.
+  // A user's rule is itself the symptom.
   const hasFinding = plan.preconditions.some(({ cause }) => !isRuleCause(cause));
   if (plan.verification.type !== 'kubernetes' || !hasFinding) return false;
   if (plan.preconditions.some(hasHealthyPods)) return true;

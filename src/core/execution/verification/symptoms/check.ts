@@ -1,8 +1,8 @@
-import { type Alert, sendsResolveEvent } from '../../../../contracts/alerts/alert.ts';
+import type { Alert } from '../../../../contracts/alerts/alert.ts';
 import { isAwsResource, isKubernetesResource } from '../../../../contracts/common/resource.ts';
-import { type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { formatDuration, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../../contracts/config/settings.ts';
-import type { AlertRecord } from '../../../../contracts/incidents/incident.ts';
+import type { AlertRecord, Incident } from '../../../../contracts/incidents/incident.ts';
 import type { Proposal, Verification } from '../../../../contracts/remediation/remediation.ts';
 import type { SymptomRecord } from '../../../../contracts/remediation/symptom.ts';
 import type { Store } from '../../../ports.ts';
@@ -16,7 +16,7 @@ import { getStabilityWindow } from '../verify.ts';
 import { captureSymptoms } from './capture.ts';
 import { openSymptomReader } from './evidence.ts';
 import { observeSymptoms, sampleUsage } from './observe.ts';
-import { type SymptomCheck, toOpen } from './status.ts';
+import { type SymptomCheck, type SymptomStatus, toOpen } from './status.ts';
 
 /** Loads the alerts of a plan's incident. */
 export const loadAlerts = async (store: Store, { tenant, incident }: Proposal): Promise<AlertRecord[]> =>
@@ -51,20 +51,64 @@ export async function recordSymptoms(context: CheckContext): Promise<SymptomReco
 const watchesRequests = ({ resource }: Alert): boolean =>
   resource === undefined || !isKubernetesResource(resource) || /^(?:Service|Ingress|HTTPRoute)$/.test(resource.kind);
 
-/** Checks the recorded symptoms while the plan's objects are healthy, as they have been since `stableSince`. */
+/** What the symptoms are checked against. */
+interface SymptomScope {
+  incident: Incident;
+  /** The alerts that report when they resolve. */
+  monitors: readonly AlertRecord[];
+  settings: RecoverySettings;
+  /** Since when the plan's objects have been healthy. */
+  stableSince: Instant;
+}
+
+/** Checks the symptoms of an incident while the plan's objects are healthy. */
 export async function checkSymptoms(
   context: CheckContext,
+  verification: Verification,
+  scope: SymptomScope,
+): Promise<SymptomCheck> {
+  const { incident } = scope;
+  // An alert that has been resolved since before the problem returned does not show it.
+  const monitors = scope.monitors.filter(({ resolvedAt }) => !resolvedAt || resolvedAt > (incident.recurredAt ?? ''));
+  const check = await checkRecorded(context, verification, { ...scope, monitors });
+  if (check.isPending) return check;
+  const statuses = [...check.statuses, ...assessFlapping(incident, monitors, context.now)];
+  if (statuses.length > 0 || monitors.length > 0) return { ...check, statuses };
+  const { submission, plan } = context.proposal;
+  if (submission === undefined || plan.preconditions.length > 0) return check;
+  const message = 'the changed objects are healthy, but the plan names no cause and no symptom was seen before it ran';
+  return { ...check, statuses: [{ is: 'unobservable', message }] };
+}
+
+/** A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. */
+function assessFlapping(
+  { flapping, refiredAt = [] }: Incident,
+  monitors: readonly AlertRecord[],
+  now: Instant,
+): SymptomStatus[] {
+  if (!flapping) return [];
+  const cycleSeconds = Math.max(0, ...refiredAt.map((at, index) => secondsBetween(refiredAt[index - 1] ?? at, at)));
+  const recent = monitors.find(({ resolvedAt }) => resolvedAt && secondsBetween(resolvedAt, now) < cycleSeconds);
+  if (recent === undefined) return [];
+  return [
+    toOpen(
+      `the alert "${recent.alert.title}" is flapping, so it must stay resolved for ${formatDuration(cycleSeconds)}`,
+    ),
+  ];
+}
+
+async function checkRecorded(
+  context: CheckContext,
   { symptoms: recorded, longestGapSeconds }: Verification,
-  { settings, stableSince }: { settings: RecoverySettings; stableSince: Instant },
+  { monitors, settings, stableSince }: SymptomScope,
 ): Promise<SymptomCheck> {
   if (recorded === undefined) return { record: undefined, statuses: [] };
-  const { ports, proposal, now } = context;
+  const { now } = context;
   const reader = await openSymptomReader(context);
   const record = { ...recorded, symptoms: await sampleUsage(reader, recorded.symptoms, { stableSince, now }) };
   const stableSeconds = secondsBetween(stableSince, now);
   if (stableSeconds < getStabilityWindow(settings, longestGapSeconds)) return { record, statuses: [], isPending: true };
 
-  const monitors = (await loadAlerts(ports.store, proposal)).filter(({ alert }) => sendsResolveEvent(alert));
   const requestAlerts = monitors.filter(({ alert }) => watchesRequests(alert));
   const hasProbes = (await listExtraProbes(context)).length > 0;
   const isMonitored = hasProbes || (requestAlerts.length > 0 && requestAlerts.every(({ resolvedAt }) => resolvedAt));

@@ -78,15 +78,20 @@ const listFrequentErrors = ({ errors, entries }: LogSummary, minShare: number) =
 export const hasFailures = (summary: LogSummary): boolean =>
   summary.failedRequests > 0 || listFrequentErrors(summary, minErrorShare).length > 0;
 
-/**
- * Finds the symptoms in a workload's log.
- *
- * @param earlier - Its log from well before the incident, if there is one.
- * @param evidence - The lines that the diagnosis cites. Such an error is a symptom however old it is.
- */
+interface LogPeriods {
+  recent: LogSummary;
+  /** From the start of the incident, if `recent` does not cover that. */
+  opening?: LogSummary | undefined;
+  /** From well before the incident, if there is one. */
+  earlier: LogSummary | undefined;
+  /** The lines that the diagnosis cites. Such an error is a symptom however old it is. */
+  evidence: LogSummary;
+}
+
+/** Finds the symptoms in a workload's log. */
 export function findLogSymptoms(
   object: Resource,
-  { recent, earlier, evidence }: { recent: LogSummary; earlier: LogSummary | undefined; evidence: LogSummary },
+  { recent, opening, earlier, evidence }: LogPeriods,
 ): { symptoms: Symptom[]; watched: WatchedWorkload } {
   // An error that was rare and is now frequent is as good as new.
   const earlierErrors = [...(earlier?.errors ?? [])]
@@ -94,20 +99,25 @@ export function findLogSymptoms(
     .map(([template]) => template);
   const usualErrors = earlierErrors.filter((template) => !evidence.errors.has(template));
   const usualFailedShare = earlier === undefined ? 0 : getFailedShare(earlier);
-  const symptoms = listFrequentErrors(recent, minErrorShare)
-    .filter(([template]) => !usualErrors.includes(template))
-    .slice(0, maxErrors)
-    .map(
-      ([template, { line, count }]): Symptom => ({
-        type: 'log_error',
-        object,
-        template,
-        line,
-        perSecond: count / recent.seconds,
-        share: count / recent.entries,
-        isNew: earlier !== undefined && earlier.entries > 0 && !earlierErrors.includes(template),
-      }),
-    );
+  const listErrors = (log: LogSummary) =>
+    listFrequentErrors(log, minErrorShare)
+      .filter(([template]) => !usualErrors.includes(template))
+      .map(
+        ([template, { line, count }]): SymptomOf<'log_error'> => ({
+          type: 'log_error',
+          object,
+          template,
+          line,
+          perSecond: count / log.seconds,
+          share: log === recent ? count / log.entries : 0,
+          isNew: earlier !== undefined && earlier.entries > 0 && !earlierErrors.includes(template),
+        }),
+      );
+  const current = listErrors(recent);
+  const paused = (opening ? listErrors(opening) : []).filter(
+    ({ template }) => !current.some((error) => error.template === template),
+  );
+  const symptoms: Symptom[] = [...current, ...paused].slice(0, maxErrors);
   const share = getFailedShare(recent);
   if (recent.failedRequests >= minOccurrences && share > getToleratedShare(usualFailedShare))
     symptoms.unshift({ type: 'failed_requests', object, share });

@@ -125,7 +125,11 @@ async function observeLogs(
   ];
   return [
     ...(requests ? [assessRequests(workload, requests, log)] : []),
-    ...errors.map((error) => assessLogError(error, log, gapFactor)),
+    ...errors.flatMap((error) => {
+      const status = assessLogError(error, log, gapFactor);
+      // An error that had paused before the fix must stay away, but its absence is no sign that the fix helped.
+      return status.is === 'ended' && error.share === 0 ? [] : status;
+    }),
     ...found.filter(({ is }) => is !== 'ended'),
   ];
 }
