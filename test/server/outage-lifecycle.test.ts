@@ -121,9 +121,9 @@ describe('a rejection', () => {
   });
 });
 
-describe('an alert that resolves before the fix is rolled back', () => {
+describe('an alert that resolves around a rollback', () => {
   const search = { ...cart, deployment: 'search' };
-  async function rollBack(maxAttempts: number) {
+  async function rollBack(maxAttempts: number, resolves: 'before' | 'after' = 'before') {
     const server = await start({
       scenario: 'demo-leak',
       config: (defaults) => ({ ...config(defaults), workflow: { ...defaults.workflow, maxAttempts } }),
@@ -132,29 +132,35 @@ describe('an alert that resolves before the fix is rolled back', () => {
     const request = await server.until('a plan', () => findPendingApproval(server));
     await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
     await server.until('the change', async () => server.appliedCount() || undefined);
-    await server.resolve(search);
+    if (resolves === 'before') await server.resolve(search);
     await server.until('the rollback', async () =>
       (await server.log(request.incident)).find(({ event }) => event === 'outcome_learned'),
     );
+    if (resolves === 'after') await server.resolve(search);
     await server.pass(300);
     return server;
   }
 
-  test('leaves the incident escalated, until the alert has fired and resolved again', async () => {
+  test('leaves the incident escalated, until it has fired again and stayed resolved', async () => {
     const server = await rollBack(1);
     expect(await server.incident()).toMatchObject({ status: 'escalated' });
     await server.fire(search);
     await server.resolve(search);
     await server.pass(120);
+    expect((await server.incident()).status).not.toBe('closed');
+    await server.pass(1700);
     expect(await server.incident()).toMatchObject({ status: 'closed', closedAs: 'resolved' });
   });
 
-  test('does not withdraw the next fix, or close the incident when that is rejected', async () => {
-    const server = await rollBack(3);
-    expect(await server.decideAll('rejected')).toHaveLength(1);
-    await server.pass(120);
-    expect(await server.incident()).toMatchObject({ status: 'escalated' });
-  });
+  test.each(['before', 'after'] as const)(
+    '%s it neither withdraws the next fix nor lets its rejection close the incident',
+    async (resolves) => {
+      const server = await rollBack(3, resolves);
+      expect(await server.decideAll('rejected')).toHaveLength(1);
+      await server.pass(120);
+      expect(await server.incident()).toMatchObject({ status: 'escalated' });
+    },
+  );
 });
 
 test('a flapping alert must stay resolved for longer than its cycle before a fix counts', async () => {

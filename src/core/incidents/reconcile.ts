@@ -11,6 +11,7 @@ import { commit } from '../store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { deleteItem, type Stored, schemas } from '../store/schemas.ts';
+import { isLikelyToRefire } from './status.ts';
 import {
   buildClosing,
   buildEnding,
@@ -115,7 +116,7 @@ function decideResolved({ incident, alerts, hasUnfinishedFix, verifications, fla
   if (verifications.some((item) => isRechecked(item, now))) return 'later';
   if (verifications.some((item) => hasOutlastedAlerts(item, alerts))) return 'none';
   const isQuiet = alerts.every(({ resolvedAt = now }) => secondsBetween(resolvedAt, now) >= flapping.quietSeconds);
-  return incident.flapping && !isQuiet ? 'later' : 'close';
+  return !isQuiet && alerts.every(({ resolvedAt = now }) => isLikelyToRefire(incident, resolvedAt)) ? 'later' : 'close';
 }
 
 /** Whether a fix failed because of symptoms that persisted after the alerts had resolved. */

@@ -37,6 +37,13 @@ export function deriveActiveStatus(
   return remediations.some((remediation) => remediation.status === 'waiting') ? 'waiting' : current;
 }
 
+/** A rollback restarts the pods, which can hide a leak or a similar fault for this long. */
+const maxHiddenSeconds = 1800;
+
+/** Whether an alert that resolved at this time is likely to fire again: it flaps, or the problem had just returned. */
+export const isLikelyToRefire = ({ flapping, recurredAt }: Incident, resolvedAt: Instant): boolean =>
+  flapping === true || (recurredAt !== undefined && secondsBetween(recurredAt, resolvedAt) < maxHiddenSeconds);
+
 /** Evidence is not refreshed for older incidents, so that a continuous alert storm cannot delay planning forever. */
 const maxRefreshAgeSeconds = 300;
 

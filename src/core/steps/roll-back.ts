@@ -44,7 +44,7 @@ export const rollBack = defineStep({
       const cause = describeWorkflowFailure(state) ?? latest.remediation.value.reason;
       const outcome = describeOutcome(cause, result, hasRemainingChanges);
       // A rollback restores the fault, so an alert that resolved while the fix was in place no longer shows anything.
-      const isFaultBack = result.undone.length > 0 && (latest.incident.value.resolvedAlerts ?? 0) > 0;
+      const isFaultBack = result.undone.length > 0 && latest.incident.value.alerts > 0;
       return {
         output: { verdict: 'ended' },
         writes: await buildRemediationUpdate(

@@ -1,6 +1,7 @@
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { triageAlerts } from '../alerts/triage/triage.ts';
+import { isLikelyToRefire } from '../incidents/status.ts';
 import { requireInvestigatedIncident, withChanges } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import type { Store, Write } from '../ports.ts';
@@ -22,12 +23,12 @@ export const triageIncident = defineStep({
     const receipt = getStepIdempotencyKey('triage-incident', input);
     return commit<{ verdict: 'actionable' | 'noise' | 'review' }>(store, { tenant, incident, receipt }, async () => {
       const stored = await requireInvestigatedIncident(store, input);
-      const { correction, flapping, recurredAt = '' } = stored.value;
+      const { correction } = stored.value;
       const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
       const settings = await ports.settings.read(tenant, 'triage');
       // The stored alert has its original status, so apply any later resolution.
       const currentAlerts = alerts.map(({ value }) =>
-        value.resolvedAt === undefined || value.resolvedAt <= recurredAt || flapping
+        value.resolvedAt === undefined || isLikelyToRefire(stored.value, value.resolvedAt)
           ? value.alert
           : { ...value.alert, status: 'resolved' as const },
       );
