@@ -74,7 +74,9 @@ function addUndoCalls(own: readonly Call[], analysis: AnalysisResult): Call[] {
   if (best === undefined || best === rollback || !isOnSuspect(best)) return [...reverts, ...own];
   // A rule that offers no rollback knows how to make a release work, which keeps what its author wanted.
   const isRelease = suspect.fields?.every(({ path }) => path.includes('template')) === true;
-  const keepsRelease = isRelease && rollback === undefined && best.id !== 'workload.restart';
+  // An estimate is no such knowledge: a larger limit only delays the leak of a new image.
+  const isGuess = best.source === 'estimate' && suspect.fields?.some(({ path }) => path.at(-1) === 'image');
+  const keepsRelease = isRelease && rollback === undefined && best.id !== 'workload.restart' && !isGuess;
   return best.source === 'history' || keepsRelease ? [best, ...reverts, ...own] : [...reverts, ...own];
 }
 

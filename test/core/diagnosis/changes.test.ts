@@ -20,7 +20,7 @@ import { suggestRemediations, toPlanningFields } from '../../../src/core/plannin
 import { analyzeRecord, selectFindings } from '../../../src/core/targets/findings.ts';
 import { timedLog } from './builders/logs.ts';
 import { app, cluster, configMap, object } from './builders/network.ts';
-import { ago, collectedAt, service } from './builders/objects.ts';
+import { ago, collectedAt, crashLoopStatus, service } from './builders/objects.ts';
 import { appWithService, crashingApp } from './builders/signals.ts';
 import { createFakeCluster } from './scenarios/fake-cluster.ts';
 
@@ -336,6 +336,23 @@ it('scales a stopped workload to the count that the history has', () => {
   });
   const { plan } = investigate({ objects: [...callers, ...stopped], changes: [change] });
   expect(plan?.action).toMatchObject({ id: 'workload.scale', params: { replicas: 6 } });
+});
+
+it('undoes a new image before it estimates a larger memory limit', () => {
+  const objects = crashingApp('front', '').objects.map((item) =>
+    item.kind === 'Pod'
+      ? {
+          ...item,
+          status: { ...(item.status as object), containerStatuses: [crashLoopStatus('app', 137, 'OOMKilled')] },
+        }
+      : item,
+  );
+  const release = updated(find(objects, 'Deployment', 'front'), 610, ({ spec }) => {
+    spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
+  });
+  const { finding, plan } = investigate({ objects, changes: [release] });
+  expect(finding?.actions.map(({ id }) => id)).toContain('workload.set-resources');
+  expect(plan?.action.id).toBe('change.revert');
 });
 
 it('follows a queue to a worker that has no Service', () => {

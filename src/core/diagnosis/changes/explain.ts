@@ -151,7 +151,10 @@ const unconfirmedFactor = 0.6;
  * @returns The finding, the objects that must recover, and the lines of its evidence that describe the changes.
  */
 export function explainAlert(cluster: ClusterState, objects: readonly KubeObject[], clues: AlertClues) {
-  const found = explain(cluster, [...objects, ...listDeleted(cluster, clues.resources)], { ...clues, text: '' });
+  const found = explain(cluster, [...objects, ...listDeleted(cluster, clues.resources, objects)], {
+    ...clues,
+    text: '',
+  });
   if (found === undefined) return undefined;
   const affected = [
     ...objects.map(toTarget),
@@ -176,12 +179,15 @@ export function explainAlert(cluster: ClusterState, objects: readonly KubeObject
 }
 
 /** Lists the deleted objects that resources stand for. An alert may name a workload or application without its kind. */
-const listDeleted = (cluster: ClusterState, resources: readonly Resource[]): Target[] =>
-  resources.flatMap(({ kind, namespace, name }) =>
-    listDifferences(cluster, namespace)
-      .flatMap(({ type, target }) => (type === 'deleted' && target.namespace === namespace ? target : []))
-      .filter((target) => target.name === name && listAlertKinds(target.kind).includes(kind)),
-  );
+function listDeleted(cluster: ClusterState, resources: readonly Resource[], found: readonly KubeObject[]): Target[] {
+  return resources.flatMap(({ kind, name, namespace = found[0]?.metadata.namespace }) => {
+    const deleted = listDifferences(cluster, namespace)
+      .flatMap(({ type, target }) => (type === 'deleted' ? target : []))
+      .filter((target) => target.name === name && listAlertKinds(target.kind).includes(kind))
+      .filter((target) => namespace === undefined || target.namespace === namespace);
+    return new Set(deleted.map((target) => target.namespace)).size === 1 ? deleted : [];
+  });
+}
 
 const listAlertKinds = (kind: string): string[] =>
   isWorkloadKind(kind) ? [kind, 'Workload', 'Application'] : kind === 'Service' ? [kind, 'Application'] : [kind];

@@ -4,7 +4,7 @@ import { listKnownEvents } from '../../model/cluster-state/events.ts';
 import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { type Evidence, formatPodRef } from '../../model/finding.ts';
 import { findNovelLogs } from '../../model/logs/novelty.ts';
-import type { Symptom } from '../../model/pods/health.ts';
+import { findPodProblem, type Symptom } from '../../model/pods/health.ts';
 import {
   ageSeconds,
   buildLogQueries,
@@ -49,26 +49,27 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
   const result = isWorkloadKind(object.kind) ? getWorkloadView(cluster, object) : undefined;
   if (result?.is !== 'found') return undefined;
   const { view } = result;
-  const pods = view.problems.slice(0, maxPods).map(({ pod }) => pod);
+  // A StatefulSet does not replace a failing pod, so after any further edit only an old revision shows the failure.
+  const isBlocked = view.kind === 'StatefulSet' && view.problems.length === 0;
+  const problems = isBlocked ? view.olderPods.flatMap((pod) => findPodProblem(pod, cluster.at) ?? []) : view.problems;
+  const pods = problems.slice(0, maxPods).map(({ pod }) => pod);
   const rejections = listKnownEvents(cluster, object).filter(
     ({ reason, last }) => reason === 'FailedCreate' && (ageSeconds(last, cluster.at) ?? 0) <= recentSeconds,
   );
   const isShort = view.shortfall !== undefined || (rejections.length > 0 && view.pods.length === 0);
   const stages: Stage[] = [
     ...(isShort ? (['creation'] as const) : []),
-    ...view.problems.map(({ pod, symptom }) => (symptom === 'pending' && !pod.spec.nodeName ? 'scheduling' : symptom)),
+    ...problems.map(({ pod, symptom }) => (symptom === 'pending' && !pod.spec.nodeName ? 'scheduling' : symptom)),
   ];
   const novel = findNovelLogs(cluster, view).filter(({ isOngoing }) => isOngoing);
   const text = [
     view.shortfall,
-    ...[...view.problems.slice(0, maxPods), ...rejections].map(({ message }) => message),
+    ...[...problems.slice(0, maxPods), ...rejections].map(({ message }) => message),
     ...pods.flatMap((pod) => listPodErrors(cluster, pod)),
     ...novel.map(({ sample }) => sample),
   ];
   const conditions = [
-    ...view.problems.map(({ pod }) =>
-      findCondition(pod.status?.conditions, pod.spec.nodeName ? 'Ready' : 'PodScheduled'),
-    ),
+    ...problems.map(({ pod }) => findCondition(pod.status?.conditions, pod.spec.nodeName ? 'Ready' : 'PodScheduled')),
     findCondition(view.object.status?.conditions, 'Available'),
   ];
   const times = [
@@ -84,7 +85,7 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
     containers: new Set(started.filter(isSuspectContainer).map(({ spec }) => spec.name)),
     text: text.join('\n').toLowerCase(),
     evidence: [
-      ...view.problems.slice(0, 1).map(({ pod, message }) => ({ from: formatPodRef(pod), message })),
+      ...problems.slice(0, 1).map(({ pod, message }) => ({ from: formatPodRef(pod), message })),
       ...novel.slice(0, 1).map(({ from, sample }) => ({ from, message: sample })),
     ],
     since: times.flatMap((time) => parseInstant(time) ?? []).sort()[0],
