@@ -38,7 +38,14 @@ type Measure = keyof typeof measures;
 const allMeasures = Object.keys(measures) as Measure[];
 const mainMeasures = allMeasures.slice(0, 7);
 
+/** Mendgate reads no Secrets and leaves RBAC to a human, and a first revision has nothing to go back to. */
+function classifyFault({ case: { timing, fault } }: Trial): string {
+  if (timing === 'no-change' || timing === 'first-revision') return timing;
+  return /^(?:Secret|Role|RoleBinding)\//.test(fault?.object ?? '') ? 'change to a Secret or RBAC' : 'other change';
+}
+
 const groupings: Record<string, (trial: Trial) => string> = {
+  'Kind of fault': classifyFault,
   Operator: (trial) => trial.case.operator,
   Timing: (trial) => trial.case.timing,
   'Faulty object': (trial) => trial.case.fault?.object.split('/')[0] ?? '',

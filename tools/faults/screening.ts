@@ -27,9 +27,10 @@ export type Screening = z.infer<typeof Screening>;
 const injectFault = (installation: Installation, fault: Fault): Promise<void> =>
   isChange(fault) ? installation.release([fault]) : startDisruption(installation, fault);
 
-/** The API server answers 500 for a field of the wrong type, and 403 if an admission plugin objects. */
+/** The API server answers 500 for a field of the wrong type or format, and 403 if an admission plugin objects. */
 const isRejection = (error: unknown): boolean =>
-  error instanceof ApiError && ([400, 403, 422].includes(error.status) || /typed patch/.test(error.message));
+  error instanceof ApiError &&
+  ([400, 403, 422].includes(error.status) || /typed patch|failed to convert/.test(error.message));
 
 /** Dry-runs the changed object in an empty namespace, which saves an installation for most invalid changes. */
 async function dryRunChange(installation: Installation, change: Change): Promise<void> {

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
 import { ChangeReport } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
+import { compareByTime } from '../common/time.ts';
 import { AuditEntry } from '../incidents/audit-log.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
 import { IncidentState } from '../incidents/state.ts';
@@ -103,7 +104,7 @@ export const listWaitingPlans = ({ approvalRequests, remediations }: IncidentDet
 export const describeRejections = ({ decisions, approvalRequests, proposals }: IncidentDetails): string[] =>
   decisions
     .filter(({ verdict }) => verdict === 'rejected')
-    .sort((a, b) => a.at.localeCompare(b.at))
+    .sort(compareByTime)
     .flatMap(({ approvalRequest, by, reason }) => {
       const request = approvalRequests.find(({ id, kind }) => id === approvalRequest && kind === 'plan_approval');
       const plan = proposals.find(({ id }) => id === request?.proposal)?.plan;

@@ -26,9 +26,10 @@ const alternativeDiscount = 0.8;
  */
 export function rankPlans(candidates: readonly UnrankedPlan[], history: History): BuiltPlans {
   const checked = candidates.map((candidate) => ({ ...candidate, exclusion: findExclusion(candidate.plan, history) }));
-  const plans = checked
+  const assessed = checked
     .filter(({ exclusion }) => exclusion === undefined)
-    .map((candidate, _, [first = candidate]) => assess(candidate, first.plan, history))
+    .map((candidate, _, [first = candidate]) => assess(candidate, first.plan, history));
+  const plans = keepSuspectOrder(assessed)
     .sort(
       (a, b) =>
         Number(needsInputs(a.plan)) - Number(needsInputs(b.plan)) ||
@@ -38,6 +39,16 @@ export function rankPlans(candidates: readonly UnrankedPlan[], history: History)
     )
     .map(({ plan }) => plan);
   return { plans, refusals: checked.flatMap(({ exclusion }) => exclusion ?? []) };
+}
+
+/** Which change is to blame follows from the evidence, and not from whether reverting or recreating has the better record. */
+function keepSuspectOrder<T extends { plan: Plan; estimate: number }>(assessed: readonly T[]): T[] {
+  let limit = 1;
+  return assessed.map((item) => {
+    if (!isRevertAction(item.plan.action.id)) return item;
+    limit = Math.min(limit, item.estimate);
+    return { ...item, estimate: limit };
+  });
 }
 
 const needsInputs = ({ inputs }: Plan): boolean => inputs !== undefined;
