@@ -242,6 +242,18 @@ describe('the change that explains a failure', () => {
     expect(investigate({ objects, changes: [move], reads: [log] }).fixes).toEqual([]);
   });
 
+  it.each([
+    ['ClusterIP', 'LoadBalancer', 0],
+    ['LoadBalancer', 'ClusterIP', 1],
+  ])('is a change of a Service from %s to %s only if that takes a way to it away', (from, to, count) => {
+    const objects = structuredClone(silent);
+    const front = find(objects, 'Service', 'front');
+    Object.assign(front.spec as object, { type: to });
+    const change = updated(front, 340, ({ spec }) => Object.assign(spec, { type: from }));
+    const { finding } = investigate({ objects, changes: [change], reads: [frontErrors] });
+    expect(finding?.actions.filter(({ id }) => isRevertAction(id)).length ?? 0).toBe(count);
+  });
+
   it('is not the deletion of a NetworkPolicy that only denied', () => {
     const policy = object('NetworkPolicy', 'deny', { spec: { podSelector: {}, policyTypes: ['Egress'] } });
     expect(investigate({ objects: silent, changes: [deleted(policy, 340)], reads: [frontErrors] }).fixes).toEqual([]);

@@ -4,7 +4,7 @@ import { listKnownEvents } from '../../model/cluster-state/events.ts';
 import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { type Evidence, formatPodRef } from '../../model/finding.ts';
 import { findNovelLogs } from '../../model/logs/novelty.ts';
-import { findPodProblem, type Symptom } from '../../model/pods/health.ts';
+import { findPodProblem, type PodProblem, type Symptom } from '../../model/pods/health.ts';
 import {
   ageSeconds,
   buildLogQueries,
@@ -49,9 +49,7 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
   const result = isWorkloadKind(object.kind) ? getWorkloadView(cluster, object) : undefined;
   if (result?.is !== 'found') return undefined;
   const { view } = result;
-  // A StatefulSet does not replace a failing pod, so after any further edit only an old revision shows the failure.
-  const isBlocked = view.kind === 'StatefulSet' && view.problems.length === 0;
-  const problems = isBlocked ? view.olderPods.flatMap((pod) => findPodProblem(pod, cluster.at) ?? []) : view.problems;
+  const problems = view.problems.length > 0 ? view.problems : listOtherProblems(cluster, view);
   const pods = problems.slice(0, maxPods).map(({ pod }) => pod);
   const rejections = listKnownEvents(cluster, object).filter(
     ({ reason, last }) => reason === 'FailedCreate' && (ageSeconds(last, cluster.at) ?? 0) <= recentSeconds,
@@ -91,6 +89,24 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
     since: times.flatMap((time) => parseInstant(time) ?? []).sort()[0],
   };
 });
+
+/** The kubelet retries within seconds, so this many failures are more than objects being applied in the wrong order. */
+const minMountFailures = 5;
+
+/** Lists the failing pods of a workload whose current pods have no problem yet. */
+function listOtherProblems(cluster: ClusterState, view: WorkloadView): PodProblem[] {
+  const unmounted = view.unready
+    .filter((pod) => pod.status?.phase === 'Pending')
+    .flatMap((pod): PodProblem[] => {
+      const event = listKnownEvents(cluster, pod).find(
+        ({ reason, count }) => reason === 'FailedMount' && count >= minMountFailures,
+      );
+      return event ? [{ pod, symptom: 'pending', message: event.message }] : [];
+    });
+  // A StatefulSet does not replace a failing pod, so after any further edit only an old revision shows the failure.
+  const blocking = view.kind === 'StatefulSet' ? view.olderPods : [];
+  return [...unmounted, ...blocking.flatMap((pod) => findPodProblem(pod, cluster.at) ?? [])];
+}
 
 /** Whether some pods have run, so that their failure can come from a dependency. True for objects without pods. */
 export const hasStarted = (failure: Failure | undefined): boolean =>

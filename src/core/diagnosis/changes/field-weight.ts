@@ -54,6 +54,7 @@ export function weighField(field: FieldDiff, context: FieldContext): number {
     if (restartAnnotation.test(key) || /^(?:meta\.helm\.sh|argocd\.|kubernetes\.io\/change-cause)/.test(key)) return 0;
     return controllerAnnotation.test(key) ? 0.7 : isTemplate ? unlikely : unlikely / 4;
   }
+  if (context.kind === 'Service' && addsExposure(name, field)) return unlikely;
   if (field.context && stripComments(before) === stripComments(after)) return 0;
   // Most new variables and keys belong to a feature that nothing uses yet.
   const isNewSetting = before === undefined && (path[0] === 'data' || isLiteral);
@@ -78,6 +79,12 @@ export function weighField(field: FieldDiff, context: FieldContext): number {
 }
 
 const isAt = ({ stages }: FieldContext, wanted: readonly Stage[]): boolean => wanted.some((stage) => stages.has(stage));
+
+/** A node port or load balancer is a further way to a Service. The existing one works as before. */
+const addsExposure = (name: string, { before, after }: FieldDiff): boolean =>
+  name === 'spec.type'
+    ? before === 'ClusterIP' && after !== 'ExternalName'
+    : before === undefined && /\.(?:nodePort|externalTrafficPolicy|allocateLoadBalancerNodePorts)$/.test(name);
 
 function hasGrown({ path, before, after }: FieldDiff): boolean {
   const [from, to] = [before, after].map((value) => parseQuantity(String(value)));
