@@ -45,8 +45,9 @@ test('a repeated leak is escalated without the limits that have failed', async (
   await runOutage(server, 'leak');
   await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario: 'leak' } });
   const { reason } = await server.until('a second escalation', async () => {
-    const incidents = await server.incidents();
-    return incidents.length === 2 ? incidents.find(({ status }) => status === 'escalated') : undefined;
+    // The alert resolved just after a rollback, so its incident was still open when it fired again.
+    const [incident] = await server.incidents();
+    return incident?.status === 'escalated' && incident.investigation?.number === 2 ? incident : undefined;
   });
   expect(reason).toContain('256Mi, 512Mi and 1Gi all failed');
   expect(await findPendingApproval(server)).toBeUndefined();
