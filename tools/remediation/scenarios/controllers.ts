@@ -99,7 +99,7 @@ export const controllerScenarios: readonly Scenario[] = [
       deploy({ kind: 'StatefulSet', replicas: 2, cpu: '500m' }),
     ],
   },
-  { ...autoscaler, name: 'hpa-target-misspelled', install: [deploy()], inject: [autoscale('apis', 4)] },
+  { ...autoscaler, name: 'hpa-target-misspelled', install: [deploy()], inject: [autoscale('apis', 4)], answer: 'api' },
   {
     ...autoscaler,
     name: 'hpa-at-maximum',

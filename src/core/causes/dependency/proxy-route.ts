@@ -78,13 +78,7 @@ export const proxyRouteWrong = defineCause({
           services?.get(getFirstLabel(host))?.spec.ports?.map(({ port }) => port) ?? [];
         if (!listPorts(route.host).every((port) => listPorts(facts.suggested).includes(port))) return undefined;
         const reason = `Other paths lead to the Service of their name, and requests to ${route.path} fail.`;
-        // Only its name connects the Service with the path, so an approver must confirm it.
-        const input = {
-          name: 'value',
-          description: `The text to use instead of ${change.replace}`,
-          suggestions: [change.value],
-        };
-        return { params: { key: route.key, replace: change.replace }, inputs: [input], reason };
+        return { params: { key: route.key, ...change }, source: 'estimate', reason };
       },
     },
   ],

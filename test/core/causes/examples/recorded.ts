@@ -530,7 +530,6 @@ export const recordedExamples: Example[] = [
     cause: 'proxy.route-wrong-backend',
     evidence: fromSnapshot('proxy-route-to-wrong-service'),
     action: 'configuration.set-value',
-    answers: { value: 'location /loans/ { proxy_pass http://loans:8400' },
   },
   { cause: 'quota.object-count-exhausted', evidence: fromSnapshot('full-quota-ranked-below-its-effect') },
   { cause: 'resource.reconcile-failed', evidence: fromSnapshot('custom-resource-without-conditions') },
