@@ -29,7 +29,7 @@ export function rankPlans(candidates: readonly UnrankedPlan[], history: History)
   const assessed = checked
     .filter(({ exclusion }) => exclusion === undefined)
     .map((candidate, _, [first = candidate]) => assess(candidate, first.plan, history));
-  const plans = keepSuspectOrder(assessed)
+  const plans = keepDuplicatesBehind(keepSuspectOrder(assessed))
     .sort(
       (a, b) =>
         Number(needsInputs(a.plan)) - Number(needsInputs(b.plan)) ||
@@ -50,6 +50,16 @@ function keepSuspectOrder<T extends { plan: Plan; estimate: number }>(assessed: 
     return { ...item, estimate: limit };
   });
 }
+
+/** An action without a record is no better than an earlier one that makes the same change, even if that was declined. */
+const keepDuplicatesBehind = <T extends { plan: Plan; estimate: number }>(assessed: readonly T[]): T[] =>
+  assessed.map((item) => {
+    const hash = hashFix(item.plan);
+    const first = assessed.find(({ plan }) => hashFix(plan) === hash) ?? item;
+    return item.plan.strategy?.reason === 'default'
+      ? { ...item, estimate: Math.min(item.estimate, first.estimate) }
+      : item;
+  });
 
 const needsInputs = ({ inputs }: Plan): boolean => inputs !== undefined;
 

@@ -36,12 +36,20 @@ test.each([
   expect(rankPlans([{ plan: planImage(from, to) }], history).refusals[0]).toBe(exclusion);
 });
 
-/** Ranks plans with these actions and confidences after four successes of one action elsewhere. */
-function rankAfterSuccesses(name: string, ...candidates: [action: string, confidence: number][]): Plan[] {
+/** Ranks plans that make one change, with these actions and confidences, after four results of one action elsewhere. */
+function rankAfter(successes: number, name: string, ...candidates: [action: string, confidence: number][]): Plan[] {
   const built = planImage('cart:3', 'cart:2');
   const now = toInstant(0);
-  const counts = { attempts: 4, successes: 4, failures: 0, unknown: 0, recurrences: 0, rejections: 0, edits: 0 };
-  const weights = { good: 4, bad: 0, at: now };
+  const counts = {
+    attempts: 4,
+    successes,
+    failures: 4 - successes,
+    unknown: 0,
+    recurrences: 0,
+    rejections: 0,
+    edits: 0,
+  };
+  const weights = { good: successes, bad: 4 - successes, at: now };
   const record: Partial<Strategy> = { name, scope: { level: 'cause' }, counts, weights, fixes: [] };
   const history = { strategies: [record as Strategy], attempts: [], earlier: [], settings: learning, now };
   const plans = candidates.map(([id, confidence]) => ({ ...built, action: { ...built.action, id }, confidence }));
@@ -55,10 +63,15 @@ test.each([
   ['workload.set-image', 0.76],
   ['change.revert', 0.3],
 ])('after successes of %s elsewhere, a plan with a confidence of 0.3 states %d', (id, confidence) => {
-  expect(rankAfterSuccesses(id, [id, 0.3])[0]?.confidence).toBe(confidence);
+  expect(rankAfter(4, id, [id, 0.3])[0]?.confidence).toBe(confidence);
 });
 
 test('successful reverts elsewhere do not put a less likely suspect first', () => {
-  const [first] = rankAfterSuccesses('change.revert', ['change.recreate', 0.5], ['change.revert', 0.2]);
+  const [first] = rankAfter(4, 'change.revert', ['change.recreate', 0.5], ['change.revert', 0.2]);
   expect(first?.action.id).toBe('change.recreate');
+});
+
+test('failures elsewhere do not put an untried action first that makes the same change', () => {
+  const [first] = rankAfter(1, 'workload.set-image', ['workload.set-image', 0.85], ['change.revert', 0.85]);
+  expect(first?.action.id).toBe('workload.set-image');
 });
