@@ -78,9 +78,8 @@ describe('a rejection', () => {
     expect(await server.incident()).toMatchObject({ id, status: 'escalated' });
 
     await server.command(id, 'investigate');
-    // A revert makes the same change as the rejected `set-env`, and has no record of rejections yet.
     const offered = (await server.decideAll('rejected')).map(({ action }) => action.id);
-    expect(offered.sort()).toEqual(['change.revert', 'workload.roll-back']);
+    expect(offered.sort()).toEqual(actions);
     await server.resolve(alert);
     expect(await server.incident()).toMatchObject({ status: 'closed', closedAs: 'resolved' });
     expect(server.appliedCount(), 'only the test has written').toBe(1);
