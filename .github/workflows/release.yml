@@ -1,0 +1,102 @@
+# A tag such as v0.1.0 tests, builds and publishes a release. A manual run only tests and builds.
+# See "Release" in CONTRIBUTING.md.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency: release
+
+jobs:
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Check the tag
+        if: github.event_name == 'push'
+        run: |
+          version=$(node -p 'require("./package.json").version')
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::The tag is $GITHUB_REF_NAME, but package.json has version $version."
+            exit 1
+          fi
+      - name: Build the package, the chart and the release notes
+        run: |
+          version=$(node -p 'require("./package.json").version')
+          mkdir -p release/package release/chart
+          npm pack --pack-destination release/package
+          helm package deploy/helm/mendgate --destination release/chart
+          awk -v version="$version" '/^## / { isCurrent = ($2 == version); next } isCurrent' CHANGELOG.md >release/notes.md
+          test -s release/notes.md
+      - name: Run the package outside the checkout
+        run: |
+          npm install --prefix "$RUNNER_TEMP/installed" ./release/package/*.tgz
+          "$RUNNER_TEMP/installed/node_modules/.bin/mendgate" catalog sources
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: release
+
+  test:
+    needs: build
+    uses: ./.github/workflows/ci.yml
+
+  publish:
+    if: github.event_name == 'push'
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    environment: release
+    permissions:
+      contents: write
+      packages: write
+      # npm's trusted publishing.
+      id-token: write
+    env:
+      REGISTRY: ${{ vars.REGISTRY }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+          path: ${{ runner.temp }}/release
+      - name: Sign in to the registry
+        env:
+          USERNAME: ${{ vars.REGISTRY_USERNAME || github.actor }}
+          PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
+        run: |
+          host=${REGISTRY:?Set the variable REGISTRY of the release environment to HOST/NAMESPACE}
+          docker login "${host%%/*}" --username "$USERNAME" --password-stdin <<<"$PASSWORD"
+          helm registry login "${host%%/*}" --username "$USERNAME" --password-stdin <<<"$PASSWORD"
+      # Every step can run again after a failure. A version on npm cannot be replaced, so it comes last.
+      - name: Publish the image
+        run: docker build -f deploy/Dockerfile -t "$REGISTRY/mendgate:${GITHUB_REF_NAME#v}" --push .
+      - name: Publish the chart
+        run: helm push "$RUNNER_TEMP"/release/chart/*.tgz "oci://$REGISTRY/charts"
+      - name: Create the GitHub release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 ||
+            gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file "$RUNNER_TEMP/release/notes.md" "$RUNNER_TEMP"/release/package/*.tgz
+      - name: Publish the package
+        run: |
+          [ -n "$(npm view "mendgate@${GITHUB_REF_NAME#v}" version 2>/dev/null)" ] || npm publish "$RUNNER_TEMP"/release/package/*.tgz
