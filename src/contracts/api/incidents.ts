@@ -5,6 +5,7 @@ import { nameSchema } from '../common/schema-names.ts';
 import { compareByTime } from '../common/time.ts';
 import { AuditEntry } from '../incidents/audit-log.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
+import { IncidentOverview } from '../incidents/overview.ts';
 import { ScanUsage } from '../incidents/scan-usage.ts';
 import { IncidentState } from '../incidents/state.ts';
 import { Episode } from '../learning/episode.ts';
@@ -72,6 +73,7 @@ nameSchema({ ApprovalSummary }, 'The approval status of an incident.');
 /** An incident with all related records. Secret values are redacted. */
 export const IncidentDetails = z.strictObject({
   incident: Incident,
+  overview: IncidentOverview,
   /** At most 1,000, preferring those that are firing. `incident.alerts` is the total. */
   alerts: z.array(AlertView),
   evidence: z.array(EvidenceRecord),
@@ -95,6 +97,9 @@ export const IncidentDetails = z.strictObject({
 });
 export type IncidentDetails = z.infer<typeof IncidentDetails>;
 nameSchema({ IncidentDetails }, 'An incident with all related records.');
+
+/** The records that the overview is derived from. */
+export type IncidentRecords = Omit<IncidentDetails, 'overview'>;
 
 /** Lists the approved requests whose plans have not started and can still be canceled. */
 export const listWaitingPlans = ({ approvalRequests, remediations }: IncidentDetails): ApprovalRequestView[] =>

@@ -1,4 +1,4 @@
-import type { IncidentDetails, RemediationView } from '../../contracts/api/incidents.ts';
+import type { IncidentDetails, IncidentRecords, RemediationView } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { redactStep } from '../common/masking.ts';
@@ -8,6 +8,7 @@ import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { listItems, loadItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { loadIncidentChanges } from './changes.ts';
+import { buildOverview } from './overview/overview.ts';
 
 /** Keeps the response of a very large incident below Lambda's limit of 6 MB. */
 const maxAlerts = 1000;
@@ -57,7 +58,7 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     }),
   );
   const counts = new Map(repeats);
-  return {
+  const records: IncidentRecords = {
     incident,
     alerts: values(alerts).map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
     evidence: values(evidence),
@@ -80,4 +81,5 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     decisions: values(decisions),
     operations: values(operations),
   };
+  return { ...records, overview: buildOverview(records) };
 }

@@ -1,0 +1,62 @@
+import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
+import { Citation } from '../knowledge/citation.ts';
+import type { Incident } from './incident.ts';
+
+/**
+ * What is broken and where, why, what was done, and what to do now. The console, the CLI and all notifications lay out
+ * this one summary. It is derived from the incident's records, and never stored. All text is untrusted plain text.
+ */
+export const IncidentOverview = z.strictObject({
+  /** `unexplained` is an escalated incident without a cause. A merged incident is `closed`. */
+  state: z.enum([
+    'investigating',
+    'pending',
+    'running',
+    'verifying',
+    'recovered',
+    'escalated',
+    'unexplained',
+    'closed',
+  ]),
+  /** The state in a few words, such as "Waiting for approval", "Scheduled" or "Applied, not verified". */
+  label: z.string(),
+  title: z.string(),
+  what: z.string(),
+  /** The resource and its cluster or account. Absent if the alerts name neither. */
+  where: z.string().optional(),
+  why: z.string(),
+  /** The confidence in the cause. Absent without a diagnosis. */
+  confidence: z.number().min(0).max(1).optional(),
+  /** One entry for each attempt or decision, oldest first. */
+  done: z.array(z.string()),
+  /** `commands` are read-only, and their arguments are quoted for a POSIX shell. */
+  next: z.strictObject({ text: z.string(), commands: z.array(z.string()) }),
+  /** What changed before the incident. Like `ruledOut` and `notChecked`, it is filled only if a user has to take over. */
+  changes: z.array(z.string()),
+  /** What was checked and found in order. */
+  ruledOut: z.array(z.string()),
+  /** Evidence that could not be read. */
+  notChecked: z.array(z.string()),
+  /** The knowledge page that is about this alert. */
+  page: Citation.shape.document.optional(),
+  /** The name of the runbook that was drafted or found for an incident without a fix. */
+  draft: z.string().optional(),
+  /** The alert's runbook, dashboard and source, and open pull requests. Only HTTP and HTTPS. */
+  links: z.array(z.strictObject({ label: z.string(), url: z.string() })),
+});
+export type IncidentOverview = z.infer<typeof IncidentOverview>;
+nameSchema({ IncidentOverview }, 'What is broken and where, why, what was done, and what to do now.');
+
+/** Names an incident after its workload and cause, as in `cart: OOMKilled: memory limit too low`, or else after its alert. */
+export function formatIncidentTitle({
+  title,
+  workload,
+  resource,
+  diagnosis,
+}: Pick<Incident, 'title' | 'workload' | 'resource' | 'diagnosis'>): string {
+  const [finding] = diagnosis?.findings ?? [];
+  if (finding) return `${finding.object.name}: ${finding.cause.title}`;
+  const name = workload ?? resource?.name;
+  return name === undefined || title.includes(name) ? title : `${name}: ${title}`;
+}
