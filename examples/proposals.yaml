@@ -1,4 +1,4 @@
-# Plans for the demo cluster: mendgate proposals submit examples/proposals.yaml
+# Plans for the demo cluster: mendgate approvals submit examples/proposals.yaml
 reference: load-test-42
 cluster: demo
 namespace: shop

@@ -32,11 +32,12 @@ function renderTable(head: readonly string[], rows: readonly (readonly unknown[]
   return [line(head), line(head.map(() => '---')), ...rows.map(line)].join('\n');
 }
 
-/** Lists all leaf commands in help order. */
+/** Lists the commands in help order, without groups. */
 function listCommands(command: Command, path: readonly string[] = []): { path: string; command: Command }[] {
   return command.commands.flatMap((sub) => {
     const commandPath = [...path, sub.name()];
-    return sub.commands.length > 0 ? listCommands(sub, commandPath) : [{ path: commandPath.join(' '), command: sub }];
+    const isGroup = sub.commands.length > 0 && sub.registeredArguments.length === 0;
+    return [...(isGroup ? [] : [{ path: commandPath.join(' '), command: sub }]), ...listCommands(sub, commandPath)];
   });
 }
 

@@ -13,7 +13,7 @@ import { useCurrentUser } from '../app/session.ts';
 import { ErrorAlert } from '../components/section.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 
-/** Confirms a `mendgate login`. The code must be typed, so that one click on a stranger's link is not enough. */
+/** Confirms a `mendgate access login`. The code must be typed, so that one click on a stranger's link is not enough. */
 export function CliLoginPage(): ReactNode {
   const hash = useLocationProperty(() => location.hash);
   const params = new URLSearchParams(hash.slice(1));
@@ -39,7 +39,7 @@ function Confirmation({ id, name }: { id: string; name: string }): ReactNode {
       }}
     >
       <SpaceBetween size="m">
-        <Alert type="warning" header="Continue only if you just ran mendgate login yourself">
+        <Alert type="warning" header="Continue only if you just ran mendgate access login yourself">
           The terminal on “{toDisplayLine(name, 64)}” will be able to do everything that you can as {me.id}. Never enter
           a code that someone sent you.
         </Alert>

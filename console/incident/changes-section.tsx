@@ -48,7 +48,7 @@ export function ChangesSection({
         )}
         {shown.length === items.length && omitted > 0 && (
           <Box color="text-body-secondary">
-            {pluralize(omitted, 'more change')} can be listed with <code>mendgate changes</code>.
+            {pluralize(omitted, 'more change')} can be listed with <code>mendgate incidents changes</code>.
           </Box>
         )}
         {commits.map((range) => (

@@ -93,7 +93,7 @@ function EmailForm({ isPrimary }: { isPrimary: boolean }): ReactNode {
 const LinkInstructions = (): ReactNode => (
   <SpaceBetween size="xs">
     <Box>This server uses single-use sign-in links. To create one, run this command on the server:</Box>
-    <pre className="mg-block">mendgate users sign-in-link</pre>
+    <pre className="mg-block">mendgate access users sign-in-link</pre>
     <Box color="text-body-secondary">
       If you do not have access, ask an owner for a link. Open it in this browser, then return to this page.
     </Box>

@@ -1,4 +1,4 @@
-# Runs as it is: `mendgate probe examples/probes/services.yaml`.
+# Runs as it is: `mendgate services probe examples/probes/services.yaml`.
 # It checks this machine and the server that `npm start` runs. Stop that server to see a diagnosis.
 name: example
 variables:

@@ -20,13 +20,15 @@ type Invocation<Usage> = Session & { args: Arguments<Usage>; command: Command };
 interface CommandSpec<Usage, Options, Result> {
   /** The name and arguments, such as `show <name> [version]`. */
   usage: Usage;
-  /** Defaults to the summary, which a top-level command has in `commands/registry.ts`. */
+  /** Defaults to the summary, if the command has one in `commands/registry.ts`. */
   description?: string;
   /** Replaces a long description in the parent's help. */
   summary?: string;
   alias?: string;
   /** Whether it runs if the parent is given no subcommand. */
   isDefault?: true;
+  /** Whether the parent's help omits it. */
+  isHidden?: true;
   arguments?: { [Name in keyof Arguments<Usage>]?: { description: string; choices?: readonly string[] } };
   options?: readonly Option[];
   /** Values of `--format` besides `table` and `json`. */
@@ -54,7 +56,7 @@ export const defineCommand =
   ): CommandDefinition =>
   (parent) => {
     const { run, print, toJson } = spec;
-    const command = parent.command(spec.usage, { isDefault: spec.isDefault ?? false });
+    const command = parent.command(spec.usage, { isDefault: spec.isDefault ?? false, hidden: spec.isHidden ?? false });
     if (spec.description) command.description(spec.description);
     if (spec.summary) command.summary(spec.summary);
     if (spec.alias) command.alias(spec.alias);

@@ -15,7 +15,7 @@ import { ProjectId } from '../contracts/tenancy/project.ts';
 import type { ApiClient } from './client/api-client.ts';
 import { waitForSubmission } from './client/submissions.ts';
 
-/** Options of `mendgate mcp`. */
+/** Options of `mendgate integrations mcp`. */
 export interface McpOptions {
   client: ApiClient;
   readOnly: boolean;

@@ -1,7 +1,7 @@
 import { Command, CommanderError } from 'commander';
 import manifest from '../../package.json' with { type: 'json' };
 import { registerCompletionCommands } from './commands/completion.ts';
-import { topLevelCommands } from './commands/registry.ts';
+import { type CommandEntry, commandsByTask } from './commands/registry.ts';
 import { formatExamples } from './examples.ts';
 
 const version: string = manifest.version;
@@ -9,14 +9,14 @@ const version: string = manifest.version;
 function createRoot(): Command {
   return new Command('mendgate')
     .description('Investigate alerts, propose fixes and run them after approval.')
-    .addHelpText('after', formatExamples('start --demo', 'diagnose --context prod', 'approvals list', 'approve k7m2q'))
+    .addHelpText('after', formatExamples('start --demo', 'investigate -n shop', 'approve k7m2q'))
     .version(version)
-    .option('--data <dir>', 'Data directory (env: MENDGATE_DATA; default: $XDG_DATA_HOME/mendgate)')
-    .option('--server <url>', 'Server URL (default: the local server if it is running, or the last login)')
+    .option('--data <dir>', 'Data directory (env: MENDGATE_DATA)')
+    .option('--server <url>', 'Server URL (default: the local server, or the last login)')
     .option('--token <token>', 'Service token (env: MENDGATE_TOKEN)')
     .option('--format <format>', 'Output format: table or json')
     .option('--yes', 'Skip confirmation prompts')
-    .configureHelp({ showGlobalOptions: true })
+    .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
     .exitOverride()
     .showHelpAfterError('Run `mendgate --help` for usage.');
 }
@@ -24,17 +24,34 @@ function createRoot(): Command {
 /**
  * Builds the CLI with its global options and commands.
  *
- * @param shouldLoad - Selects the top-level commands to load. The others are only listed, for help and suggestions.
+ * @param path - The words of the one command to load. The others are only listed, for help and suggestions. Without it,
+ *   all are loaded.
  */
-export async function buildProgram(shouldLoad: (name: string) => boolean = () => true): Promise<Command> {
+export async function buildProgram(path?: readonly string[]): Promise<Command> {
   const program = createRoot();
-  for (const [usage, summary, load] of topLevelCommands) {
-    const command = shouldLoad(usage.replace(/ .*/, '')) ? (await load())(program) : program.command(usage);
-    command.summary(summary).description(command.description() || summary);
+  for (const [task, entries] of Object.entries(commandsByTask)) {
+    program.commandsGroup(`${task}:`);
+    for (const entry of entries) await addCommand(program, entry, path);
   }
   registerCompletionCommands(program);
-  return program;
+  return program.helpCommand('help [command]', 'Show the help of a command');
 }
+
+async function addCommand(parent: Command, entry: CommandEntry, path: readonly string[] | undefined): Promise<void> {
+  const { name, summary, load, commands = [] } = entry;
+  const isUsed = path === undefined || path[0] === name;
+  const command = isUsed && load ? (await load())(parent) : parent.command(name);
+  command.summary(summary).description(command.description() || summary);
+  if (!isUsed) return;
+  if (!load) command.addHelpText('after', formatExamples(`${name} ${commands[0]?.name} --help`));
+  for (const subcommand of commands) await addCommand(command, subcommand, path?.slice(1));
+}
+
+/** Finds the group of a subcommand that was typed without it, such as `users`. */
+const findGroup = (name: string | undefined): CommandEntry | undefined =>
+  Object.values(commandsByTask)
+    .flat()
+    .find(({ commands }) => commands?.some((command) => command.name === name));
 
 /**
  * Runs the CLI and sets the exit code: 0 for success, 1 for findings or a rejected request, 2 for a usage error and 3
@@ -47,10 +64,13 @@ export async function main(argv: readonly string[]): Promise<void> {
     process.exit();
   });
   try {
-    const [first, second] = createRoot().parseOptions([...argv]).operands;
-    const used = first === 'help' ? second : first;
+    const path = createRoot()
+      .parseOptions([...argv])
+      .operands.filter((word) => word !== 'help');
     // Shell completion calls `complete`, which needs every command.
-    const program = await buildProgram((name) => name === used || used === 'complete');
+    const program = await buildProgram(path[0] === 'complete' ? undefined : path);
+    const group = findGroup(path[0]);
+    if (group) program.error(`error: unknown command '${path[0]}'\n(Did you mean ${group.name} ${path[0]}?)`);
     await program.parseAsync([...argv], { from: 'user' });
   } catch (error) {
     if (error instanceof CommanderError) {

@@ -10,9 +10,9 @@ import { startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
 
-/** Runs `mendgate login` until it has printed its link and code. */
+/** Runs `mendgate access login` until it has printed its link and code. */
 async function startLogin(data: string, address: string) {
-  const child = spawn(process.execPath, [repoPath('bin/mendgate.js'), '--data', data, 'login', address]);
+  const child = spawn(process.execPath, [repoPath('bin/mendgate.js'), '--data', data, 'access', 'login', address]);
   onTestFinished(() => void child.kill());
   const exit = once(child, 'exit');
   let output = '';
@@ -56,12 +56,12 @@ test('a new owner logs in through single sign-on, then manages users, tokens and
   await inspect('login', 'Continue only if');
   await click('Confirm login');
   expect(await login.exit).toEqual([0, null]);
-  expect((await mendgate('--data', data, 'whoami')).stdout).toMatch(/sam \(Sam Lee\).*owner.*CLI login/s);
+  expect((await mendgate('--data', data, 'access', 'whoami')).stdout).toMatch(/sam \(Sam Lee\).*owner.*CLI login/s);
   const logins = join(data, 'logins.json');
   expect(statSync(logins).mode & 0o777).toBe(0o600);
   const token = JSON.parse(readFileSync(logins, 'utf8')).tokens[server.address];
-  expect((await mendgate('--data', data, 'logout')).code).toBe(0);
-  expectCliError(await mendgate('--server', server.address, '--token', token, 'whoami'), 2, /invalid token/);
+  expect((await mendgate('--data', data, 'access', 'logout')).code).toBe(0);
+  expectCliError(await mendgate('--server', server.address, '--token', token, 'access', 'whoami'), 2, /invalid token/);
 
   await visit('Users');
   await click('Add user');

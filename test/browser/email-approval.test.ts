@@ -37,7 +37,7 @@ async function sendApprovalEmail(): Promise<EmailFixture> {
       ...['--port', String(port), '--url', url],
       ...['--smtp', `smtp://127.0.0.1:${smtp.port}`, '--email-from', 'mendgate@example.com'],
     ],
-    ['users', 'add', 'ada', '--name', 'ada', '--role', 'approver', '--email', 'ada@example.com'],
+    ['access', 'users', 'add', 'ada', '--name', 'ada', '--role', 'approver', '--email', 'ada@example.com'],
   );
   await server.waitForApprovalRequest();
   await expect.poll(() => smtp.delivered.length, { timeout: 120_000 }).toBe(1);

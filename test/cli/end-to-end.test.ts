@@ -37,7 +37,15 @@ test('takes an alert to a verified fix using only the CLI', { timeout: 120_000 }
       message: true,
     });
 
-    const watched = await runCli(['--data', data, '--format', 'json', 'watch', approvalRequest?.incident ?? '']);
+    const watched = await runCli([
+      '--data',
+      data,
+      '--format',
+      'json',
+      'incidents',
+      'watch',
+      approvalRequest?.incident ?? '',
+    ]);
     const events = watched.stdout
       .trim()
       .split('\n')

@@ -42,7 +42,7 @@ describe('exit code 0: success', () => {
     ['catalog', 'actions'],
     ['catalog', 'sources'],
     ['catalog', 'errors'],
-    ['policy', 'check', 'layers/default-config/policy.json'],
+    ['config', 'policy', 'check', 'layers/default-config/policy.json'],
     ['diagnose', '--snapshot', 'test/fixtures/snapshots/cluster-info-dump', '-n', 'default'],
   ])('%j', async (args) => {
     const { code, stdout } = await mendgate(...args);
@@ -55,7 +55,7 @@ test('the launcher propagates exit codes 0 to 3', async () => {
   const commands = [
     ['--version'],
     ['diagnose', '--snapshot', 'test/fixtures/snapshots/must-gather'],
-    ['stop'],
+    ['investigate'],
     ['approvals'],
   ];
   const result = await Promise.all(commands.map((args) => spawnCli(['--data', createTempDir(), ...args])));
@@ -118,13 +118,14 @@ describe('exit code 2: usage error', () => {
     [['diagnose', '--snapshot', 'no-such-folder'], /no-such-folder/],
     [['diagnose', '--snapshot', 'test/fixtures/snapshots/loose-files', '--object', 'cart'], /KIND\/NAME/],
     [['diagnose', '--kubeconfig', 'no-such-file', '--context', 'here'], /no-such-file/],
-    [['policy', 'check', 'layers/default-config/workflow.json'], /bands/],
-    [['policy', 'check', 'LICENSE'], /invalid JSON/],
-    [['policy', 'check', 'no-such-file'], /no-such-file/],
+    [['config', 'policy', 'check', 'layers/default-config/workflow.json'], /bands/],
+    [['config', 'policy', 'check', 'LICENSE'], /invalid JSON/],
+    [['config', 'policy', 'check', 'no-such-file'], /no-such-file/],
     [['alerts', 'parse', '--source', 'pigeon', 'events/alertmanager/minimal.json'], /unknown alert source "pigeon"/],
     [['alerts', 'parse', '--source', 'alertmanager', 'no-such-file'], /no-such-file/],
     [['catalog', 'weather'], /unknown catalog: weather/],
-    [['stop'], /stop requires --all/],
+    [['investigate', '--workload', 'cart', '-n', 'shop'], /say what is wrong/],
+    [['investigate', 'OOMKilled', '--pod', 'cart-7d'], /--pod needs --cluster/],
     [['--format', 'yaml', 'incidents'], /--format yaml/],
     [['--server', 'nonsense', 'incidents'], /nonsense is not an HTTP or HTTPS URL/],
     [['audit', 'verify', 'no-such-file'], /no-such-file/],
@@ -172,7 +173,14 @@ test.each(['approve', 'reject'])('%s refuses an ID together with --all', async (
 describe('exit code 3: dependency failure', () => {
   test('no server is running for the data directory', async () => {
     const data = createTempDir();
-    for (const args of [['incidents'], ['approvals'], ['approve'], ['stop', '--all'], ['webhooks'], ['watch']])
+    for (const args of [
+      ['incidents'],
+      ['approvals'],
+      ['approve'],
+      ['kill-switch', 'on'],
+      ['webhooks'],
+      ['incidents', 'watch'],
+    ])
       expectCliError(await mendgate('--data', data, ...args), 3, /no server is running/);
   });
 
@@ -190,7 +198,7 @@ describe('exit code 3: dependency failure', () => {
 describe('--format json', () => {
   test.for([
     [['catalog', 'errors'], 0],
-    [['policy', 'check', 'layers/default-config/policy.json'], 0],
+    [['config', 'policy', 'check', 'layers/default-config/policy.json'], 0],
     [['diagnose', '--timing', '--snapshot', 'test/fixtures/snapshots/loose-files'], 1],
     [['plan', '--snapshot', 'test/fixtures/snapshots/loose-files'], 1],
   ] as const)('%j prints only JSON to stdout', async ([args, code]) => {
@@ -255,7 +263,7 @@ test('colors are disabled when stdout is a pipe', async () => {
     [
       ['diagnose', '--snapshot', 'test/fixtures/snapshots/loose-files'],
       ['plan', '--snapshot', 'test/fixtures/snapshots/loose-files'],
-      ['policy', 'check', 'layers/default-config/policy.json'],
+      ['config', 'policy', 'check', 'layers/default-config/policy.json'],
     ].map((args) => spawnCli(args, { env: { TERM: 'xterm-256color' } })),
   );
   for (const { stdout, stderr } of results) {
@@ -359,6 +367,7 @@ const listCommandPaths = (command: Command): string[][] => [
 
 test('completes commands for the shell', async () => {
   expect((await spawnCli(['complete', '--', 'incidents', 'sh'])).stdout).toMatch(/^show\t/);
+  expect((await spawnCli(['complete', '--', 'access', 'users', 'ad'])).stdout).toMatch(/^add\t/);
 });
 
 test('every command has an example in its help', async () => {

@@ -3,7 +3,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { buildProgram } from '../../src/cli/program.ts';
 import { createTempDir, mendgate, repoPath } from './run-cli.ts';
 
 const printLoaded = `
@@ -44,12 +43,14 @@ test('a client command loads neither the core nor the server', async () => {
   ]);
 });
 
-test('the help lists each command as its definition declares it', async () => {
-  const [listed, loaded] = [await buildProgram(() => false), await buildProgram()];
-  expect(listed.helpInformation()).toBe(loaded.helpInformation());
+test('the help fits on one screen', async () => {
+  const lines = (await mendgate('--help')).stdout.split('\n');
+  expect(lines.length).toBeLessThanOrEqual(60);
+  expect(lines.filter((line) => line.length > 80)).toEqual([]);
 });
 
 test('loads a command for `help`, and suggests one that is not loaded', async () => {
-  expect((await mendgate('--format', 'json', 'help', 'users')).stdout).toContain('sign-in-link');
+  expect((await mendgate('--format', 'json', 'access', 'help', 'users')).stdout).toContain('sign-in-link');
   expect((await mendgate('incidnets')).stderr).toContain('Did you mean incidents?');
+  expect(await mendgate('login')).toMatchObject({ code: 2, stderr: expect.stringContaining('mean access login?') });
 });

@@ -174,8 +174,8 @@ async function setUpStack() {
 
 test('a first-time user probes, reviews in a terminal, resumes and applies', { timeout: 400_000 }, async () => {
   const { docker, llm, data, config, manifest, run } = await setUpStack();
-  const review = (...answers: [string, string][]) => runInTerminal(['--data', data, 'review'], ...answers);
-  expect(await run('probe', manifest, '--enhanced')).toMatchObject({
+  const review = (...answers: [string, string][]) => runInTerminal(['--data', data, 'services', 'review'], ...answers);
+  expect(await run('services', 'probe', manifest, '--enhanced')).toMatchObject({
     code: 1,
     stdout: expect.stringContaining('Someone stopped it.'),
   });
@@ -192,10 +192,10 @@ test('a first-time user probes, reviews in a terminal, resumes and applies', { t
   expect(ApprovedManifest.parse(JSON.parse(text)).actions[1]?.overrides).toBe('container.set-memory');
   expect(readFileSync(join(path, 'db-2.png'), 'latin1')).toMatch(/^.PNG/);
   writeFileSync(`${file}.edited`, text.replace('container.start', 'container.restart'));
-  expectCliError(await run('apply', `${file}.edited`), 1, /was edited/);
+  expectCliError(await run('services', 'apply', `${file}.edited`), 1, /was edited/);
   expect(docker.writes).toEqual([]);
 
-  expect(await runInTerminal(['--data', data, 'apply', file, '--default-config', config])).toContain(
+  expect(await runInTerminal(['--data', data, 'services', 'apply', file, '--default-config', config])).toContain(
     '2 services: 2 healthy',
   );
   expect(await review()).toMatch(/^Report \w+ has no issues to review.\s*$/);
@@ -203,7 +203,7 @@ test('a first-time user probes, reviews in a terminal, resumes and applies', { t
 
   const server = await startServerProcess(data, ['--docker']);
   onTestFinished(async () => void (await server.kill('SIGKILL')));
-  const [repeated] = JSON.parse((await run('apply', file, '--format', 'json')).stdout).results;
+  const [repeated] = JSON.parse((await run('services', 'apply', file, '--format', 'json')).stdout).results;
   expect(repeated.reason).toContain('Not run again');
   expect(docker.writes.sort()).toEqual(['start cache', 'start db']);
   const log = await run('audit', 'show', repeated.incident, '--format', 'json');
@@ -215,14 +215,14 @@ test('sends a screenshot once OCR is enabled, and keeps an issue ignored in the 
   const settings = JSON.parse(readFileSync(repoPath('layers/default-config/llm.json'), 'utf8'));
   settings.tasks.ocr.enabled = true;
   writeFileSync(join(config, 'llm.json'), JSON.stringify(settings));
-  expect((await run('probe', manifest, '--enhanced', '--default-config', config)).stdout).toContain(
+  expect((await run('services', 'probe', manifest, '--enhanced', '--default-config', config)).stdout).toContain(
     '(LLM): Unavailable',
   );
   expect(JSON.stringify(llm.requests[0]?.body)).toContain('data:image/png;base64,iVBOR');
 
-  const review = spawn(process.execPath, [launcher, '--data', data, 'review']);
+  const review = spawn(process.execPath, [launcher, '--data', data, 'services', 'review']);
   review.stdin.end('i\ns 2\n');
   expect((await once(review, 'exit'))[0]).toBe(0);
-  await run('probe', manifest);
+  await run('services', 'probe', manifest);
   expect(Object.values(loadReport(data).review)).toMatchObject([{ verdict: 'ignored' }]);
 });

@@ -19,7 +19,7 @@ function allocate(mebibytes: number, port: number, delaySeconds = 1) {
   return { image: 'python', command, mem_limit: '64m', ports: [`127.0.0.1:${port}:8000`] };
 }
 
-/** Starts a Compose project, and generates its manifest with `probe init`. */
+/** Starts a Compose project, and generates its manifest with `services probe init`. */
 async function startProject(name: string, services: object, env: Record<string, string> = {}) {
   const directory = mkdtempSync(join(String(nodeDirectory), `${name}-`));
   const [file, manifest] = [join(directory, 'compose.yaml'), join(directory, 'services.yaml')];
@@ -32,20 +32,20 @@ async function startProject(name: string, services: object, env: Record<string, 
   const inspect = (service: string, field: string) => docker('inspect', `${name}-${service}-1`, '-f', `{{${field}}}`);
   writeFileSync(file, JSON.stringify({ name, services }));
   await run('docker-compose', ['-f', file, 'up', '--detach']);
-  writeFileSync(manifest, (await cli(['probe', 'init', file])).stdout);
+  writeFileSync(manifest, (await cli(['services', 'probe', 'init', file])).stdout);
   return {
     inspect,
     waitUntil: (service: string, field: string, value: string) =>
       waitFor(`${field} of ${service} to be ${value}`, async () => (await inspect(service, field)) === value),
-    probe: async () => ProbeReport.parse(await cliJson(['probe', manifest])),
+    probe: async () => ProbeReport.parse(await cliJson(['services', 'probe', manifest])),
     /** Approves the first fix of each issue and applies it. Returns the action and outcome by service. */
     async fix({ issues }: ProbeReport, ...options: string[]) {
       const review = await cliJson(
-        ['review'],
+        ['services', 'review'],
         issues.map(({ fixes }) => (fixes.length > 0 ? 's 1\n' : 'd\n')).join(''),
       );
       const results: ActionResult[] = (
-        await cliJson(['apply', review.manifest, '--default-config', config, ...options])
+        await cliJson(['services', 'apply', review.manifest, '--default-config', config, ...options])
       ).results;
       return Object.fromEntries(
         results.map(({ service, action, outcome, reason }) => [service, `${action} ${outcome}: ${reason}`]),

@@ -198,7 +198,7 @@ test('the Compose file starts a healthy server that stops cleanly and keeps its 
   await docker('tag', imageName, 'mendgate-mendgate');
   await compose('up', '--no-build', '--wait');
   expect(await (await fetch('http://127.0.0.1:4650/')).text()).toContain('<title>Mendgate');
-  expect(await cli('users', 'sign-in-link')).toMatch(/http:\/\/(localhost|127\.0\.0\.1):4650\/sign-in#/);
+  expect(await cli('access', 'users', 'sign-in-link')).toMatch(/http:\/\/(localhost|127\.0\.0\.1):4650\/sign-in#/);
   const webhooks = await cli('webhooks', 'list');
 
   await compose('stop');

@@ -36,7 +36,7 @@ test('submits the example proposals, and writes log files', async () => {
   const logs = createTempDir();
   const server = await startServer('--demo', '--log-dir', logs);
   const file = join(installation, 'examples/proposals.yaml');
-  const { code, output } = await createUser().run('--data', server.data, 'proposals', 'submit', file);
+  const { code, output } = await createUser().run('--data', server.data, 'approvals', 'submit', file);
   expect(code, output).toBe(0);
   await expect
     .poll(async () => (await server.get<ApprovalList>('/api/v1/approvals')).items, patience)

@@ -54,13 +54,7 @@ async function follow(path: string, user: ReturnType<typeof createUser>, placeho
     const { code, output } = await user.run(...args, ...(args[0] === 'approve' ? ['--yes'] : []));
     // `diagnose` exits with 1 if it finds a problem.
     expect(args[0] === 'diagnose' ? [0, 1] : [0], `${command}\n${output}`).toContain(code);
-    outputs.set(
-      args
-        .slice(0, 2)
-        .join(' ')
-        .replace(placeholders.INCIDENT_ID ?? 'ID', 'ID'),
-      output,
-    );
+    outputs.set(args.slice(0, 2).join(' '), output);
   }
   expect(server, `${path} starts no server`).toBeDefined();
   return outputs;
@@ -68,7 +62,7 @@ async function follow(path: string, user: ReturnType<typeof createUser>, placeho
 
 test('the quick start leads from the alert to a verified fix', async () => {
   const outputs = await follow('docs/quick-start.md', createUser());
-  expect(outputs.get('watch ID')).toMatch(/incident_closed: recovered/);
+  expect(outputs.get('incidents watch')).toMatch(/incident_closed: recovered/);
   expect(outputs.get('audit verify')).toContain('OK');
 });
 

@@ -80,7 +80,7 @@ test('generates a manifest from Services and Ingresses', async () => {
     },
   ];
   writeFileSync(join(directory, 'all.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  const { stdout } = await mendgate('probe', 'init', '--snapshot', directory, '--format', 'json');
+  const { stdout } = await mendgate('services', 'probe', 'init', '--snapshot', directory, '--format', 'json');
   expect(JSON.parse(stdout).services[0].probes).toMatchObject([
     { url: 'http://web.shop.svc:80/' },
     { url: 'https://shop.example.com/api', scope: 'external' },
@@ -198,7 +198,7 @@ test('the agent stops when it repeats itself, and invented evidence and actions 
   const [data, file] = [createTempDir(), join(createTempDir(), 'services.json')];
   writeFileSync(file, JSON.stringify({ services: ['a', 'b'].map((name) => ({ name, url: closed })) }));
   const run = async (...args: string[]) =>
-    JSON.parse((await mendgate('--data', data, '--format', 'json', 'probe', ...args)).stdout);
+    JSON.parse((await mendgate('--data', data, '--format', 'json', 'services', 'probe', ...args)).stdout);
   const { id, issues, enhanced } = ProbeReport.parse(await run(file, '--enhanced'));
   expect(llm.requests.map(({ model }) => model)).toEqual([...Array(5).fill('cheap'), 'scripted']);
   expect(issues.map(({ hypothesis }) => hypothesis)).toEqual(['Nothing listens.', undefined]);
@@ -213,7 +213,7 @@ test("recommends a reviewer's override for as long as it works", async () => {
   /** Returns the recommended action, and approves a plain start. */
   async function review(Status: string) {
     Object.assign(containers[0] ?? {}, { Status, ExitCode: 137, OOMKilled: Status === 'exited' });
-    await mendgate('--data', data, 'probe', file);
+    await mendgate('--data', data, 'services', 'probe', file);
     const saved = loadReport(data);
     for (const { id, fixes } of saved.report.issues) {
       const start = fixes.findIndex(({ action }) => action === 'container.start');

@@ -72,7 +72,7 @@ test('metrics match a manual calculation', async () => {
   expect(await get('analytics/patterns?dataset=live')).toMatchObject({ episodes: 7, patterns: [] });
   expect(await get('episodes?dataset=live&cause=old&namespace=shop')).toMatchObject({ items: [{ id: 'too-old' }] });
   expect(await get('episodes?dataset=live&namespace=other')).toMatchObject({ items: [] });
-  expect(await run('strategies', '--dataset', 'live')).toMatch(/cause-0 +fix-0 .* 4 of 5/);
+  expect(await run('learning', 'strategies', '--dataset', 'live')).toMatch(/cause-0 +fix-0 .* 4 of 5/);
   for (const path of ['analytics/metrics?days=0', 'analytics/patterns?dataset=x', 'episodes?cursor=x'])
     expectProblem(await server.send('GET', `/api/v1/${path}`, { as: 'vera' }), 400, 'InvalidInput');
 });
@@ -81,10 +81,12 @@ test('sample history is labelled, loads once and stays out of the other datasets
   const { get, run } = await setUp();
   expect(await run('demo', 'history')).toMatch(/Added \d{3} /);
   expect(await run('demo', 'history')).toMatch(/Added 0 /);
-  expect(await run('analytics', 'patterns', '--dataset', 'sample')).toMatch(/^Sample history.*between 02:00/s);
+  expect(await run('learning', 'analytics', 'patterns', '--dataset', 'sample')).toMatch(
+    /^Sample history.*between 02:00/s,
+  );
   for (const command of ['analytics', 'strategies', 'episodes']) {
-    expect(await run(command, '--dataset', 'sample')).toMatch(/^Sample history/);
-    expect(await run(command)).toMatch(/^No /);
+    expect(await run('learning', command, '--dataset', 'sample')).toMatch(/^Sample history/);
+    expect(await run('learning', command)).toMatch(/^No /);
   }
   expect(await get('analytics/metrics?dataset=live')).toMatchObject({
     episodes: 0,

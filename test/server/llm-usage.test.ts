@@ -39,8 +39,19 @@ test('the API and CLI report calls, cost per tier and savings', async () => {
   expectProblem(await get('incidents/missing/llm-calls'), 404, 'NotFound');
 
   const run = async (...args: string[]) =>
-    (await mendgate('--server', server.address, '--token', tokenFor('vera'), '--format', 'table', 'llm', ...args))
-      .stdout;
+    (
+      await mendgate(
+        '--server',
+        server.address,
+        '--token',
+        tokenFor('vera'),
+        '--format',
+        'table',
+        'integrations',
+        'llm',
+        ...args,
+      )
+    ).stdout;
   expect(await run('usage')).toMatch(/Saved \$0\.0600 \(6[23]%\).*\nBudget used today: \$0\.0360 of \$10/);
   expect(await run('calls', incident, '--prompts')).toMatch(
     /16 +drafting +strong.*Call 16 \(temperature 0\.4.*The pod crashed/s,
@@ -75,13 +86,13 @@ test('a failing LLM makes the server degraded but still ready', async () => {
   await expectHealth('ok');
 });
 
-test('llm check tests both tiers without a server', async () => {
-  expectCliError(await mendgate('llm', 'check'), 2, /no LLM is configured/);
+test('integrations llm check tests both tiers without a server', async () => {
+  expectCliError(await mendgate('integrations', 'llm', 'check'), 2, /no LLM is configured/);
   const provider = await startScriptedServer([{ json: { ready: true } }, { status: 401 }]);
   onTestFinished(provider.close);
   for (const [name, value] of Object.entries({ ...provider.env, LLM_CHEAP_MODEL: 'small' })) vi.stubEnv(name, value);
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(await mendgate('--format', 'table', 'llm', 'check')).toEqual({
+  expect(await mendgate('--format', 'table', 'integrations', 'llm', 'check')).toEqual({
     code: 3,
     stdout: expect.stringMatching(/cheap +small +succeeded.*\nstrong +scripted +unauthorized/),
     stderr: expect.stringContaining('Set LLM_API_KEY'),

@@ -185,7 +185,7 @@ test('a replay reports changes across pages, and the CLI prints replays and simu
 
   await server.save(automatic);
   const run = (...args: string[]) =>
-    mendgate('--server', server.address, '--token', tokenFor('owner'), 'policy', ...args);
+    mendgate('--server', server.address, '--token', tokenFor('owner'), 'config', 'policy', ...args);
   expect((await run('replay', 'layers/default-config/policy.json')).stdout).toMatch(
     /2 of 2 plans.*Auto-approved.*Needs approval/s,
   );

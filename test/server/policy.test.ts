@@ -193,7 +193,9 @@ describe('kill switch', () => {
 
     // Approvals are rejected while the kill switch is on.
     const approval = { as: 'bob', body: { verdict: 'approved', planHash: newRequest.planHash } } as const;
-    expect(expectProblem(await server.decide(newRequest, approval), 409, 'Conflict').hint).toContain('mendgate resume');
+    expect(expectProblem(await server.decide(newRequest, approval), 409, 'Conflict').hint).toContain(
+      'mendgate kill-switch off',
+    );
 
     // Resuming does not restore the earlier approval.
     await setKillSwitch(server, false);

@@ -87,7 +87,7 @@ test('a CLI login needs a browser session and the right code, and expires', asyn
   expectProblem((await confirmLogin(server, cli)).response, 403, 'Forbidden');
   server.advance(7 * 24 * 3600);
   expect(expectProblem(await server.send('GET', '/api/v1/me', cli), 401, 'Unauthorized').hint).toMatch(
-    /mendgate login/,
+    /mendgate access login/,
   );
 });
 

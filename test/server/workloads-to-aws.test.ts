@@ -162,7 +162,7 @@ describe('failing pods', () => {
 
   test.each<[string, Setup, string]>([
     ['reading is off', { regions: ['us-east-1'] }, 'reads only us-east-1'],
-    ['a permission is missing', {}, 'mendgate aws policy'],
+    ['a permission is missing', {}, 'mendgate integrations aws policy'],
     [
       'another account has a database of that name',
       { operations: createDatabase({ ...stopped, Endpoint: { Address: host.replace('xyz', 'abc') } }) },

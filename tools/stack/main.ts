@@ -49,7 +49,7 @@ async function startDemo(options: Options): Promise<void> {
   console.log(`
 Console  ${url}
 Mailbox  ${url}${mailboxPath}
-CLI      npx mendgate login ${url}
+CLI      npx mendgate access login ${url}
 AWS API  ${target.emulator.endpoint}
 Config   ${getConfigPath(target.emulator)}
 

@@ -59,7 +59,7 @@ export function mapError(error: unknown, subject: string): MendgateError {
     return new MendgateError(
       'Forbidden',
       mapped.message,
-      'Check the credentials, and compare their policy with "mendgate aws policy".',
+      'Check the credentials, and compare their policy with "mendgate integrations aws policy".',
     );
   if (status === 412) return new MendgateError('PreconditionFailed', mapped.message, 'Investigate again.');
   if (status >= 400 && status < 500 && status !== 408)

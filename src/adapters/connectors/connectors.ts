@@ -95,7 +95,8 @@ export function createConnectors(lookup: ConnectionLookup, resolve = systemResol
     call: Call,
   ): Promise<ConnectorResult> {
     const spec = await lookup.findConnection(scope, name);
-    if (spec === undefined) throw new Error('the connection does not exist. Add it with "mendgate connections set"');
+    if (spec === undefined)
+      throw new Error('the connection does not exist. Add it with "mendgate integrations connections set"');
     if (spec.readOnly && (!call.options.readOnly || isWrite(request)))
       throw new Error('the connection is read-only. Use one that allows writes');
     if (spec.credential !== undefined) {

@@ -65,7 +65,7 @@ export function assertRestoreFinished(path: string): void {
     throw new MendgateError(
       'Unavailable',
       `a restore into ${path} did not finish`,
-      'Run `mendgate restore FILE --replace` again.',
+      'Run `mendgate server restore FILE --replace` again.',
     );
 }
 

@@ -78,7 +78,7 @@ async function parseErrorResponse(response: Response): Promise<MendgateError> {
     code,
     `the server returned HTTP ${response.status}`,
     code === 'Unauthorized'
-      ? 'Run `mendgate login URL`, or set MENDGATE_TOKEN to a service token.'
+      ? 'Run `mendgate access login URL`, or set MENDGATE_TOKEN to a service token.'
       : 'The response did not come from Mendgate. Check the proxy or gateway in front of it.',
   );
 }

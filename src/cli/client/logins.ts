@@ -19,7 +19,11 @@ export function readLogins(data: string): Logins {
     return Logins.parse(JSON.parse(readFileSync(getPath(data), 'utf8')));
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof z.ZodError)) return { tokens: {} };
-    throw new MendgateError('InvalidInput', `${getPath(data)} is damaged`, 'Delete it and run `mendgate login` again.');
+    throw new MendgateError(
+      'InvalidInput',
+      `${getPath(data)} is damaged`,
+      'Delete it and run `mendgate access login` again.',
+    );
   }
 }
 

@@ -1,7 +1,6 @@
 import { Option } from 'commander';
 import * as z from 'zod';
 import { AlertSource } from '../../contracts/alerts/alert.ts';
-import type { CreateIncidentRequest } from '../../contracts/api/incidents.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import {
   parseAlertPayload,
@@ -9,11 +8,8 @@ import {
   readWebhookSecret,
   type WebhookTarget,
 } from '../../runtime/local/webhook-client.ts';
-import { followSteps } from '../client/follow-steps.ts';
-import { poll } from '../client/poll.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, readInputBytes, readInputText } from '../options.ts';
-import { formatIncident } from '../output/incident.ts';
 import { printLine } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
 import { mappingOption, parseSource, readMapping } from './webhooks.ts';
@@ -60,42 +56,6 @@ export const alertsCommand = defineCommand({
       ],
       run: ({ args: { file } }, { source, mapping }: { source: string; mapping?: string }) =>
         parseAlertPayload(parseSource(source), readInputBytes(file), mapping && readMapping(mapping)),
-    }),
-    defineCommand({
-      usage: 'create <title>',
-      description: 'Create an alert manually and plan a fix. The approval policy applies as for any other alert',
-      options: [
-        new Option(
-          '--cluster <id>',
-          'Cluster to investigate (default: the only one, if a namespace or workload is given)',
-        ),
-        new Option('-n, --namespace <name>', 'Namespace of the problem'),
-        new Option('--workload <name>', 'Affected workload'),
-        new Option('--severity <level>', 'low, medium, high or critical'),
-        new Option('--description <text>', 'What you observed'),
-        new Option('--no-wait', 'Print the incident ID without waiting for the result'),
-      ],
-      examples: [
-        'alerts create "Checkout is slow" --cluster prod --namespace shop --workload checkout',
-        'alerts create InvoiceQueueBacklog',
-      ],
-      async run(
-        { client, format, args: { title } },
-        { wait, ...alert }: Omit<CreateIncidentRequest, 'title'> & { wait: boolean },
-      ) {
-        const body = await client.call('create-incident', { body: { title, ...alert } });
-        if (format !== 'json') printLine(`${body.opened ? 'Opened' : 'Added the alert to'} incident ${body.incident}.`);
-        if (!wait) return body;
-        const printSteps = followSteps(client, body.incident);
-        return poll(async () => {
-          const current = await client.call('get-incident', { params: { incident: body.incident } });
-          await printSteps();
-          return current.incident.status === 'open' ? undefined : current;
-        });
-      },
-      print(result, { commandPrefix }) {
-        if (!('opened' in result)) printLine(`\n${formatIncident(result, commandPrefix)}`);
-      },
     }),
     defineCommand({
       usage: 'simulate',
@@ -162,7 +122,9 @@ async function findTarget(session: Session, source: AlertSource, options: Target
 }
 
 function printAccepted(session: Session, count: number): void {
-  printLine(`Accepted ${count} alert${count === 1 ? '' : 's'}. To follow progress: ${session.commandPrefix} watch`);
+  printLine(
+    `Accepted ${count} alert${count === 1 ? '' : 's'}. To follow progress: ${session.commandPrefix} incidents watch`,
+  );
 }
 
 const Simulation = z.object({

@@ -29,14 +29,14 @@ export function printDatasetNotice(dataset: Dataset): void {
 /** The `analytics` commands. */
 export const analyticsCommand = defineCommand({
   usage: 'analytics',
-  examples: ['analytics', 'analytics patterns'],
+  examples: ['learning analytics', 'learning analytics patterns'],
   commands: [
     defineCommand({
       usage: 'metrics',
       description: 'Show the success rate, MTTR, calibration and learning trends',
       isDefault: true,
       options: reportOptions,
-      examples: ['analytics metrics --days 90'],
+      examples: ['learning analytics metrics --days 90'],
       run: ({ client }, options: RequestQuery<'get-learning-metrics'>) =>
         client.call('get-learning-metrics', { query: options }),
       print(report) {
@@ -65,7 +65,7 @@ export const analyticsCommand = defineCommand({
       usage: 'patterns',
       description: 'Show significant patterns and compare strategies',
       options: reportOptions,
-      examples: ['analytics patterns --dataset sample'],
+      examples: ['learning analytics patterns --dataset sample'],
       run: ({ client }, options: RequestQuery<'get-patterns'>) => client.call('get-patterns', { query: options }),
       print(report) {
         if (report.episodes === 0) return printLine('No episodes in this period.');

@@ -27,7 +27,10 @@ export const applyCommand = defineCommand({
     ),
     new Option('--default-config <dir>', 'Directory that overrides the default configuration, if no server is running'),
   ],
-  examples: ['apply approved.json', 'apply approved.json --docker-executor unix:///var/run/docker.sock'],
+  examples: [
+    'services apply approved.json',
+    'services apply approved.json --docker-executor unix:///var/run/docker.sock',
+  ],
   async run({ args: { manifest: file }, ...session }, options: ApplyOptions) {
     const { approved, hash, saved } = readApprovedManifest(session.data, readInputText(file));
     assertRecent(saved, await readMaxReportAge({ ...options, data: session.data }));
@@ -64,7 +67,7 @@ function assertRecent({ report }: SavedReport, maxAgeSeconds: number): void {
   throw new MendgateError('Forbidden', `the report from ${report.at} is too old to apply`, 'Probe and review again.');
 }
 
-/** While it runs, commands such as `mendgate stop --all` and `mendgate approve` work as with any server. */
+/** While it runs, commands such as `mendgate kill-switch on` and `mendgate approve` work as with any server. */
 async function startTemporaryServer(
   { data, commandPrefix }: Session,
   { defaultConfig, dockerExecutor }: ApplyOptions,

@@ -282,7 +282,7 @@ function formatDecision(
   commandPrefix: string,
   answer?: string,
 ): string {
-  const watchHint = `To follow progress: ${commandPrefix} watch ${request.incident.slice(0, 12)}`;
+  const watchHint = `To follow progress: ${commandPrefix} incidents watch ${request.incident.slice(0, 12)}`;
   if (answer !== undefined && (decision.status === 'approved' || decision.status === 'rejected'))
     return `${decision.by} chose "${answer}". ${watchHint}`;
   if (decision.status === 'approved' && decision.schedule)

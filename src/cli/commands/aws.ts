@@ -8,7 +8,7 @@ import { collectValues } from '../options.ts';
 /** The `aws` commands. */
 export const awsCommand = defineCommand({
   usage: 'aws',
-  examples: ['aws policy'],
+  examples: ['integrations aws policy'],
   commands: [
     defineCommand({
       usage: 'policy',
@@ -25,7 +25,10 @@ export const awsCommand = defineCommand({
           collectValues,
         ),
       ],
-      examples: ['aws policy', 'aws policy --allow rds.grow-storage=arn:aws:rds:eu-west-1:111122223333:db:orders'],
+      examples: [
+        'integrations aws policy',
+        'integrations aws policy --allow rds.grow-storage=arn:aws:rds:eu-west-1:111122223333:db:orders',
+      ],
       async run(_, options: { allow?: string[]; logGroup?: string[]; evidence?: string[] }) {
         const { allow, logGroup = defaultLogGroups, evidence = [] } = options;
         if (allow !== undefined) return buildExecutorPolicy(parseAllowed(allow));

@@ -7,7 +7,7 @@ import { printLine, printStderr } from '../output/terminal.ts';
 export const backupCommand = defineCommand({
   usage: 'backup <file>',
   arguments: { file: { description: 'File to create, or - for stdout' } },
-  examples: ['backup mendgate.tar.gz'],
+  examples: ['server backup mendgate.tar.gz'],
   async run({ data, command, args: { file } }) {
     const options = { data, ...resolveOptions(file, command) };
     if (file === '-' && process.stdout.isTTY)
@@ -25,12 +25,12 @@ export const backupCommand = defineCommand({
 /** The `restore` command. */
 export const restoreCommand = defineCommand({
   usage: 'restore <file>',
-  arguments: { file: { description: 'File made by "backup", or - for stdin' } },
+  arguments: { file: { description: 'File made by `server backup`, or - for stdin' } },
   options: [
     new Option('--check', 'Verify the backup without changing the data directory'),
     new Option('--replace', 'Move existing data into a subfolder'),
   ],
-  examples: ['restore mendgate.tar.gz --check', 'restore mendgate.tar.gz --data ./restored'],
+  examples: ['server restore mendgate.tar.gz --check', 'server restore mendgate.tar.gz --data ./restored'],
   async run({ data, command, args: { file } }, flags: { check?: boolean; replace?: boolean }) {
     const options = { ...flags, data, ...resolveOptions(file, command) };
     const { checkBackup, restoreBackup } = await import('../../runtime/local/backup/restore.ts');
@@ -59,5 +59,5 @@ function resolveOptions(file: string, command: Command) {
       `${command.name()} works on a data directory and does not take --server`,
       "Run it on the server's host. For AWS, see docs/guides/back-up.md.",
     );
-  return { file, version: command.parent?.version() ?? '' };
+  return { file, version: command.parent?.parent?.version() ?? '' };
 }

@@ -35,7 +35,11 @@ export const changesCommand = defineCommand({
     new Option('--limit <n>', `Maximum number of changes (default: ${defaultLimit})`),
     new Option('--snapshot <path>', 'Read changes.json in a snapshot, without a server'),
   ],
-  examples: ['changes 01KJM6Q8Z3T4', 'changes --cluster prod -n shop --since 2h', 'changes --snapshot ./dump'],
+  examples: [
+    'incidents changes 01KJM6Q8Z3T4',
+    'incidents changes --cluster prod -n shop --since 2h',
+    'incidents changes --snapshot ./dump',
+  ],
   async run({ client, args: { incident } }, options: ChangesOptions): Promise<Result> {
     if (incident !== undefined) return readIncidentChanges(client, incident, options);
     const { cluster, namespace, snapshot } = options;
@@ -63,7 +67,7 @@ export const changesCommand = defineCommand({
 });
 
 async function readIncidentChanges(client: ApiClient, prefix: string, options: ChangesOptions): Promise<Result> {
-  const moreHint = `List the history with \`${client.commandPrefix} changes --cluster ID -n NAMESPACE\`.`;
+  const moreHint = `List the history with \`${client.commandPrefix} incidents changes --cluster ID -n NAMESPACE\`.`;
   const [option] = Object.keys(options);
   if (option !== undefined)
     throw new MendgateError('InvalidInput', `--${option} cannot be used with an incident`, moreHint);

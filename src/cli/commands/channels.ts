@@ -23,13 +23,13 @@ interface ChannelOptions {
 /** The `channels` commands. */
 export const channelsCommand = defineCommand({
   usage: 'channels',
-  examples: ['channels', 'channels test ops'],
+  examples: ['integrations channels', 'integrations channels test ops'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List channels with their delivery status',
       isDefault: true,
-      examples: ['channels list'],
+      examples: ['integrations channels list'],
       run: ({ client }) => client.call('list-channels'),
       print(list) {
         if (list.items.length === 0) return printLine('No channels found.');
@@ -71,8 +71,8 @@ export const channelsCommand = defineCommand({
         new Option('--escalations-only', 'Only when an escalation chain names the channel').conflicts('event'),
       ],
       examples: [
-        'channels set ops --type slack --credential channel-slack --conversation C0123456789',
-        'channels set on-call --type pagerduty --credential channel-pagerduty --min-severity high',
+        'integrations channels set ops --type slack --credential channel-slack --conversation C0123456789',
+        'integrations channels set on-call --type pagerduty --credential channel-pagerduty --min-severity high',
       ],
       run({ client, args: { name } }, options: ChannelOptions) {
         const { project, event, escalationsOnly, ...fields } = options;
@@ -80,12 +80,12 @@ export const channelsCommand = defineCommand({
         return client.call('put-channel', { params: { channel: name }, body: spec as RequestBody<'put-channel'> });
       },
       print: (_, { commandPrefix, args: { name } }) =>
-        printLine(`Saved channel ${name}. To test it: ${commandPrefix} channels test ${name}`),
+        printLine(`Saved channel ${name}. To test it: ${commandPrefix} integrations channels test ${name}`),
     }),
     defineCommand({
       usage: 'test <name>',
       description: 'Send a test message. Exits with 1 on failure',
-      examples: ['channels test ops'],
+      examples: ['integrations channels test ops'],
       async run({ client, args: { name } }) {
         const body = await client.call('test-channel', { params: { channel: name } });
         if (!body.ok) process.exitCode = 1;
@@ -96,7 +96,7 @@ export const channelsCommand = defineCommand({
     defineCommand({
       usage: 'remove <name>',
       description: 'Delete a channel',
-      examples: ['channels remove ops'],
+      examples: ['integrations channels remove ops'],
       run: ({ client, args: { name } }) => client.call('delete-channel', { params: { channel: name } }),
       print: (_, { args: { name } }) => printLine(`Removed channel ${name}.`),
     }),
@@ -108,21 +108,24 @@ export const channelsCommand = defineCommand({
         new Option('--credential <name>', "Credential that will hold the app's tokens").default('channel-slack'),
         new Option('--for-tenant <id>', 'Tenant that will use the app').default('default'),
       ],
-      examples: ['channels slack-manifest', 'channels slack-manifest --url https://mendgate.example.com'],
+      examples: [
+        'integrations channels slack-manifest',
+        'integrations channels slack-manifest --url https://mendgate.example.com',
+      ],
       run: (_, { url, credential, forTenant }: { url?: string; credential: string; forTenant: string }) =>
         buildSlackManifest({ tenant: forTenant, credential }, url),
     }),
     defineCommand({
       usage: 'link-slack <code>',
       description: 'Let your Slack account decide as you. Use only a code that Slack showed to you',
-      examples: ['channels link-slack CODE'],
+      examples: ['integrations channels link-slack CODE'],
       run: ({ client, args }) => client.call('link-slack', { body: args }),
       print: printLink,
     }),
     defineCommand({
       usage: 'unlink-slack',
       description: 'Unlink your Slack account',
-      examples: ['channels unlink-slack'],
+      examples: ['integrations channels unlink-slack'],
       run: ({ client }) => client.call('unlink-slack'),
       print: printLink,
     }),

@@ -17,13 +17,13 @@ interface ConnectionOptions {
 /** The `connections` commands. */
 export const connectionsCommand = defineCommand({
   usage: 'connections',
-  examples: ['connections', 'connections test orders-db'],
+  examples: ['integrations connections', 'integrations connections test orders-db'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List connections',
       isDefault: true,
-      examples: ['connections list'],
+      examples: ['integrations connections list'],
       run: ({ client }) => client.call('list-connections'),
       print(list) {
         if (list.items.length === 0) return printLine('No connections found.');
@@ -65,9 +65,9 @@ export const connectionsCommand = defineCommand({
         new Option('--role-arn <arn>', 'aws: role to assume, named mendgate.TENANT.*'),
       ],
       examples: [
-        'connections set orders-db --type postgres --host db.internal --database orders --username ops --credential orders',
-        'connections set web-1 --type ssh --host 10.0.0.5 --username ops --credential ops-key --host-key "ssh-ed25519 AAAA..."',
-        'connections set flags --type http --url https://flags.internal/api --credential flags --allow-writes',
+        'integrations connections set orders-db --type postgres --host db.internal --database orders --username ops --credential orders',
+        'integrations connections set web-1 --type ssh --host 10.0.0.5 --username ops --credential ops-key --host-key "ssh-ed25519 AAAA..."',
+        'integrations connections set flags --type http --url https://flags.internal/api --credential flags --allow-writes',
       ],
       run({ client, args: { name } }, options: ConnectionOptions) {
         const { allowWrites, allowOrigin, caFile, ...fields } = options;
@@ -84,13 +84,13 @@ export const connectionsCommand = defineCommand({
       },
       print: (result, { commandPrefix, args: { name } }) =>
         printLine(
-          `Saved ${formatAccess(result.spec)} connection ${name}. To test it: ${commandPrefix} connections test ${name}`,
+          `Saved ${formatAccess(result.spec)} connection ${name}. To test it: ${commandPrefix} integrations connections test ${name}`,
         ),
     }),
     defineCommand({
       usage: 'test <name>',
       description: 'Connect and sign in from the server. Exits with 1 on failure',
-      examples: ['connections test orders-db'],
+      examples: ['integrations connections test orders-db'],
       async run({ client, args: { name } }) {
         const body = await client.call('test-connection', { params: { connection: name } });
         if (!body.ok) process.exitCode = 1;
@@ -101,7 +101,7 @@ export const connectionsCommand = defineCommand({
     defineCommand({
       usage: 'remove <name>',
       description: 'Delete a connection',
-      examples: ['connections remove orders'],
+      examples: ['integrations connections remove orders'],
       run: ({ client, args }) => client.call('delete-connection', { params: { connection: args.name } }),
       print: (_, { args }) => printLine(`Removed connection ${args.name}.`),
     }),
@@ -111,13 +111,13 @@ export const connectionsCommand = defineCommand({
 /** The `credentials` commands. */
 export const credentialsCommand = defineCommand({
   usage: 'credentials',
-  examples: ['credentials'],
+  examples: ['integrations credentials'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List credentials, without their values',
       isDefault: true,
-      examples: ['credentials list'],
+      examples: ['integrations credentials list'],
       run: ({ client }) => client.call('list-credentials'),
       print(list) {
         if (list.items.length === 0) return printLine('No credentials found.');
@@ -141,8 +141,8 @@ export const credentialsCommand = defineCommand({
         new Option('--service <name>', 'Service label'),
       ],
       examples: [
-        'credentials set ops-key --type ssh-key --value-file id_ed25519',
-        'credentials set orders --type password --store vault --path databases/orders',
+        'integrations credentials set ops-key --type ssh-key --value-file id_ed25519',
+        'integrations credentials set orders --type password --store vault --path databases/orders',
       ],
       run(
         { client, args: { name } },
@@ -156,7 +156,7 @@ export const credentialsCommand = defineCommand({
     defineCommand({
       usage: 'remove <name>',
       description: 'Delete a credential',
-      examples: ['credentials remove orders'],
+      examples: ['integrations credentials remove orders'],
       run: ({ client, args }) => client.call('delete-credential', { params: { credential: args.name } }),
       print: (_, { args }) => printLine(`Removed credential ${args.name}.`),
     }),

@@ -20,7 +20,9 @@ export const demoCommand = defineCommand({
       examples: ['demo history'],
       run: ({ client }) => client.call('load-sample-history'),
       print: ({ added }, { commandPrefix }) =>
-        printLine(`Added ${added} sample episodes. View them with: ${commandPrefix} analytics --dataset sample`),
+        printLine(
+          `Added ${added} sample episodes. View them with: ${commandPrefix} learning analytics --dataset sample`,
+        ),
     }),
     defineCommand({
       usage: 'start <scenario>',

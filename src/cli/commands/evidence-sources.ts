@@ -23,13 +23,13 @@ interface SetOptions {
 /** The `evidence-sources` commands. */
 export const evidenceSourcesCommand = defineCommand({
   usage: 'evidence-sources',
-  examples: ['evidence-sources', 'evidence-sources test metrics'],
+  examples: ['integrations evidence-sources', 'integrations evidence-sources test metrics'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List the stored evidence sources',
       isDefault: true,
-      examples: ['evidence-sources list'],
+      examples: ['integrations evidence-sources list'],
       run: ({ client }) => client.call('list-evidence-sources'),
       print({ items, types }) {
         if (items.length === 0)
@@ -58,7 +58,7 @@ export const evidenceSourcesCommand = defineCommand({
         new Option('--cluster <name>', 'Use it only for this cluster (repeatable)').argParser(collectValues),
       ],
       examples: [
-        'evidence-sources set metrics --type prometheus --option url=https://prometheus.internal --cluster prod',
+        'integrations evidence-sources set metrics --type prometheus --option url=https://prometheus.internal --cluster prod',
       ],
       async run({ client, args: { name } }, options: SetOptions) {
         const { type, option = [], credentialFile, removeCredential, project, cluster: clusters } = options;
@@ -70,12 +70,14 @@ export const evidenceSourcesCommand = defineCommand({
         return client.call('put-evidence-source', { params: { source: name }, body });
       },
       print: ({ name }, { commandPrefix }) =>
-        printLine(`Saved evidence source ${name}. To test it: ${commandPrefix} evidence-sources test ${name}`),
+        printLine(
+          `Saved evidence source ${name}. To test it: ${commandPrefix} integrations evidence-sources test ${name}`,
+        ),
     }),
     defineCommand({
       usage: 'test <name>',
       description: 'Read a sample from the server. Exits with 1 on failure',
-      examples: ['evidence-sources test metrics'],
+      examples: ['integrations evidence-sources test metrics'],
       async run({ client, args: { name } }) {
         const body = await client.call('test-evidence-source', { params: { source: name } });
         if (!body.ok) process.exitCode = 1;
@@ -86,7 +88,7 @@ export const evidenceSourcesCommand = defineCommand({
     defineCommand({
       usage: 'remove <name>',
       description: 'Delete an evidence source and its credential',
-      examples: ['evidence-sources remove metrics'],
+      examples: ['integrations evidence-sources remove metrics'],
       run: ({ client, args }) => client.call('delete-evidence-source', { params: { source: args.name } }),
       print: ({ name }) => printLine(`Removed evidence source ${name}.`),
     }),

@@ -51,7 +51,7 @@ export const lifecycleCommands = [
   }),
   defineCommand({
     usage: 'investigate <id>',
-    description: 'Withdraw pending plans and investigate again',
+    description: 'Withdraw pending plans and investigate an existing incident again',
     examples: ['incidents investigate 01KJM6Q8Z3T4'],
     run: ({ client, args }) => send(client, args.id, { command: 'investigate' }),
     print: printIncident,

@@ -98,6 +98,8 @@ export const incidentsCommand = defineCommand({
     }),
     defineCommand({
       usage: 'scan <namespace>',
+      // Scripts depend on its JSON. Users are pointed to `investigate`.
+      isHidden: true,
       description: 'Investigate a namespace without an alert, and request approval for its fixes',
       options: [
         new Option('--project <name>', 'Default: the project that owns the namespace'),

@@ -9,12 +9,12 @@ import { printJson, printLine, printTable } from '../output/terminal.ts';
 /** The `llm` commands. */
 export const llmCommand = defineCommand({
   usage: 'llm',
-  examples: ['llm check', 'llm usage'],
+  examples: ['integrations llm check', 'integrations llm usage'],
   commands: [
     defineCommand({
       usage: 'check',
       description: 'Send a test prompt to the models in the LLM_* environment variables (needs no server)',
-      examples: ['llm check'],
+      examples: ['integrations llm check'],
       async run({ format }) {
         const { checkLlm } = await import('../../runtime/local/llm-check.ts');
         const checks = await checkLlm(process.env);
@@ -34,7 +34,7 @@ export const llmCommand = defineCommand({
       usage: 'usage',
       description: 'Show tokens, cost and savings by tier and incident',
       options: [new Option('--days <count>', 'Number of UTC days, ending today').default('7')],
-      examples: ['llm usage', 'llm usage --days 30 --format json'],
+      examples: ['integrations llm usage', 'integrations llm usage --days 30 --format json'],
       run: ({ client }, { days }: { days: string }) => client.call('get-llm-usage', { query: { days } }),
       print(report) {
         const [today] = report.days;
@@ -57,7 +57,7 @@ export const llmCommand = defineCommand({
       usage: 'calls <incident>',
       description: "List an incident's LLM calls",
       options: [new Option('--prompts', 'Also print the redacted prompts and replies')],
-      examples: ['llm calls 01KJM7B2', 'llm calls 01KJM7B2 --prompts'],
+      examples: ['integrations llm calls 01KJM7B2', 'integrations llm calls 01KJM7B2 --prompts'],
       async run({ client, args: { incident: prefix } }, _options: { prompts?: boolean }) {
         const params = { incident: (await findIncident(client, prefix)).id };
         let page = await client.call('list-llm-calls', { params });

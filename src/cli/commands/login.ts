@@ -22,7 +22,7 @@ const pollIntervalMs = 1000;
 export const loginCommand = defineCommand({
   usage: 'login [url]',
   options: [new Option('--no-browser', 'Print the link without opening it')],
-  examples: ['login https://mendgate.example.com'],
+  examples: ['access login https://mendgate.example.com'],
   async run({ command, args: { url }, ...session }, { browser }: { browser: boolean }) {
     const server = resolveServer(session, url);
     const me = await logIn(session, server, browser);
@@ -37,7 +37,7 @@ export const loginCommand = defineCommand({
 /** The `logout` command. */
 export const logoutCommand = defineCommand({
   usage: 'logout [url]',
-  examples: ['logout'],
+  examples: ['access logout'],
   async run({ args: { url }, ...session }) {
     const server = resolveServer(session, url);
     const ended = await logOut(session, server);
@@ -49,14 +49,14 @@ export const logoutCommand = defineCommand({
 /** The `whoami` command. */
 export const whoamiCommand = defineCommand({
   usage: 'whoami',
-  examples: ['whoami'],
+  examples: ['access whoami'],
   run: async ({ client }) => ({ server: client.address, ...(await client.call('get-me')) }),
   print: printIdentity,
 });
 
 function resolveServer({ data, server }: Session, argument: string | undefined): string {
   const text = argument ?? server ?? readLogins(data).current;
-  const hint = 'Example: mendgate login https://mendgate.example.com';
+  const hint = 'Example: mendgate access login https://mendgate.example.com';
   if (text === undefined)
     throw new MendgateError('InvalidInput', 'no URL was given, and there is no saved login', hint);
   const url = URL.parse(text.includes('://') ? text : `https://${text}`);
@@ -112,7 +112,7 @@ async function waitForConfirmation(client: ApiClient): Promise<CurrentUser> {
     }
   }
   const message = `the login was not confirmed within ${timeoutMinutes} minutes`;
-  throw new MendgateError('Unauthorized', message, 'Run `mendgate login` again.');
+  throw new MendgateError('Unauthorized', message, 'Run `mendgate access login` again.');
 }
 
 /** Returns false if there was no login. The token is forgotten even if the server cannot be reached. */

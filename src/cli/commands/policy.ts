@@ -15,12 +15,12 @@ const maxPrintedChanges = 20;
 /** The `policy` commands. */
 export const policyCommand = defineCommand({
   usage: 'policy',
-  examples: ['policy check policy.json', 'policy replay policy.json'],
+  examples: ['config policy check policy.json', 'config policy replay policy.json'],
   commands: [
     defineCommand({
       usage: 'check <file>',
       description: 'Validate a policy file without applying it',
-      examples: ['policy check policy.json'],
+      examples: ['config policy check policy.json'],
       run({ args: { file } }) {
         parsePolicy(readInputText(file));
         return { ok: true };
@@ -46,8 +46,8 @@ export const policyCommand = defineCommand({
         new Option('--policy <file>', 'A draft to use instead of the saved policy'),
       ],
       examples: [
-        'policy simulate KubePodCrashLooping -n staging --action workload.set-resources',
-        'policy simulate HighErrorRate --policy policy.json --at 2027-11-26T09:00:00-05:00',
+        'config policy simulate KubePodCrashLooping -n staging --action workload.set-resources',
+        'config policy simulate HighErrorRate --policy policy.json --at 2027-11-26T09:00:00-05:00',
       ],
       run({ client, args: { title } }, options: SimulateOptions) {
         const { severity, cluster, namespace, at, policy: file, ...assumptions } = options;
@@ -75,7 +75,7 @@ export const policyCommand = defineCommand({
           .argParser(parseLimit)
           .default(10_000),
       ],
-      examples: ['policy replay policy.json', 'policy replay policy.json --limit 500'],
+      examples: ['config policy replay policy.json', 'config policy replay policy.json --limit 500'],
       run({ client, args: { file } }, { limit }: { limit: number }) {
         const policy = parsePolicy(readInputText(file));
         const progress = createProgressBar();

@@ -45,10 +45,10 @@ export const probeCommand = defineCommand({
   ],
   documentFormats: Object.keys(documentFiles),
   examples: [
-    'probe services.yaml',
-    'probe services.yaml --enhanced',
-    'probe services.yaml --format markdown',
-    'probe services.yaml --format html',
+    'services probe services.yaml',
+    'services probe services.yaml --enhanced',
+    'services probe services.yaml --format markdown',
+    'services probe services.yaml --format html',
   ],
   async run({ args: { manifest: file }, ...session }, options: ProbeOptions) {
     const saved = await probeWithProgress(session, parseManifestFile(file, readInputText(file)), options);
@@ -65,7 +65,7 @@ export const probeCommand = defineCommand({
         new Option('--snapshot <dir>', 'Cluster snapshot or directory of Kubernetes manifests'),
         new Option('-n, --namespace <namespace>', 'Include only this namespace'),
       ],
-      examples: ['probe init compose.yaml', 'probe init --context prod -n shop'],
+      examples: ['services probe init compose.yaml', 'services probe init --context prod -n shop'],
       async run({ args: { 'compose-file': file } }, options: InitOptions) {
         const text = await generateManifest(file, options);
         const { manifest } = parseManifestFile('generated manifest', text);
@@ -78,7 +78,7 @@ export const probeCommand = defineCommand({
       usage: 'reports [report]',
       description: 'List the saved reports, or print one',
       documentFormats: Object.keys(documentFiles),
-      examples: ['probe reports', 'probe reports 01JFX3Q8Z5N2V7K4M6T9B0C1DE --format markdown'],
+      examples: ['services probe reports', 'services probe reports 01JFX3Q8Z5N2V7K4M6T9B0C1DE --format markdown'],
       run({ command, args: { report: name }, ...session }) {
         if (name !== undefined) printSavedReport(session, loadReport(session.data, name));
         // The list has no document formats, so this session rejects them.
@@ -116,7 +116,7 @@ export function printSavedReport(session: Session, { path, report }: SavedReport
   if (file === undefined && session.format === 'table') {
     printReport(report);
     printLine(location);
-    if (report.issues.length > 0) printLine(`Review: ${session.commandPrefix} review ${report.id}`);
+    if (report.issues.length > 0) printLine(`Review: ${session.commandPrefix} services review ${report.id}`);
     return;
   }
   if (file === undefined) printJson(report);

@@ -20,44 +20,36 @@ const waitOptions = [
   new Option('--timeout <seconds>', 'How long to wait').argParser(parseSeconds).default(3600),
 ];
 
-/** The `proposals` commands. */
-export const proposalsCommand = defineCommand({
-  usage: 'proposals',
-  examples: ['proposals submit plans.yaml --wait'],
-  commands: [
-    defineCommand({
-      usage: 'submit <file>',
-      description: 'Submit the plans in a YAML or JSON file, or - for stdin',
-      options: [
-        ...waitOptions,
-        new Option('--key <key>', 'Idempotency key, which makes it safe to repeat the command'),
-      ],
-      examples: ['proposals submit plans.yaml', 'proposals submit - --key run-42 --wait'],
-      async run({ client, args }, options: Options) {
-        const body = await readSubmission(args.file);
-        const { incident } = await client.call('submit-proposals', { body, idempotencyKey: options.key });
-        printStderr(`Submitted as incident ${incident}. Each plan needs the approval of another user.`);
-        return readStatus(client, incident, options);
-      },
-      print: printStatus,
-    }),
-    defineCommand({
-      usage: 'status <incident>',
-      description: "Show the progress of an incident's plans",
-      options: waitOptions,
-      examples: ['proposals status 01K7M2Q', 'proposals status 01K7M2Q --wait --timeout 600'],
-      run: async ({ client, args }, options: Options) =>
-        readStatus(client, (await findIncident(client, args.incident)).id, options),
-      print: printStatus,
-    }),
-  ],
+/** The `approvals submit` command. */
+export const submitCommand = defineCommand({
+  usage: 'submit <file>',
+  arguments: { file: { description: 'Plans in YAML or JSON, or - for stdin' } },
+  options: [...waitOptions, new Option('--key <key>', 'Idempotency key, which makes it safe to repeat the command')],
+  examples: ['approvals submit plans.yaml', 'approvals submit - --key run-42 --wait'],
+  async run({ client, args }, options: Options) {
+    const body = await readSubmission(args.file);
+    const { incident } = await client.call('submit-proposals', { body, idempotencyKey: options.key });
+    printStderr(`Submitted as incident ${incident}. Each plan needs the approval of another user.`);
+    return readStatus(client, incident, options);
+  },
+  print: printStatus,
+});
+
+/** The `approvals status` command. */
+export const statusCommand = defineCommand({
+  usage: 'status <incident>',
+  options: waitOptions,
+  examples: ['approvals status 01K7M2Q', 'approvals status 01K7M2Q --wait --timeout 600'],
+  run: async ({ client, args }, options: Options) =>
+    readStatus(client, (await findIncident(client, args.incident)).id, options),
+  print: printStatus,
 });
 
 /** The `mcp` command. */
 export const mcpCommand = defineCommand({
   usage: 'mcp',
   options: [new Option('--read-only', 'Omit the tools that propose plans and answer questions')],
-  examples: ['mcp', 'mcp --server https://mendgate.example.com --read-only'],
+  examples: ['integrations mcp', 'integrations mcp --server https://mendgate.example.com --read-only'],
   async run({ client }, { readOnly = false }: { readOnly?: boolean }) {
     const { serveMcp } = await import('../mcp.ts');
     await serveMcp({ client, readOnly });
@@ -98,7 +90,7 @@ function printStatus({ incident, proposals, done }: SubmissionStatus, { commandP
     ['STATUS', 'RISK', 'PLAN', 'DETAIL'],
     proposals.map(({ status, risk, title, question, reason }) => [status, risk, title, question ?? reason]),
   );
-  if (!done) printLine(`\nWait for the result: ${commandPrefix} proposals status ${incident} --wait`);
+  if (!done) printLine(`\nWait for the result: ${commandPrefix} approvals status ${incident} --wait`);
 }
 
 function createProgressPrinter(): (status: SubmissionStatus) => void {

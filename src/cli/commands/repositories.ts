@@ -9,13 +9,13 @@ import { printLine, printTable } from '../output/terminal.ts';
 /** The `repositories` commands. */
 export const repositoriesCommand = defineCommand({
   usage: 'repositories',
-  examples: ['repositories list'],
+  examples: ['integrations repositories list'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List connected repositories',
       isDefault: true,
-      examples: ['repositories list'],
+      examples: ['integrations repositories list'],
       run: ({ client }) => client.call('list-repositories'),
       print(list) {
         if (list.items.length === 0) return printLine('No repositories are connected.');
@@ -37,8 +37,8 @@ export const repositoriesCommand = defineCommand({
         ).argParser(collectValues),
       ],
       examples: [
-        'repositories connect deploy https://github.com/acme/deploy --token-file token.txt',
-        'repositories connect deploy https://gitlab.com/acme/deploy --token-file - --map cluster=prod,namespace=shop,path=shop',
+        'integrations repositories connect deploy https://github.com/acme/deploy --token-file token.txt',
+        'integrations repositories connect deploy https://gitlab.com/acme/deploy --token-file - --map cluster=prod,namespace=shop,path=shop',
       ],
       run({ client, args: { id, url } }, options: { tokenFile: string; provider?: string; map?: string[] }) {
         const provider = options.provider ?? parseGitUrl(url)?.host.match(/^(github|gitlab)\./)?.[1];
@@ -65,7 +65,7 @@ export const repositoriesCommand = defineCommand({
     defineCommand({
       usage: 'test <id>',
       description: 'Check the token and the mappings, and whether edits can be proven',
-      examples: ['repositories test deploy'],
+      examples: ['integrations repositories test deploy'],
       async run({ client, args: { id } }) {
         const result = await client.call('test-repository', { params: { repository: id } });
         if (!result.ok) process.exitCode = 1;
@@ -76,7 +76,7 @@ export const repositoriesCommand = defineCommand({
     defineCommand({
       usage: 'disconnect <id>',
       description: 'Disconnect a repository',
-      examples: ['repositories disconnect deploy'],
+      examples: ['integrations repositories disconnect deploy'],
       run: ({ client, args: { id } }) => client.call('disconnect-repository', { params: { repository: id } }),
       print: ({ url }) => printLine(`Disconnected ${url}. Revoke its token at the provider too.`),
     }),

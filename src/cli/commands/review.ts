@@ -26,7 +26,7 @@ const choices = [
 export const reviewCommand = defineCommand({
   usage: 'review [report]',
   options: [new Option('--all', 'Also review the issues that are already approved or ignored')],
-  examples: ['review', 'review 01JFX3Q8Z5N2V7K4M6T9B0C1DE --all'],
+  examples: ['services review', 'services review 01JFX3Q8Z5N2V7K4M6T9B0C1DE --all'],
   async run({ args: { report: name }, ...session }, options: { all?: boolean }) {
     const saved = loadReport(session.data, name);
     const { report, review } = saved;
@@ -107,6 +107,6 @@ function printOutcome({ commandPrefix }: Session, { report, review }: SavedRepor
     (verdict) => `${decisions.filter((decision) => decision.verdict === verdict).length} ${verdict}`,
   );
   printLine(`\nIssues: ${counts.join(', ')}, ${report.issues.length - decisions.length} not reviewed.`);
-  if (listOpenIssues(report, review).length > 0) printLine(`Resume: ${commandPrefix} review ${report.id}`);
-  if (manifest !== null) printLine(`Apply:  ${commandPrefix} apply ${quote(manifest)}`);
+  if (listOpenIssues(report, review).length > 0) printLine(`Resume: ${commandPrefix} services review ${report.id}`);
+  if (manifest !== null) printLine(`Apply:  ${commandPrefix} services apply ${quote(manifest)}`);
 }

@@ -10,13 +10,13 @@ import { formatTimestamp } from '../output/time.ts';
 /** The `silences` commands. */
 export const silencesCommand = defineCommand({
   usage: 'silences',
-  examples: ['silences', 'silences suppressed'],
+  examples: ['alerts silences', 'alerts silences suppressed'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List active and scheduled silences',
       isDefault: true,
-      examples: ['silences list'],
+      examples: ['alerts silences list'],
       run: ({ client }) => client.call('list-silences'),
       print(page) {
         if (page.items.length === 0) return printLine('No silences found.');
@@ -41,7 +41,7 @@ export const silencesCommand = defineCommand({
         new Option('--duration <time>', 'How long, such as 30m, 2h or 7d').default('1h'),
         new Option('--start <time>', 'RFC 3339 start time (default: now)'),
       ],
-      examples: ['silences add namespace=shop "title=KubePod*" --duration 2h --comment "Load test"'],
+      examples: ['alerts silences add namespace=shop "title=KubePod*" --duration 2h --comment "Load test"'],
       run({ client, args: { matchers: pairs } }, options: { comment: string; duration: string; start?: string }) {
         const match = parseMatcher(pairs);
         if (match === undefined)
@@ -65,7 +65,7 @@ export const silencesCommand = defineCommand({
     defineCommand({
       usage: 'expire <id>',
       description: 'End a silence. Alerts that are still firing then open incidents',
-      examples: ['silences expire 01KJM6Q8Z3T4V5W6X7Y8Z9A0BC'],
+      examples: ['alerts silences expire 01KJM6Q8Z3T4V5W6X7Y8Z9A0BC'],
       run: ({ client, args: { id } }) => client.call('expire-silence', { params: { silence: id } }),
       print: (result) => printLine(`Expired silence ${result.id}.`),
     }),
@@ -76,7 +76,7 @@ export const silencesCommand = defineCommand({
         new Option('--search <text>', 'Words in the title, location or reason'),
         new Option('--limit <n>', 'Maximum number of alerts').default('200'),
       ],
-      examples: ['silences suppressed --search watchdog'],
+      examples: ['alerts silences suppressed --search watchdog'],
       run: ({ client }, options: { search?: string; limit: string }) =>
         fetchMatches(client, 'list-suppressed-alerts', options),
       print(page) {

@@ -262,7 +262,7 @@ function printAccess(server: ServerHandle, options: StartOptions, { data, comman
   const isExposed = !isLocalhost(options.host);
   printLine(`Mendgate is listening on ${server.address}${isExposed ? ` (bound to ${options.host})` : ''}`);
   printLine(`  data      ${data}`);
-  const newLink = `${commandPrefix} users sign-in-link`;
+  const newLink = `${commandPrefix} access users sign-in-link`;
   // The link grants owner access, so it must not reach a log collector.
   const isShared = isDeployed(options) || options.url !== undefined || parseNetwork(options).isExposed;
   if (isShared && !process.stdout.isTTY) printLine(`  sign in   run: ${newLink}`);

@@ -19,14 +19,14 @@ const listOptions = [
 /** The `strategies` commands. */
 export const strategiesCommand = defineCommand({
   usage: 'strategies',
-  examples: ['strategies', 'strategies list --level namespace'],
+  examples: ['learning strategies', 'learning strategies list --level namespace'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List strategies with their confidence and record',
       isDefault: true,
       options: [...listOptions, new Option('--level <level>', 'Scope: cause, namespace or resource').default('cause')],
-      examples: ['strategies list --cause pod.memory-limit-exceeded --level resource'],
+      examples: ['learning strategies list --cause pod.memory-limit-exceeded --level resource'],
       run: ({ client }, options: ListOptions<'list-strategies'>) => fetchMatches(client, 'list-strategies', options),
       print(page) {
         if (page.items[0] === undefined) return printLine('No strategies found.');
@@ -48,7 +48,7 @@ export const strategiesCommand = defineCommand({
     defineCommand({
       usage: 'show <id>',
       description: 'Show the full record of a strategy',
-      examples: ['strategies show 3f9a1c0e7b2d4a6c8e10-5b7d9f1a3c'],
+      examples: ['learning strategies show 3f9a1c0e7b2d4a6c8e10-5b7d9f1a3c'],
       run: ({ client, args: { id } }) => client.call('get-strategy', { params: { strategy: id } }),
       print(strategy) {
         const { name, cause, scope, version, autonomy, counts } = strategy;
@@ -73,7 +73,7 @@ export const strategiesCommand = defineCommand({
 /** The `episodes` commands. */
 export const episodesCommand = defineCommand({
   usage: 'episodes',
-  examples: ['episodes'],
+  examples: ['learning episodes'],
   commands: [
     defineCommand({
       usage: 'list',
@@ -85,7 +85,7 @@ export const episodesCommand = defineCommand({
         new Option('--strategy <name>', 'Strategy name, such as workload.roll-back'),
         new Option('--outcome <outcome>', 'success, failure, recurred, unknown or not_run'),
       ],
-      examples: ['episodes list --namespace shop --outcome failure'],
+      examples: ['learning episodes list --namespace shop --outcome failure'],
       run: ({ client }, options: ListOptions<'list-episodes'>) => fetchMatches(client, 'list-episodes', options),
       print(page) {
         if (page.items[0] === undefined) return printLine('No episodes found.');

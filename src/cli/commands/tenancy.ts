@@ -26,13 +26,13 @@ const toProjectFields = ({ description, scopes, connections }: ProjectOptions) =
 /** The `projects` commands. */
 export const projectsCommand = defineCommand({
   usage: 'projects',
-  examples: ['projects list'],
+  examples: ['access projects list'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List your projects',
       isDefault: true,
-      examples: ['projects list'],
+      examples: ['access projects list'],
       run: ({ client }) => client.call('list-projects'),
       print(list) {
         if (list.items.length === 0) return printLine('No projects found.');
@@ -51,7 +51,7 @@ export const projectsCommand = defineCommand({
       usage: 'create <name>',
       description: 'Create a project',
       options: projectOptions,
-      examples: ['projects create FINANCE --scopes prod=billing,ledger'],
+      examples: ['access projects create FINANCE --scopes prod=billing,ledger'],
       run: ({ client, args: { name: id } }, options: ProjectOptions) =>
         client.call('create-project', { body: { id, ...toProjectFields(options) } }),
       print: (_, { args: { name: id } }) =>
@@ -61,7 +61,7 @@ export const projectsCommand = defineCommand({
       usage: 'update <name>',
       description: 'Replace the given fields. An option without values empties its list',
       options: projectOptions,
-      examples: ['projects update FINANCE --connections ledger-db'],
+      examples: ['access projects update FINANCE --connections ledger-db'],
       async run({ client, args }, options: ProjectOptions) {
         const params = { project: args.name };
         const { body, etag } = await client.callWithEtag('get-project', { params });
@@ -82,7 +82,7 @@ export const projectsCommand = defineCommand({
     defineCommand({
       usage: 'delete <name>',
       description: 'Delete a project that owns no scopes or connections',
-      examples: ['projects delete FINANCE'],
+      examples: ['access projects delete FINANCE'],
       run: ({ client, args: { name: id } }) => client.call('delete-project', { params: { project: id } }),
       print: (_, { args: { name: id } }) => printLine(`Deleted project ${id}.`),
     }),
@@ -92,13 +92,13 @@ export const projectsCommand = defineCommand({
 /** The `tenants` commands. */
 export const tenantsCommand = defineCommand({
   usage: 'tenants',
-  examples: ['tenants list'],
+  examples: ['access tenants list'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List the other tenants',
       isDefault: true,
-      examples: ['tenants list'],
+      examples: ['access tenants list'],
       run: ({ client }) => client.call('list-tenants'),
       print(list) {
         if (list.items.length === 0) return printLine('There are no other tenants.');
@@ -117,7 +117,7 @@ export const tenantsCommand = defineCommand({
         new Option('--subject <subject>', "The owner's OIDC subject"),
         new Option('--clusters <name...>', 'Clusters to hand over to it'),
       ],
-      examples: ['tenants create acme --owner ana --email ana@example.com --clusters acme-prod'],
+      examples: ['access tenants create acme --owner ana --email ana@example.com --clusters acme-prod'],
       run({ client, args: { id } }, { owner, clusters, ...contact }: TenantOptions) {
         const request = { id, clusters, owner: { id: owner, ...contact } };
         return client.call('create-tenant', { body: request });
@@ -130,7 +130,7 @@ export const tenantsCommand = defineCommand({
     defineCommand({
       usage: 'sign-in-link <id>',
       description: 'Replace the link of a tenant that nobody has signed in to',
-      examples: ['tenants sign-in-link acme'],
+      examples: ['access tenants sign-in-link acme'],
       run({ client, args: { id } }) {
         return client.call('replace-tenant-link', { params: { tenant: id } });
       },
@@ -139,7 +139,7 @@ export const tenantsCommand = defineCommand({
     defineCommand({
       usage: 'release <id> <subject>',
       description: "Remove an OIDC subject from a tenant's user",
-      examples: ['tenants release acme 00u1a2b3c4'],
+      examples: ['access tenants release acme 00u1a2b3c4'],
       run: ({ client, args: { id, subject } }) =>
         client.call('release-subject', { params: { tenant: id }, body: { subject } }),
       print: ({ user }, { args }) => printLine(`${args.subject} no longer signs in as ${user} of tenant ${args.id}.`),
@@ -148,7 +148,7 @@ export const tenantsCommand = defineCommand({
       usage: 'update <id>',
       description: 'Replace the clusters of a tenant',
       options: [new Option('--clusters [name...]', 'Its clusters. Without values, it has none').makeOptionMandatory()],
-      examples: ['tenants update acme --clusters acme-prod acme-staging'],
+      examples: ['access tenants update acme --clusters acme-prod acme-staging'],
       async run({ client, args }, { clusters }: { clusters: ListOption }) {
         const params = { tenant: args.id };
         const { etag } = await client.callWithEtag('get-tenant', { params });

@@ -18,12 +18,12 @@ interface AddTokenOptions {
 /** The `tokens` commands. */
 export const tokensCommand = defineCommand({
   usage: 'tokens',
-  examples: ['tokens list'],
+  examples: ['access tokens list'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List active tokens and sessions without their secrets',
-      examples: ['tokens list'],
+      examples: ['access tokens list'],
       run: async ({ client }) => ({ items: await client.listAll('list-tokens'), cursor: null }),
       print({ items }) {
         const rows = items.map((token) => [
@@ -50,7 +50,7 @@ export const tokensCommand = defineCommand({
         new Option('--days <days>', 'Days until the token expires (1-366)').default('90'),
       ],
       notes: `Scopes:\n${scopeHelp.join('\n')}`,
-      examples: ['tokens add ci --scope propose --days 30'],
+      examples: ['access tokens add ci --scope propose --days 30'],
       run({ client, args: { name } }, { scope, project, days }: AddTokenOptions) {
         const request = { name, scopes: scope, projects: project, days: parseDays(days) };
         return client.call('create-token', { body: request });
@@ -63,7 +63,7 @@ export const tokensCommand = defineCommand({
     defineCommand({
       usage: 'revoke <id>',
       description: 'Revoke a token or session by ID or ID prefix',
-      examples: ['tokens revoke 3fa85f645717'],
+      examples: ['access tokens revoke 3fa85f645717'],
       async run({ client, commandPrefix, args: { id } }) {
         const [match, ...others] = (await client.listAll('list-tokens')).filter((token) =>
           token.id.startsWith(id.toLowerCase()),
@@ -72,7 +72,7 @@ export const tokensCommand = defineCommand({
           throw new MendgateError(
             'NotFound',
             `token "${id}" not found`,
-            `To list tokens: ${commandPrefix} tokens list`,
+            `To list tokens: ${commandPrefix} access tokens list`,
           );
         if (others.length > 0)
           throw new MendgateError(

@@ -31,12 +31,12 @@ interface UpdateUserOptions {
 /** The `users` commands. */
 export const usersCommand = defineCommand({
   usage: 'users',
-  examples: ['users list', 'users add ada --role approver'],
+  examples: ['access users list', 'access users add ada --role approver'],
   commands: [
     defineCommand({
       usage: 'list',
       description: 'List users, including removed users',
-      examples: ['users list'],
+      examples: ['access users list'],
       run: async ({ client }) => ({ items: await client.listAll('list-users'), cursor: null }),
       print({ items }) {
         const rows = items.map((user) => [
@@ -64,7 +64,7 @@ export const usersCommand = defineCommand({
         new Option('--subject <subject>', 'OIDC subject (the sub claim)'),
         new Option('--issuer <url>', 'Expected OIDC issuer'),
       ],
-      examples: ['users add ada --role approver --email ada@example.com'],
+      examples: ['access users add ada --role approver --email ada@example.com'],
       run({ client, args: { id } }, { role, name, email, project, ...rest }: AddUserOptions) {
         const request: CreateUserRequest = {
           id,
@@ -97,7 +97,7 @@ export const usersCommand = defineCommand({
         new Option('--remove', 'Remove all roles, which revokes access'),
         new Option('--sign-out', "Revoke all of the user's sessions and tokens"),
       ],
-      examples: ['users update ada --role owner', 'users update ada --remove --sign-out'],
+      examples: ['access users update ada --role owner', 'access users update ada --remove --sign-out'],
       async run({ client, args: { id } }, options: UpdateUserOptions) {
         const { role, name, email, project, allProjects, remove, signOut } = options;
         const { version } = await client.call('get-user', { params: { user: id } });
@@ -119,7 +119,7 @@ export const usersCommand = defineCommand({
       usage: 'sign-in-link',
       description: 'Create a single-use sign-in link for the web console',
       options: [new Option('--user <id>', 'User to sign in as (default: the current user)')],
-      examples: ['users sign-in-link', 'users sign-in-link --user ada'],
+      examples: ['access users sign-in-link', 'access users sign-in-link --user ada'],
       async run({ client }, { user }: { user?: string }) {
         await requireLocalAuth(client);
         const id = user ?? (await client.call('get-me')).id;

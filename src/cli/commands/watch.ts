@@ -19,7 +19,7 @@ export const watchCommand = defineCommand({
   description:
     'Stream events for one incident until it ends, or for all incidents until Ctrl+C ' +
     '(JSON Lines with --format json)',
-  examples: ['watch', 'watch 01KJM6Q8Z3T4 --format json'],
+  examples: ['incidents watch', 'incidents watch 01KJM6Q8Z3T4 --format json'],
   async run({ args: { id }, ...session }) {
     const incident = id === undefined ? undefined : await findIncident(session.client, id);
     const sync = incident === undefined ? createGlobalSync(session) : createIncidentSync(session, incident.id);

@@ -82,7 +82,7 @@ function checkLastLlmCall({ degraded, dependencies }: Readiness): CheckResult {
     name,
     status: 'failed',
     message: dependencies.llm,
-    fix: "Run `mendgate llm check` with the server's LLM_* variables.",
+    fix: "Run `mendgate integrations llm check` with the server's LLM_* variables.",
   };
 }
 
@@ -122,7 +122,7 @@ async function checkClusters(client: ApiClient): Promise<CheckResult[]> {
 async function checkConnections(client: ApiClient): Promise<CheckResult[]> {
   const check = async ({ name }: { name: string }): Promise<CheckResult> => {
     const body = await client.call('test-connection', { params: { connection: name } });
-    const fix = `Check that it is running, and its address and credential: ${client.commandPrefix} connections list`;
+    const fix = `Check that it is running, and its address and credential: ${client.commandPrefix} integrations connections list`;
     return toResult(`connection ${name}`, body, fix);
   };
   const { items } = await client.call('list-connections');
@@ -134,7 +134,7 @@ async function checkConnections(client: ApiClient): Promise<CheckResult[]> {
 async function checkEvidenceSources(client: ApiClient): Promise<CheckResult[]> {
   const check = async ({ name }: { name: string }): Promise<CheckResult> => {
     const body = await client.call('test-evidence-source', { params: { source: name } });
-    const fix = `Check its options and credential: ${client.commandPrefix} evidence-sources list`;
+    const fix = `Check its options and credential: ${client.commandPrefix} integrations evidence-sources list`;
     return toResult(`evidence source ${name}`, body, fix);
   };
   const { items } = await client.call('list-evidence-sources');

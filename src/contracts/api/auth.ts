@@ -39,7 +39,7 @@ nameSchema({ SsoRedirect }, 'The sign-in page of the OIDC provider.');
 const SsoCallbackRequest = z.strictObject({ query: z.string().startsWith('?').max(8192) });
 nameSchema({ SsoCallbackRequest }, 'The query string that the OIDC provider returned.');
 
-/** Confirms a `mendgate login`: the SHA-256 of its token, the code that it shows and the name of its host. */
+/** Confirms a `mendgate access login`: the SHA-256 of its token, the code that it shows and the name of its host. */
 export const ConfirmLoginRequest = z.strictObject({
   id: z.string().regex(/^[0-9a-f]{64}$/, 'is incomplete; open the full link from your terminal'),
   code: z.string().max(32),

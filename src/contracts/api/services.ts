@@ -63,7 +63,7 @@ export function explainMissingReport({ status, error }: ProbeRunRecord): string 
     : `The run failed: ${error}`;
 }
 
-/** The route behind `mendgate apply`. It is limited to owners, because the server runs the probes in the request. */
+/** The route behind `mendgate services apply`. It is limited to owners, because the server runs the probes in the request. */
 export const serviceFixRoutes = defineRoutes(
   'service-fixes',
   ['clock', 'store', 'settings', 'docker', 'clusters', 'aws', 'evidence', 'connectors'],

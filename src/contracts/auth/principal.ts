@@ -3,7 +3,7 @@ import { Instant } from '../common/time.ts';
 import { TokenScope } from './scopes.ts';
 import type { User } from './user.ts';
 
-/** How a caller proved their identity. `cli` is a `mendgate login`, and `startup` is the token in the data directory. */
+/** How a caller proved their identity. `cli` is a `mendgate access login`, and `startup` is the token in the data directory. */
 export const AuthMethod = z.enum(['oidc', 'email', 'link', 'cli', 'startup', 'service-token', 'slack']);
 export type AuthMethod = z.infer<typeof AuthMethod>;
 

@@ -75,7 +75,7 @@ export const ReportId = z.string().regex(/^[0-9A-Za-z]{26}$/, 'must be a report 
 
 const ActionList = z.array(ServiceFix.pick({ service: true, action: true }));
 
-/** The output of `mendgate probe --format json`. This is a public interface; changes must be additive. */
+/** The output of `mendgate services probe --format json`. This is a public interface; changes must be additive. */
 export const ProbeReport = z.strictObject({
   schema: z.literal('mendgate.probe-report/1'),
   id: ReportId,

@@ -26,7 +26,7 @@ export const ApprovedAction = z.strictObject({
 });
 export type ApprovedAction = z.infer<typeof ApprovedAction>;
 
-/** The file that `mendgate review` writes and `mendgate apply` runs. `signature` is an HMAC of the other fields. */
+/** The file that `mendgate services review` writes and `mendgate services apply` runs. `signature` is an HMAC of the other fields. */
 export const ApprovedManifest = z.strictObject({
   schema: z.literal('mendgate.approved-actions/1'),
   at: Instant,

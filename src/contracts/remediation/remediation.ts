@@ -38,7 +38,7 @@ export const PlanSource = z.discriminatedUnion('type', [
   // A runbook that matched the alert, or that a user requested.
   z.strictObject({ type: z.literal('runbook') }),
   z.strictObject({ type: z.literal('submission') }),
-  // A fix that a user selected in `mendgate review`.
+  // A fix that a user selected in `mendgate services review`.
   z.strictObject({ type: z.literal('probe_review') }),
 ]);
 export type PlanSource = z.infer<typeof PlanSource>;

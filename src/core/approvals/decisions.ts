@@ -214,14 +214,14 @@ function assertChangesNothing({ confirmation }: ApprovalRequest, { verdict, keep
     throw new MendgateError(
       'Conflict',
       'the kill switch is on, so plans cannot be approved',
-      'The request is still pending. Run `mendgate resume` first, or reject the plan.',
+      'The request is still pending. Run `mendgate kill-switch off` first, or reject the plan.',
     );
   const next = confirmation && getAnswer(confirmation, { status: verdict, keepsChanges: keepChanges }).next;
   if (next === 'execute' || next === 'roll_back')
     throw new MendgateError(
       'Conflict',
       'the kill switch is on, so this plan can neither continue nor roll back',
-      'The request is still pending. Run `mendgate resume` first, or keep the changes.',
+      'The request is still pending. Run `mendgate kill-switch off` first, or keep the changes.',
     );
 }
 

@@ -44,7 +44,7 @@ export async function assertEscalationChain(
       throw new MendgateError(
         'InvalidInput',
         `escalation: ${id} is not an approver or owner`,
-        'Find user IDs with `mendgate users list`.',
+        'Find user IDs with `mendgate access users list`.',
       );
   }
   for (const name of escalation.flatMap(({ channels }) => channels))
@@ -52,7 +52,7 @@ export async function assertEscalationChain(
       throw new MendgateError(
         'InvalidInput',
         `escalation: there is no channel ${name}`,
-        'Find channel names with `mendgate channels list`.',
+        'Find channel names with `mendgate integrations channels list`.',
       );
 }
 

@@ -33,7 +33,11 @@ export async function verifyVote(store: Store, vote: Vote): Promise<VoteProof> {
   const { approvalRequest, voter, verdict, approvers } = vote;
   const { credential } = voter;
   if (credential?.method === 'service-token')
-    throw new MendgateError('Forbidden', 'service tokens cannot vote', 'Use the console, or run `mendgate login`.');
+    throw new MendgateError(
+      'Forbidden',
+      'service tokens cannot vote',
+      'Use the console, or run `mendgate access login`.',
+    );
   const possibleVoters = await listPossibleVoters(store, vote);
   if (verdict === 'approved') {
     assertNotSubmitter(vote, possibleVoters);

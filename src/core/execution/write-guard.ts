@@ -13,7 +13,11 @@ export function guardWrites(ports: ExecutorPorts, tenant: string): ExecutorPorts
   const { store, clusters, aws, git, docker, connectors } = ports;
   const check = async () => {
     if (await isKillSwitchOn(store, tenant))
-      throw new MendgateError('Unavailable', 'the kill switch is on', 'Run `mendgate resume` to allow changes.');
+      throw new MendgateError(
+        'Unavailable',
+        'the kill switch is on',
+        'Run `mendgate kill-switch off` to allow changes.',
+      );
   };
   return {
     ...ports,

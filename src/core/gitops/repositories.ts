@@ -68,7 +68,7 @@ export async function openRepository(
     throw new MendgateError(
       'NotFound',
       `the repository ${identifyRepository(url)} is not connected`,
-      'Run `mendgate repositories connect`.',
+      'Run `mendgate integrations repositories connect`.',
     );
   return { url: repository.url, git: await ports.git.open(repository, token) };
 }

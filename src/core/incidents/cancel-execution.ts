@@ -41,7 +41,7 @@ export async function cancelExecution(
       throw new MendgateError(
         'Conflict',
         'this plan has already started or ended',
-        'To stop a running plan, run `mendgate stop --all`.',
+        'To stop a running plan, run `mendgate kill-switch on`.',
       );
     const reason = `${user.id} canceled the approved plan${note ? `: ${redactText(sanitizeLine(note))}` : ''}`;
     const ended: Remediation = {

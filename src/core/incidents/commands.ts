@@ -83,7 +83,7 @@ async function assign(
       throw new MendgateError(
         'InvalidInput',
         `${assignee} is not an approver or owner with access to this incident`,
-        'Find the user ID with `mendgate users list`.',
+        'Find the user ID with `mendgate access users list`.',
       );
     writes.push(
       queueAnnouncement(stored.value, stored.rev, {

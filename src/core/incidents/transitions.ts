@@ -96,7 +96,7 @@ export async function buildCancellation(
     throw new MendgateError(
       'Conflict',
       `a fix for incident ${incident.id} is being executed or verified`,
-      'Wait for the result, or stop all execution with `mendgate stop --all`.',
+      'Wait for the result, or stop all execution with `mendgate kill-switch on`.',
     );
   const { writes, log } = combine();
   // Withdrawn plans teach nothing, but the other plans of this investigation may have run.

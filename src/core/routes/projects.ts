@@ -55,7 +55,11 @@ async function requireProject(store: Store, request: UserRequest<'project'>): Pr
   const name = request.params.project;
   const project = (await listOwnProjects(store, request)).find(({ id }) => id === name);
   if (project !== undefined) return project;
-  throw new MendgateError('NotFound', `project ${name} not found`, 'Run `mendgate projects list` to find its name.');
+  throw new MendgateError(
+    'NotFound',
+    `project ${name} not found`,
+    'Run `mendgate access projects list` to find its name.',
+  );
 }
 
 /** A misspelled name would leave the intended cluster or connection without an owner. */

@@ -88,7 +88,7 @@ async function requireTenant(store: Store, request: UserRequest<'tenant'>): Prom
   const name = request.params.tenant;
   const tenant = (await loadTenants(store, request.user.tenant)).items.find(({ id }) => id === name);
   if (tenant !== undefined) return tenant;
-  throw new MendgateError('NotFound', `tenant ${name} not found`, 'Run `mendgate tenants list` to find its ID.');
+  throw new MendgateError('NotFound', `tenant ${name} not found`, 'Run `mendgate access tenants list` to find its ID.');
 }
 
 /** Builds the change to a tenant, with its entry in the primary tenant's audit log. */

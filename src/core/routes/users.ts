@@ -63,7 +63,8 @@ export const userHandlers = defineHandlers('users', {
 /** Reports an invalid ID as `NotFound` without querying the store. */
 function getUserIdParam(request: UserRequest<'user'>): string {
   const id = UserId.safeParse(request.params.user);
-  if (!id.success) throw new MendgateError('NotFound', 'user not found', 'Run `mendgate users list` to find the ID.');
+  if (!id.success)
+    throw new MendgateError('NotFound', 'user not found', 'Run `mendgate access users list` to find the ID.');
   return id.data;
 }
 

@@ -63,16 +63,16 @@ test('restores a backup made under load, keeps pending approvals, and runs no pl
   await expect.poll(api.listWrites, polling).toHaveLength(1);
 
   const stopLoad = startLoad(original);
-  expect(await mendgate('--data', original.data, 'backup', file)).toMatchObject({ code: 0, stderr: '' });
+  expect(await mendgate('--data', original.data, 'server', 'backup', file)).toMatchObject({ code: 0, stderr: '' });
   await stopLoad();
   expect(statSync(file).mode & 0o077).toBe(0);
-  expectCliError(await mendgate('--data', original.data, 'restore', file, '--replace'), 1, /is locked/);
+  expectCliError(await mendgate('--data', original.data, 'server', 'restore', file, '--replace'), 1, /is locked/);
   isHealthy = true;
   await approve(original, later);
   await expect.poll(api.listWrites, polling).toHaveLength(2);
   await original.kill('SIGKILL');
 
-  const result = await mendgate('--data', elsewhere, 'restore', file);
+  const result = await mendgate('--data', elsewhere, 'server', 'restore', file);
   expect(result).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining(started.incident) });
   const restored = await start(elsewhere);
   for (const request of [cart, later, never]) await approve(restored, request);
@@ -143,17 +143,17 @@ test('refuses a damaged or newer backup before it overwrites anything', async ()
   ];
   for (const [content, message] of cases) {
     writeFileSync(file, content);
-    expect((await mendgate('--data', data, 'restore', file, '--replace')).stderr).toMatch(message);
+    expect((await mendgate('--data', data, 'server', 'restore', file, '--replace')).stderr).toMatch(message);
     expect(readState()).toEqual(before);
   }
 
   writeFileSync(file, archive);
-  expect(await mendgate('--data', data, 'restore', file, '--check')).toMatchObject({ code: 0 });
-  expectCliError(await mendgate('--data', data, 'restore', file), 1, /already contains data/);
+  expect(await mendgate('--data', data, 'server', 'restore', file, '--check')).toMatchObject({ code: 0 });
+  expectCliError(await mendgate('--data', data, 'server', 'restore', file), 1, /already contains data/);
   expect(readState()).toEqual(before);
   writeFileSync(join(data, 'restore-in-progress'), '');
   expect(() => openDataDirectory(data)).toThrow(/did not finish/);
-  const { stdout } = await mendgate('--data', data, 'restore', file, '--replace', '--format', 'json');
+  const { stdout } = await mendgate('--data', data, 'server', 'restore', file, '--replace', '--format', 'json');
   expect(existsSync(join(JSON.parse(stdout).previous, 'mendgate.db'))).toBe(true);
   openDataDirectory(data).close();
 });

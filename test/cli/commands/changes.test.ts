@@ -20,7 +20,14 @@ test("prints a snapshot's changes in a period, and its invalid rows as a gap", a
     { at: '2026-03-01T09:00:00Z', object: { ...object, name: 'older' }, message: 'created' },
     { object },
   ]);
-  const { stdout } = await mendgate('changes', '--snapshot', snapshot, '--since', '2026-03-01T11:00:00+01:00');
+  const { stdout } = await mendgate(
+    'incidents',
+    'changes',
+    '--snapshot',
+    snapshot,
+    '--since',
+    '2026-03-01T11:00:00+01:00',
+  );
   expect(stdout).toContain('Changes may be missing: file changes.json: row 2');
   expect(stdout).toContain(
     'ConfigMap shop/settings\n  2026-03-01 12:00:00 UTC, by helm, healthy before\n  data.mode\n    - fast\n    + slow\n',
@@ -29,7 +36,7 @@ test("prints a snapshot's changes in a period, and its invalid rows as a gap", a
 });
 
 test('a snapshot without a history is a gap', async () => {
-  const { stdout } = await mendgate('changes', '--snapshot', writeSnapshot());
+  const { stdout } = await mendgate('incidents', 'changes', '--snapshot', writeSnapshot());
   expect(stdout).toContain('Changes may be missing');
   expect(stdout).not.toContain('No changes');
 });
@@ -37,7 +44,7 @@ test('a snapshot without a history is a gap', async () => {
 test('reads an incident or a period from the server', async () => {
   const server = await startTestServer();
   const changes = (...args: string[]) =>
-    mendgate('changes', ...args, '--server', server.address, '--token', tokenFor('vera'));
+    mendgate('incidents', 'changes', ...args, '--server', server.address, '--token', tokenFor('vera'));
   const body = { namespace: 'shop', workload: 'cart', version: 'v2' };
   await server.send('POST', '/api/v1/deployments', { as: 'owner', body });
   const { incident } = await server.openApprovalRequest();

@@ -25,7 +25,7 @@ test('manages an incident and silences its alert', async () => {
   const { items } = await run('incidents', 'list', '--assignee', 'bob', '--search', 'cart');
   expect(items).toMatchObject([{ closedAs: 'false_positive', triage: { likelyCause: 'A load test' } }]);
 
-  await run('silences', 'add', 'alertname="KubePod*"', '--duration', '2h', '--comment', 'Load test');
+  await run('alerts', 'silences', 'add', 'alertname="KubePod*"', '--duration', '2h', '--comment', 'Load test');
   await server.fire(cart);
-  expect((await run('silences', 'suppressed')).items).toMatchObject([{ kind: 'silence' }]);
+  expect((await run('alerts', 'silences', 'suppressed')).items).toMatchObject([{ kind: 'silence' }]);
 });

@@ -5,7 +5,7 @@ import { startTestServer } from '../../server/support/http.ts';
 import { findEndedIncident, findPendingApproval, tokenFor } from '../../server/support/test-server.ts';
 import { mendgate, repoPath } from '../run-cli.ts';
 
-test('`proposals submit --wait` succeeds only once the plan is verified', async () => {
+test('`approvals submit --wait` succeeds only once the plan is verified', async () => {
   const server = await startTestServer({ scenario: 'demo-healthy' });
   const options = [
     '--key',
@@ -19,7 +19,7 @@ test('`proposals submit --wait` succeeds only once the plan is verified', async 
     tokenFor('bob'),
   ];
   const submit = (...args: string[]) =>
-    mendgate('proposals', 'submit', repoPath('examples/proposals.yaml'), ...options, ...args);
+    mendgate('approvals', 'submit', repoPath('examples/proposals.yaml'), ...options, ...args);
   expect(await submit('--timeout', '0')).toMatchObject({ code: 1, stderr: expect.stringContaining('No result') });
   const waiting = submit();
   const request = await server.until('an approval request', () => findPendingApproval(server));
@@ -33,7 +33,7 @@ test("an MCP client can diagnose, search, read and propose, but not approve, eve
   const server = await startTestServer();
   const client = new Client({ name: 'test', version: '1' });
   onTestFinished(() => client.close());
-  const args = [repoPath('bin/mendgate.js'), 'mcp', '--server', server.address];
+  const args = [repoPath('bin/mendgate.js'), 'integrations', 'mcp', '--server', server.address];
   await client.connect(
     new StdioClientTransport({ command: process.execPath, args, env: { MENDGATE_TOKEN: tokenFor('owner') } }),
   );

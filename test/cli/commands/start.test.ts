@@ -96,7 +96,7 @@ describe('with a running server', () => {
       [['audit', 'show', 'ZZZ'], 1, /incident "ZZZ" not found/],
       [['config', 'get', 'weather'], 1, /setting weather not found/],
       [['config', 'set', 'policy', 'layers/default-config/workflow.json'], 2, /bands/],
-      [['dead-letters', 'show', 'none'], 1, /dead letter none not found/],
+      [['alerts', 'dead-letters', 'show', 'none'], 1, /dead letter none not found/],
       [['alerts', 'send', '--source', 'alertmanager', 'events/alertmanager/invalid.json'], 2, /labels/],
       [['--token', 'a-token-that-was-never-issued', 'incidents'], 2, /invalid token/],
     ];
@@ -110,20 +110,28 @@ describe('with a running server', () => {
       })
       .toBe(1);
     for (const args of [
-      ['stop', '--all'],
-      ['resume'],
+      ['kill-switch', 'on'],
+      ['kill-switch', 'status'],
+      ['kill-switch', 'off'],
       ['incidents'],
       ['approvals'],
       ['webhooks'],
-      ['dead-letters', 'list'],
+      ['alerts', 'dead-letters', 'list'],
     ]) {
       const [table, json] = [await runLocal(...args), await runLocal('--format', 'json', ...args)];
       expect([table.code, json.code], args.join(' ')).toEqual([0, 0]);
       expect(JSON.parse(json.stdout)).toBeTypeOf('object');
       expect(table.stdout).not.toContain(String.fromCharCode(27));
     }
-    for (const command of ['incidents', 'approvals', 'webhooks', 'dead-letters', 'users', 'tokens']) {
-      const { stdout } = await runLocal('--format', 'json', command, 'list');
+    for (const command of [
+      'incidents',
+      'approvals',
+      'webhooks',
+      'alerts dead-letters',
+      'access users',
+      'access tokens',
+    ]) {
+      const { stdout } = await runLocal('--format', 'json', ...command.split(' '), 'list');
       expect(JSON.parse(stdout), command).toEqual({ items: expect.any(Array), cursor: null });
     }
     const sendArgs = ['alerts', 'send', '--source', 'alertmanager', 'events/alertmanager/minimal.json'];
@@ -135,9 +143,13 @@ describe('with a running server', () => {
     // Create more than one page of dead letters.
     for (let sent = 0; sent < 60; sent++) expect(await server.sendAlert({ alerts: sent })).toBe(400);
     await expect
-      .poll(async () => JSON.parse((await runLocal('--format', 'json', 'dead-letters', 'list')).stdout).items.length, {
-        timeout: 120_000,
-      })
+      .poll(
+        async () =>
+          JSON.parse((await runLocal('--format', 'json', 'alerts', 'dead-letters', 'list')).stdout).items.length,
+        {
+          timeout: 120_000,
+        },
+      )
       .toBe(61);
     expect((await runLocal('audit', 'verify')).code).toBe(0);
     // A killed server leaves a stale address file. The CLI must not send a token to that address.

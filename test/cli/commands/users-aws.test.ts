@@ -33,6 +33,7 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'CLI aga
   test('an owner can invite, update and remove users', async () => {
     const { as, runJson } = await startDeployment();
     const added = await runJson<CreateUserResponse>(
+      'access',
       'users',
       'add',
       'ada',
@@ -45,6 +46,7 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'CLI aga
       user: expect.objectContaining({ id: 'ada', name: 'ada', roles: ['approver'], signIn: 'invited' }),
     });
     const sue = await runJson<CreateUserResponse>(
+      'access',
       'users',
       'add',
       'sue',
@@ -56,32 +58,35 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'CLI aga
       's-1',
     );
     expect(sue.user).toMatchObject({ signIn: 'active', roles: ['viewer', 'approver'] });
-    expect(await runJson('users', 'update', 'ada', '--role', 'viewer', '--name', 'Ada L')).toMatchObject({
+    expect(await runJson('access', 'users', 'update', 'ada', '--role', 'viewer', '--name', 'Ada L')).toMatchObject({
       name: 'Ada L',
       roles: ['viewer'],
     });
-    expect(await runJson('users', 'update', 'ada', '--remove')).toMatchObject({ roles: [], signIn: 'removed' });
-    const { items } = await runJson<UserList>('users', 'list');
+    expect(await runJson('access', 'users', 'update', 'ada', '--remove')).toMatchObject({
+      roles: [],
+      signIn: 'removed',
+    });
+    const { items } = await runJson<UserList>('access', 'users', 'list');
     expect(items.map(({ id, signIn }) => [id, signIn])).toEqual([
       ['ada', 'removed'],
       ['boss', 'active'],
       ['sue', 'active'],
       ['vera', 'active'],
     ]);
-    expect((await as('boss')('users', 'list')).stdout).toMatch(/^sue +viewer, approver +active/m);
-    expect((await as('boss')('users', 'add', 'bob', '--role', 'viewer', '--email', 'b@example.com')).stdout).toMatch(
-      /Invited: .*b@example\.com until/,
-    );
+    expect((await as('boss')('access', 'users', 'list')).stdout).toMatch(/^sue +viewer, approver +active/m);
+    expect(
+      (await as('boss')('access', 'users', 'add', 'bob', '--role', 'viewer', '--email', 'b@example.com')).stdout,
+    ).toMatch(/Invited: .*b@example\.com until/);
   });
 
   test('a service token passes the gateway, keeps to its scopes and can be revoked', async () => {
     const { as, runJson } = await startDeployment();
-    const { id, token } = await runJson<{ id: string; token: string }>('tokens', 'add', 'ci');
+    const { id, token } = await runJson<{ id: string; token: string }>('access', 'tokens', 'add', 'ci');
     const script = (...args: string[]) => as('script')('--token', token, ...args);
-    expect((await script('whoami')).stdout).toContain('service token "ci"');
-    expectCliError(await script('users', 'list'), 1, /service tokens cannot/);
-    await runJson('tokens', 'revoke', id);
-    expectCliError(await script('whoami'), 2, /invalid token/);
+    expect((await script('access', 'whoami')).stdout).toContain('service token "ci"');
+    expectCliError(await script('access', 'users', 'list'), 1, /service tokens cannot/);
+    await runJson('access', 'tokens', 'revoke', id);
+    expectCliError(await script('access', 'whoami'), 2, /invalid token/);
   });
 
   test('an owner can add a webhook and rotate its secret', async () => {
@@ -123,22 +128,38 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'CLI aga
   test('reports errors with a hint', async () => {
     const { as } = await startDeployment();
     const boss = as('boss');
-    expectCliError(await as('unknown')('users', 'list'), 2, /401/);
-    expectCliError(await as('mallory')('users', 'list'), 1, /does not have access to Mendgate/);
-    expectCliError(await as('vera')('users', 'list'), 1, /vera does not have permission/);
-    expectCliError(await boss('users', 'add', 'Ada!', '--role', 'viewer', '--email', 'a@example.com'), 2, /id: /);
-    expectCliError(await boss('users', 'add', 'ada', '--role', 'viewer'), 2, /either subject or email is required/);
-    expectCliError(await boss('users', 'add', 'ada', '--role', 'admin', '--subject', 's'), 2, /roles/);
-    expectCliError(await boss('users', 'add', 'boss', '--role', 'viewer', '--subject', 's'), 1, /boss already/);
-    expectCliError(await boss('users', 'update', 'boss', '--remove'), 1, /last owner/);
-    expectCliError(await boss('users', 'update', 'boss'), 2, /must change at least one field/);
-    expectCliError(await boss('users', 'update', 'unknown', '--remove'), 1, /unknown/);
+    expectCliError(await as('unknown')('access', 'users', 'list'), 2, /401/);
+    expectCliError(await as('mallory')('access', 'users', 'list'), 1, /does not have access to Mendgate/);
+    expectCliError(await as('vera')('access', 'users', 'list'), 1, /vera does not have permission/);
+    expectCliError(
+      await boss('access', 'users', 'add', 'Ada!', '--role', 'viewer', '--email', 'a@example.com'),
+      2,
+      /id: /,
+    );
+    expectCliError(
+      await boss('access', 'users', 'add', 'ada', '--role', 'viewer'),
+      2,
+      /either subject or email is required/,
+    );
+    expectCliError(await boss('access', 'users', 'add', 'ada', '--role', 'admin', '--subject', 's'), 2, /roles/);
+    expectCliError(
+      await boss('access', 'users', 'add', 'boss', '--role', 'viewer', '--subject', 's'),
+      1,
+      /boss already/,
+    );
+    expectCliError(await boss('access', 'users', 'update', 'boss', '--remove'), 1, /last owner/);
+    expectCliError(await boss('access', 'users', 'update', 'boss'), 2, /must change at least one field/);
+    expectCliError(await boss('access', 'users', 'update', 'unknown', '--remove'), 1, /unknown/);
     expectCliError(await boss('webhooks', 'rotate', 'unknown'), 1, /webhook unknown not found/);
     expectCliError(
       await boss('webhooks', 'add', 'x', '--source', 'alertmanager', '--cluster', 'c', '--header', 'a', '--basic', 'b'),
       2,
       /--header/,
     );
-    expectCliError(await boss('users', 'sign-in-link'), 1, /uses the OIDC provider https:\/\/login\.example\.com/);
+    expectCliError(
+      await boss('access', 'users', 'sign-in-link'),
+      1,
+      /uses the OIDC provider https:\/\/login\.example\.com/,
+    );
   });
 });

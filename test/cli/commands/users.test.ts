@@ -41,6 +41,7 @@ test('issues working single-use links, tokens and webhook secrets without storin
   expect((await redeemLink(first)).status).toBe(401);
 
   const { user, signIn } = await runJson<CreateUserResponse>(
+    'access',
     'users',
     'add',
     'ada',
@@ -52,9 +53,9 @@ test('issues working single-use links, tokens and webhook secrets without storin
   expect(user).toMatchObject({ id: 'ada', name: 'ada', email: 'ada@example.com', signIn: 'link' });
   const ada = await redeemLink(signIn?.link ?? '');
   expect(await me(ada.cookie)).toMatchObject({ id: 'ada' });
-  const ownerLink = await runJson<SignInLink>('users', 'sign-in-link');
+  const ownerLink = await runJson<SignInLink>('access', 'users', 'sign-in-link');
   expect(ownerLink.user).toBe('owner');
-  expect((await runLocal('users', 'sign-in-link', '--user', 'ada')).stdout).toMatch(
+  expect((await runLocal('access', 'users', 'sign-in-link', '--user', 'ada')).stdout).toMatch(
     /\/sign-in#[\w-]{43}\nSingle-use link for ada/,
   );
   secrets.push(
@@ -62,11 +63,11 @@ test('issues working single-use links, tokens and webhook secrets without storin
     ada.cookie.split('=')[1] ?? '',
   );
 
-  const created = await runJson<CreateTokenResponse>('tokens', 'add', 'nightly', '--days', '1');
+  const created = await runJson<CreateTokenResponse>('access', 'tokens', 'add', 'nightly', '--days', '1');
   const runWithToken = (...args: string[]) => mendgate('--server', server.address, '--token', created.token, ...args);
   expect((await runWithToken('approvals')).code).toBe(0);
-  expectCliError(await runWithToken('users', 'list'), 1, /service tokens cannot/);
-  const { items } = await runJson<TokenList>('tokens', 'list');
+  expectCliError(await runWithToken('access', 'users', 'list'), 1, /service tokens cannot/);
+  const { items } = await runJson<TokenList>('access', 'tokens', 'list');
   expect(items.map(({ user, origin }) => `${user} ${origin}`).toSorted()).toEqual([
     'ada sign-in',
     'owner service',
@@ -74,11 +75,11 @@ test('issues working single-use links, tokens and webhook secrets without storin
     'owner start',
   ]);
   secrets.push(created.token);
-  expect((await runLocal('tokens', 'list')).stdout).not.toContain(created.token);
-  await runJson('tokens', 'revoke', created.id.slice(0, 12));
+  expect((await runLocal('access', 'tokens', 'list')).stdout).not.toContain(created.token);
+  await runJson('access', 'tokens', 'revoke', created.id.slice(0, 12));
   expectCliError(await runWithToken('approvals'), 2, /invalid token/);
   expectCliError(
-    await runLocal('tokens', 'revoke', items.find(({ origin }) => origin === 'start')?.id ?? ''),
+    await runLocal('access', 'tokens', 'revoke', items.find(({ origin }) => origin === 'start')?.id ?? ''),
     1,
     /startup token of the server cannot be revoked/,
   );
@@ -107,14 +108,13 @@ test('issues working single-use links, tokens and webhook secrets without storin
     /^dogs {2}alertmanager {2}POST http.*\n {2}authorization: Bearer /m,
   );
 
-  expectCliError(await runLocal('users', 'update', 'owner', '--remove'), 1, /last owner/);
-  expectCliError(await runLocal('users', 'add', '../x', '--role', 'viewer'), 2, /id: /);
-  expect(await runJson('users', 'update', 'ada', '--remove')).toMatchObject({ roles: [] });
+  expectCliError(await runLocal('access', 'users', 'update', 'owner', '--remove'), 1, /last owner/);
+  expectCliError(await runLocal('access', 'users', 'add', '../x', '--role', 'viewer'), 2, /id: /);
+  expect(await runJson('access', 'users', 'update', 'ada', '--remove')).toMatchObject({ roles: [] });
   expect(await me(ada.cookie)).toMatchObject({ title: 'Unauthorized' });
-  expect((await runJson<UserList>('users', 'list')).items.map(({ id, signIn }) => `${id} ${signIn}`)).toEqual([
-    'ada removed',
-    'owner link',
-  ]);
+  expect((await runJson<UserList>('access', 'users', 'list')).items.map(({ id, signIn }) => `${id} ${signIn}`)).toEqual(
+    ['ada removed', 'owner link'],
+  );
   expect(await runJson('audit', 'verify')).toMatchObject({ ok: true });
 
   // A copy of the database must not reveal any credential.
@@ -135,13 +135,13 @@ test('a restart keeps sessions and restores the built-in owner', {
   onTestFinished(async () => void (await server.kill('SIGKILL')));
   const runLocal = (...args: string[]) => mendgate('--data', data, '--format', 'json', ...args);
   const { signIn } = JSON.parse(
-    (await runLocal('users', 'add', 'ada', '--role', 'owner')).stdout,
+    (await runLocal('access', 'users', 'add', 'ada', '--role', 'owner')).stdout,
   ) as CreateUserResponse;
   const { cookie } = await redeemLink(signIn?.link ?? '');
-  expect(JSON.parse((await runLocal('users', 'update', 'owner', '--remove')).stdout)).toMatchObject({
+  expect(JSON.parse((await runLocal('access', 'users', 'update', 'owner', '--remove')).stdout)).toMatchObject({
     signIn: 'removed',
   });
-  expectCliError(await runLocal('users', 'list'), 2, /user of this token was removed/);
+  expectCliError(await runLocal('access', 'users', 'list'), 2, /user of this token was removed/);
   await server.kill('SIGTERM');
   server = await startServerProcess(data, ['--demo']);
   const response = await fetch(`${server.address}/api/v1/users`, { headers: { cookie } });
@@ -150,7 +150,7 @@ test('a restart keeps sessions and restores the built-in owner', {
     ['ada', ['owner']],
     ['owner', ['owner']],
   ]);
-  expect((await runLocal('users', 'list')).code).toBe(0);
+  expect((await runLocal('access', 'users', 'list')).code).toBe(0);
 });
 
 test.each(['mendgate.example.com', 'https://mendgate.example.com/x', 'ftp://x', 'https://a:b@x', 'https://x?y', ''])(

@@ -13,11 +13,21 @@ const parseEntries = (stdout: string): AuditEntry[] =>
     .filter((text) => text !== '')
     .map((text) => JSON.parse(text) as AuditEntry);
 const watch = (server: HttpTestServer, ...args: string[]): Promise<CliResult> =>
-  mendgate('--server', server.address, '--token', tokenFor('vera'), '--format', 'json', 'watch', ...args);
+  mendgate('--server', server.address, '--token', tokenFor('vera'), '--format', 'json', 'incidents', 'watch', ...args);
 
 /** Runs `watch` in a child process, so that it can receive signals. */
 function watchProcess(server: HttpTestServer, ...args: string[]) {
-  const argv = ['--server', server.address, '--token', tokenFor('vera'), '--format', 'json', 'watch', ...args];
+  const argv = [
+    '--server',
+    server.address,
+    '--token',
+    tokenFor('vera'),
+    '--format',
+    'json',
+    'incidents',
+    'watch',
+    ...args,
+  ];
   const child = spawn(process.execPath, [repoPath('bin/mendgate.js'), ...argv], { stdio: ['ignore', 'pipe', 'pipe'] });
   onTestFinished(() => void child.kill('SIGKILL'));
   const output = { stdout: '', stderr: '' };

@@ -77,7 +77,7 @@ export async function startMendgate(
   await mendgate('clusters', 'connect', 'prod', ...admin, '-A', '--allow=all', '--service-accounts=mendgate-faults');
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => usesLlm && name.startsWith('LLM_')));
   // Mendgate carries on without a model that fails, which would be scored as the model's result.
-  if (usesLlm) await run(process.execPath, [launcher, 'llm', 'check'], { env });
+  if (usesLlm) await run(process.execPath, [launcher, 'integrations', 'llm', 'check'], { env });
   const command = [process.execPath, launcher, 'start', `--data=${data}`, '--port=0', '--embeddings=off'];
   cleanups.use(startServer(command, `${data}.log`, env));
   const api = createApiClient({ data, server: undefined, token: undefined });

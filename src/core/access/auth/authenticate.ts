@@ -25,7 +25,7 @@ export async function authenticateBearer(
   authorization: string | undefined,
   now: Instant,
 ): Promise<Principal> {
-  const hint = 'Run `mendgate login URL`, or send a service token as `Authorization: Bearer TOKEN`.';
+  const hint = 'Run `mendgate access login URL`, or send a service token as `Authorization: Bearer TOKEN`.';
   const token = /^Bearer ([\x21-\x7e]{16,512})$/i.exec(authorization ?? '')?.[1];
   if (token === undefined) throw new MendgateError('Unauthorized', 'authentication required', hint);
   const stored = await loadItem(store, schemas.token, keys.token(hashSecret(token)));
@@ -52,9 +52,9 @@ export async function authenticateSession(
 
 const renewalHints: Readonly<Record<Token['origin'], string>> = {
   start: 'Restart the server.',
-  user: 'Run `mendgate login` again.',
+  user: 'Run `mendgate access login` again.',
   'sign-in': 'Sign in again.',
-  service: 'Create a new token with `mendgate tokens add`.',
+  service: 'Create a new token with `mendgate access tokens add`.',
 };
 
 /** Returns who a token stands for now. Throws `Unauthorized` if it is no longer valid. */
@@ -95,12 +95,12 @@ function assertScope(scopes: readonly TokenScope[], { scope }: Route): void {
     throw new MendgateError(
       'Forbidden',
       'service tokens cannot make this request',
-      'Only users can vote or administer Mendgate. Use the console, or run `mendgate login`.',
+      'Only users can vote or administer Mendgate. Use the console, or run `mendgate access login`.',
     );
   if (scope !== 'read' && !scopes.includes(scope))
     throw new MendgateError(
       'Forbidden',
       `this service token does not have the ${scope} scope`,
-      `Create one that does: mendgate tokens add NAME --scope ${scope}`,
+      `Create one that does: mendgate access tokens add NAME --scope ${scope}`,
     );
 }

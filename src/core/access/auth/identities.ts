@@ -27,7 +27,7 @@ export async function buildLinkWrites(store: Store, link: OidcIdentity, isPrimar
     throw new MendgateError(
       'Conflict',
       'this subject is already linked to another user',
-      'Find that user with `mendgate users list`. If another tenant has it, the primary tenant can run `mendgate tenants release`.',
+      'Find that user with `mendgate access users list`. If another tenant has it, the primary tenant can run `mendgate access tenants release`.',
     );
   const next: OidcIdentity = isPrimary ? link : { ...link, isUnused: true };
   return [

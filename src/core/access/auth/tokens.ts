@@ -126,7 +126,7 @@ export async function createServiceToken(
 }
 
 /**
- * Activates the token of a waiting `mendgate login`. The CLI generates the token, and the browser sees only its hash.
+ * Activates the token of a waiting `mendgate access login`. The CLI generates the token, and the browser sees only its hash.
  *
  * @throws MendgateError `Forbidden` unless the caller uses a browser, `InvalidInput` for a wrong code, or `Conflict` if
  * the login is already confirmed.
@@ -163,7 +163,7 @@ async function storeToken(
   await deleteExpiredTokens(store, tenant, at);
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     if ((await store.get(keys.token(sha256))) !== undefined)
-      throw new MendgateError('Conflict', 'this login is already confirmed', 'Run `mendgate login` again.');
+      throw new MendgateError('Conflict', 'this login is already confirmed', 'Run `mendgate access login` again.');
     return {
       output: null,
       writes: [createItem(schemas.token, keys.token(sha256), token)],
@@ -200,7 +200,7 @@ export async function revokeToken(
       throw new MendgateError(
         'NotFound',
         'token not found',
-        'It may already be revoked. Run `mendgate tokens list` to see active tokens.',
+        'It may already be revoked. Run `mendgate access tokens list` to see active tokens.',
       );
     const { user, origin, name = '' } = stored.value;
     if (origin === 'start')

@@ -59,7 +59,11 @@ export async function putStoredSource(
   if (usesAws) await assertAwsAccess(store, tenant);
   await assertClusterOwner(store, tenant, clusters ?? []);
   if (project !== undefined && !(await listProjects(store, tenant)).some(({ id }) => id === project))
-    throw new MendgateError('NotFound', `project ${project} not found`, 'Run `mendgate projects list` to see them.');
+    throw new MendgateError(
+      'NotFound',
+      `project ${project} not found`,
+      'Run `mendgate access projects list` to see them.',
+    );
 
   const key = keys.evidenceSource(tenant, name);
   const stored = await loadItem(store, schemas.evidenceSource, key);

@@ -53,7 +53,7 @@ export async function assertProjects(store: Reader, caller: User, ids: readonly 
   throw new MendgateError(
     'InvalidInput',
     `unknown project: ${unknown}`,
-    `Your projects: ${known.join(', ') || '(none)'}. An owner can create one with \`mendgate projects create\`.`,
+    `Your projects: ${known.join(', ') || '(none)'}. An owner can create one with \`mendgate access projects create\`.`,
   );
 }
 
@@ -74,7 +74,7 @@ export async function authorizeTarget(
     throw new MendgateError(
       'Forbidden',
       `${formatScope(target)} is not in any of your projects`,
-      'Use a cluster and namespace from `mendgate projects list`, or ask an owner for access.',
+      'Use a cluster and namespace from `mendgate access projects list`, or ask an owner for access.',
     );
   if (target.project === undefined || target.project === owner) return owner;
   await assertProjects(store, caller, [target.project]);

@@ -98,6 +98,6 @@ export async function assertReachableQuorum(
       throw new MendgateError(
         'InvalidInput',
         `approvals.${risk}: ${required} approvals are required, but at most ${available} can be given`,
-        'Lower the number, or first add approvers with `mendgate users add`.',
+        'Lower the number, or first add approvers with `mendgate access users add`.',
       );
 }

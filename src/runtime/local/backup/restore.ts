@@ -63,7 +63,11 @@ export async function restoreBackup(options: BackupOptions & { replace?: boolean
 
 async function prepare({ file, version }: BackupOptions, staging: string): Promise<Restored> {
   if (file !== '-' && (!existsSync(file) || statSync(file).isDirectory()))
-    throw new MendgateError('InvalidInput', `${file} is not a file`, 'Specify a file made by `mendgate backup`.');
+    throw new MendgateError(
+      'InvalidInput',
+      `${file} is not a file`,
+      'Specify a file made by `mendgate server backup`.',
+    );
   const manifest = await extractArchive(file === '-' ? process.stdin : createReadStream(file), staging, version);
   checkCopy(staging);
   const database = openDatabase(getDataLayout(staging).database);

@@ -81,7 +81,7 @@ export function loadReport(data: string, name?: string): SavedReport {
   throw new MendgateError(
     'NotFound',
     message,
-    'Run `mendgate probe MANIFEST`, or list reports with `mendgate probe reports`.',
+    'Run `mendgate services probe MANIFEST`, or list reports with `mendgate services probe reports`.',
   );
 }
 
@@ -162,7 +162,7 @@ export function readApprovedManifest(
   data: string,
   text: string,
 ): { approved: ApprovedManifest; hash: string; saved: SavedReport } {
-  const hint = 'Run `mendgate review`, and apply the file that it writes.';
+  const hint = 'Run `mendgate services review`, and apply the file that it writes.';
   let parsed: ApprovedManifest | undefined;
   try {
     parsed = ApprovedManifest.safeParse(JSON.parse(text)).data;
