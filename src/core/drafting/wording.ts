@@ -42,6 +42,7 @@ export const doubts = {
   suggestion: 'only a suggestion or an example',
   discouraged: 'the page warns against it',
 } as const;
+type Doubt = (typeof doubts)[keyof typeof doubts];
 
 /** Splits Markdown into sentences without emphasis or links. Inline code becomes an empty pair of backticks. */
 export const splitSentences = (text: string): string[] =>
@@ -75,7 +76,7 @@ export function isImperative(sentence: string): boolean {
 }
 
 /** Returns why a sentence makes what follows it less than an unconditional order. */
-export function findDoubt(sentence: string): string | undefined {
+export function findDoubt(sentence: string): Doubt | undefined {
   // "Check if the disk is full" and "Wait until it is no longer listed" order an observation, whatever its result.
   const text = sentence.replace(
     /\b(?:check|see|verify|determine|confirm|test|ensure|wait) (?:if|whether|that|until)\b[^,;:(]*/gi,
@@ -89,11 +90,11 @@ export function findDoubt(sentence: string): string | undefined {
 }
 
 /** Like `findDoubt`, but stricter, for the words that directly introduce a change. */
-export const findLeadInDoubt = (sentence: string): string | undefined =>
+export const findLeadInDoubt = (sentence: string): Doubt | undefined =>
   findDoubt(sentence) ?? (qualifier.test(sentence) ? doubts.suggestion : undefined);
 
 /** Returns why a sentence after a command takes back the order to run it. */
-export function findAfterthought(sentence: string): string | undefined {
+export function findAfterthought(sentence: string): Doubt | undefined {
   const refersBack = /\b(?:this|that|these|above|it|so)\b/i.test(sentence);
   if (/^(?:or|alternativ\w+|otherwise)\b/i.test(sentence)) return doubts.choice;
   if (/\bskip\b/i.test(sentence)) return doubts.condition;
