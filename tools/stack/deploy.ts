@@ -84,6 +84,9 @@ function runCdk(stack: Emulator, args: readonly string[], cwd = root): Promise<v
         AWS_CONFIG_FILE: '/dev/null',
         AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
         CDK_DISABLE_CLI_TELEMETRY: 'true',
+        // Loading the CDK's template validator takes a third of a synthesis. cdk-nag still runs.
+        CDK_VALIDATION: 'false',
+        NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
         CI: 'true',
         NO_COLOR: '1',
       },

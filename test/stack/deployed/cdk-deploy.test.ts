@@ -20,6 +20,7 @@ function runCdk(args: string[], env: object) {
       HOME: createTempDir(),
       AWS_EC2_METADATA_DISABLED: 'true',
       CDK_DISABLE_CLI_TELEMETRY: 'true',
+      NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
       ...env,
     },
   });
