@@ -51,7 +51,9 @@ const needsVariable = (id: FunctionId, name: string): boolean =>
 
 /** Functions that load cluster state or parse files need more memory, and Lambda allocates CPU in proportion to it. */
 const getMemorySize = (id: FunctionId): number =>
-  ['workflow', 'knowledge-worker', 'renderer'].includes(id) || getFunctionPorts(id).includes('clusters') ? 1024 : 512;
+  ['api', 'workflow', 'knowledge-worker', 'renderer'].includes(id) || getFunctionPorts(id).includes('clusters')
+    ? 1024
+    : 512;
 
 /** The Lambda functions of `functionSpecs`, each with its own least-privilege role and log group. */
 export class Functions extends Construct {

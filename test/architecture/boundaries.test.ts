@@ -23,6 +23,7 @@ const coreFeatures = [
   'detection',
   'runbooks',
   'llm',
+  'evidence',
   'probes',
   'approvals',
   'execution',

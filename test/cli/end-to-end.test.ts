@@ -57,6 +57,8 @@ test('takes an alert to a verified fix using only the CLI', { timeout: 120_000 }
     expect(
       (await mendgate<IncidentDetails>('incidents', 'show', items[0]?.id.slice(0, 12) ?? '')).remediations,
     ).toMatchObject([{ outcome: 'recovered' }]);
+    const evidence = await runCli(['--data', data, 'incidents', 'evidence', items[0]?.id ?? '', '--search', '64mi']);
+    expect(evidence.stdout).toMatch(/==> Deployment shop\/cart <==\n +memory: 64Mi\n/);
     expect(await mendgate('audit', 'verify')).toMatchObject({ ok: true });
   } finally {
     await server.kill('SIGTERM');

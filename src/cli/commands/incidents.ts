@@ -1,6 +1,7 @@
 import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
+import { type EvidenceType, formatEvidence } from '../../contracts/incidents/evidence.ts';
 import { isInProgress } from '../../contracts/llm/question.ts';
 import { followSteps } from '../client/follow-steps.ts';
 import { fetchMatches, findIncident, type ListOptions } from '../client/lookup.ts';
@@ -62,6 +63,33 @@ export const incidentsCommand = defineCommand({
         return client.call('get-incident', { params: { incident: match.id } });
       },
       print: (details, { commandPrefix }) => printLine(formatIncident(details, commandPrefix)),
+    }),
+    defineCommand({
+      usage: 'evidence <id>',
+      description: 'Print the logs, events and objects that were collected for an incident',
+      options: [
+        new Option('--type <type>', 'logs, events, objects or signals'),
+        new Option('--search <text>', 'Only the lines that contain this text, in any case'),
+        new Option('--collection <id>', 'An ID in `evidence` of `incidents show --format json`. Default: the latest'),
+      ],
+      examples: [
+        'incidents evidence 01KJM6Q8Z3T4 --type logs --search error',
+        'incidents evidence 01KJM6Q8Z3T4 > evidence.txt',
+      ],
+      async run({ client, args: { id } }, options: { type?: EvidenceType; search?: string; collection?: string }) {
+        const params = { incident: (await findIncident(client, id)).id };
+        const { type, search } = options;
+        const read = (position: { collection?: string | undefined; cursor?: string }) =>
+          client.call('list-incident-evidence', { params, query: { type, q: search, limit: 1000, ...position } });
+        const page = await read({ collection: options.collection });
+        while (page.cursor !== null) {
+          const next = await read({ collection: page.collection, cursor: page.cursor });
+          page.items.push(...next.items);
+          page.cursor = next.cursor;
+        }
+        return { ...page, search };
+      },
+      print: ({ items, search }) => printLine(formatEvidence(items, search) || 'No evidence found.'),
     }),
     defineCommand({
       usage: 'postmortem <id>',

@@ -4,6 +4,7 @@ import { ChangeReport } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { compareByTime } from '../common/time.ts';
 import { AuditEntry } from '../incidents/audit-log.ts';
+import { EvidenceItemQuery, EvidencePage } from '../incidents/evidence.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
 import { IncidentOverview } from '../incidents/overview.ts';
 import { ScanUsage } from '../incidents/scan-usage.ts';
@@ -204,6 +205,15 @@ export const incidentRoutes = defineRoutes('incidents', ['store', 'objects'], {
     access: { role: 'viewer', scope: 'read', projectMembers: true },
     query: AuditLogQuery,
     response: AuditLogPage,
+    errors: ['NotFound'],
+  },
+  'list-incident-evidence': {
+    endpoint: 'GET /api/v1/incidents/:incident/evidence',
+    summary: 'List the logs, events and objects that were collected for an incident, with credentials redacted',
+    description: 'A page can be short or empty. Continue with the same `collection` until `cursor` is null.',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    query: EvidenceItemQuery,
+    response: EvidencePage,
     errors: ['NotFound'],
   },
   'get-alert-raw': {

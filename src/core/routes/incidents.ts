@@ -2,6 +2,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { matchesQuery } from '../../contracts/incidents/filter.ts';
 import { formatApprovalName } from '../approvals/requests.ts';
 import { summarizeApprovals } from '../approvals/views.ts';
+import { readEvidencePage } from '../evidence/read-page.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { loadIncidentState } from '../incidents/state.ts';
 import { loadSubmissionStatus } from '../proposals/submissions/status.ts';
@@ -65,6 +66,10 @@ export const incidentHandlers = defineHandlers('incidents', {
     const items = parseList(schemas.log, page.items).map(({ value }) => value);
     const lastEntry = page.cursor === undefined ? undefined : items.at(-1);
     return ok({ items, cursor: lastEntry === undefined ? null : String(lastEntry.seq), seq: head.value.seq });
+  },
+  'list-incident-evidence': async (ports, { user, params: { incident: id }, query }) => {
+    const head = await requireItem(ports.store, schemas.incident, keys.incident(user.tenant, id), `incident ${id}`);
+    return ok(await readEvidencePage(ports, { incident: head.value, user }, query));
   },
   'get-alert-raw': async ({ store, objects }, { user, params }) => {
     const { tenant } = user;

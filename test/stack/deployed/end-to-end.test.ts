@@ -88,6 +88,9 @@ describe('end to end on the deployed stack', () => {
       { user: 'mendgate-executor', verb: 'patch', resource: 'deployments', code: 200 },
     ]);
 
+    expect(await deployment.get(`/api/v1/incidents/${incident.id}/evidence?type=logs`, approver)).toMatchObject({
+      items: expect.arrayContaining([expect.objectContaining({ name: expect.stringContaining('logs of pod/') })]),
+    });
     const log = await deployment.get<AuditLogPage>(`/api/v1/incidents/${incident.id}/log`, approver);
     const file = join(mkdtempSync(join(tmpdir(), 'mendgate-log-')), 'log.jsonl');
     writeFileSync(file, log.items.map((entry) => `${JSON.stringify(entry)}\n`).join(''));

@@ -5,6 +5,7 @@ import {
   type EvidenceQuery,
   formatQuery,
   type QueryResult,
+  type RecordedQuery,
 } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { isInNamespace, type SignalItem } from '../../../../contracts/diagnosis/signals.ts';
 import type { SearchResult } from '../../../../contracts/knowledge/search.ts';
@@ -99,14 +100,18 @@ export function createScopedReader(context: ToolContext): ScopedReader {
 
 /** Returns the recorded evidence, limited like the results of a reader. */
 export function limitRecord({ subject: { scope, clusterState }, sendLogs }: ToolContext): ClusterStateRecord {
-  const reads = clusterState.reads.flatMap(({ query, result }) =>
+  const reads = clusterState.reads
     // Dependencies are also inferred from logs, and would name the hosts in them.
-    (sendLogs || query.verb !== 'logs') && (query.namespace === undefined || isInReadScope(scope, query.namespace))
-      ? { query, result: limitResult(scope, query.namespace, sendLogs ? result : omitTerminationMessages(result)) }
-      : [],
-  );
-  return { ...clusterState, reads };
+    .filter(({ query }) => sendLogs || query.verb !== 'logs')
+    .map(({ query, result }) => ({ query, result: sendLogs ? result : omitTerminationMessages(result) }));
+  return { ...clusterState, reads: limitReads(scope, reads) };
 }
+
+/** Returns the part of recorded reads that is in scope. */
+export const limitReads = (scope: ReadScope, reads: readonly RecordedQuery[]): RecordedQuery[] =>
+  reads
+    .filter(({ query }) => query.namespace === undefined || isInReadScope(scope, query.namespace))
+    .map(({ query, result }) => ({ query, result: limitResult(scope, query.namespace, result) }));
 
 /** Returns the incident's namespace or, without one, the only namespace in scope that has pods. */
 export function findDefaultNamespace({ scope, clusterState }: InvestigationSubject): string | undefined {
