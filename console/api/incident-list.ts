@@ -1,12 +1,15 @@
 import { type QueryClient, useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useCallback, useRef } from 'react';
 import type { IncidentDetails, IncidentList } from '../../src/contracts/api/incidents.ts';
+import { hasEnded } from '../../src/contracts/incidents/filter.ts';
 import { emptyIncidentList, type LoadedIncidents, mergePage, toIncidentRow } from '../view-models/incident-rows.ts';
 import { api } from './client.ts';
 import { buildPagedQuery, queryKeys } from './queries.ts';
 
 const pageSize = 100;
 const searchDelayMs = 250;
+/** Finding the active incidents reads all of them on the server. Events keep the rows current in between. */
+const activeRefreshMs = 600_000;
 
 const getCachedList = (client: QueryClient): LoadedIncidents =>
   client.getQueryData<LoadedIncidents>(queryKeys.incidents) ?? emptyIncidentList;
@@ -34,6 +37,34 @@ export async function refreshIncident(client: QueryClient, id: string): Promise<
 /** Updates the cached row of an incident. */
 export function cacheIncident(client: QueryClient, incident: IncidentDetails['incident']): void {
   client.setQueryData(queryKeys.incidents, mergePage(getCachedList(client), [toIncidentRow(incident)]));
+}
+
+/** Adds every active incident to the loaded rows, however old it is, and updates the rows that are no longer active. */
+async function loadActiveIncidents(client: QueryClient, signal: AbortSignal): Promise<true> {
+  const missing = new Set(
+    [...getCachedList(client).rows.values()].flatMap((row) => (hasEnded(row.status) ? [] : row.id)),
+  );
+  for await (const { items } of api.iteratePages('list-incidents', {
+    query: { status: 'active', limit: 200 },
+    signal,
+  })) {
+    for (const { id } of items) missing.delete(id);
+    client.setQueryData(queryKeys.incidents, mergePage(getCachedList(client), items.map(toIncidentRow)));
+  }
+  for (const id of missing) if (!signal.aborted) await refreshIncident(client, id).catch(() => undefined);
+  return true;
+}
+
+/** Loads the active incidents that are not on the first page. It succeeds once all of them are among the rows. */
+export function useActiveIncidents({ cursor }: LoadedIncidents) {
+  const client = useQueryClient();
+  return useQuery({
+    queryKey: queryKeys.activeIncidents,
+    queryFn: ({ signal }) => loadActiveIncidents(client, signal),
+    enabled: cursor !== undefined,
+    staleTime: activeRefreshMs,
+    refetchInterval: activeRefreshMs,
+  });
 }
 
 /** State and controls of the paginated incident list. */

@@ -47,7 +47,9 @@ export async function refreshAfterReconnect(client: QueryClient): Promise<void> 
     client.getQueryData(queryKeys.incidents) === undefined ? undefined : refreshFirstPage(client),
     client.invalidateQueries({
       predicate: ({ queryKey }) =>
-        ['incident', 'log', 'approvals', 'kill-switch', 'dead-letters', 'runbooks'].includes(String(queryKey[0])),
+        ['incident', 'active-incidents', 'log', 'approvals', 'kill-switch', 'dead-letters', 'runbooks'].includes(
+          String(queryKey[0]),
+        ),
     }),
   ]);
 }

@@ -11,6 +11,8 @@ export const queryKeys = {
   incidents: ['incidents'],
   incident: (id: string) => ['incident', id],
   log: (id: string) => ['log', id],
+  evidence: (request: object) => ['evidence', request],
+  activeIncidents: ['active-incidents'],
   incidentSearch: (filters: object) => ['incident-search', filters],
   runbooks: ['runbooks'],
   connections: ['connections'],

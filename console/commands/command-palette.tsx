@@ -88,13 +88,13 @@ export function CommandPalette({ commands, onClose }: { commands: readonly Comma
   );
 }
 
-/** Returns the newest matching incidents, followed by links to the full searches. */
+/** Returns matching incidents, active ones first, followed by links to the full searches. */
 function useSearchResults(q: string): Command[] {
   const { rows } = useIncidentList(usePollIntervalMs()).loaded;
   useIncidentSearch(q === '' ? {} : { q });
   if (q === '') return [];
   const query = new URLSearchParams({ q });
-  const incidents = selectRows(rows.values(), parseFilter(query), 'newest').slice(0, maxIncidents);
+  const incidents = selectRows(rows.values(), parseFilter(query), 'priority').slice(0, maxIncidents);
   return [
     ...incidents.map(({ id, title, location, openedAt }) => ({
       id,

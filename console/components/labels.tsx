@@ -1,6 +1,5 @@
 import Badge, { type BadgeProps } from '@cloudscape-design/components/badge';
 import Icon from '@cloudscape-design/components/icon';
-import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { Severity } from '../../src/contracts/alerts/alert.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
@@ -39,20 +38,9 @@ export const LlmLabel = (): ReactNode => (
   </span>
 );
 
-const statuses = {
-  open: ['in-progress', 'investigating'],
-  waiting: ['pending', 'pending approval'],
-  running: ['loading', 'running'],
-  recovered: ['success', 'recovered'],
-  escalated: ['error', 'escalated'],
-  closed: ['stopped', 'closed'],
-} as const satisfies Record<IncidentStatus, readonly [StatusIndicatorProps.Type, string]>;
+const statusNames: Partial<Record<IncidentStatus, string>> = { open: 'investigating', waiting: 'pending approval' };
 /** Returns the display text for an incident status. */
-export const formatStatus = (status: IncidentStatus): string => statuses[status][1];
-/** Icon and text for an incident status. */
-export const StatusLabel = ({ status }: { status: IncidentStatus }): ReactNode => (
-  <StatusIndicator type={statuses[status][0]}>{statuses[status][1]}</StatusIndicator>
-);
+export const formatStatus = (status: IncidentStatus): string => statusNames[status] ?? status;
 
 /** Banner shown on every page in demo mode, so that simulated outages are not mistaken for real ones. */
 export const DemoBanner = ({ site }: { site: SiteConfig | undefined }): ReactNode =>

@@ -7,7 +7,6 @@ import { RouterLink } from '../components/router-link.tsx';
 import { Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
-import { formatPercent } from '../view-models/format.ts';
 
 const outcomes = {
   success: ['success', 'worked'],
@@ -31,7 +30,7 @@ export function Attempts({ episodes }: { episodes: readonly Episode[] }): ReactN
 }
 
 function Attempt({ number, episode }: { number: number; episode: Episode }): ReactNode {
-  const { fix, decision, confidence, observation, reflection, recurrence } = episode;
+  const { fix, decision, observation, reflection, recurrence } = episode;
   const [icon, label] = outcomes[episode.outcome];
   return (
     <SpaceBetween size="xxs">
@@ -39,8 +38,7 @@ function Attempt({ number, episode }: { number: number; episode: Episode }): Rea
         <InlineText text={`${number}. ${fix.title}`} maxLength={200} />
       </Box>
       <div>
-        <StatusIndicator type={icon}>{label}</StatusIndicator> · {decision.replace('_', '-')}
-        {confidence !== null && ` · ${formatPercent(confidence)} confidence`} · <Time at={episode.at} />
+        <StatusIndicator type={icon}>{label}</StatusIndicator> · {decision.replace('_', '-')} · <Time at={episode.at} />
       </div>
       <Box color="text-body-secondary">
         <InlineText text={observation.message} maxLength={1000} />
@@ -64,12 +62,11 @@ function Attempt({ number, episode }: { number: number; episode: Episode }): Rea
 }
 
 function ReflectionView({ reflection }: { reflection: Reflection }): ReactNode {
-  const { origin, quality, insights, suggestions, note } = reflection;
+  const { origin, insights, suggestions, note } = reflection;
   const advice = suggestions.map(({ kind, strategy, reason }) => `Next, ${kind} ${strategy}. ${reason}`);
   return (
     <div>
-      <Box variant="strong">Reflection</Box> by {origin === 'llm' ? 'rules and an LLM' : 'rules'}, quality{' '}
-      {quality.toFixed(2)}
+      <Box variant="strong">Reflection</Box> by {origin === 'llm' ? 'rules and an LLM' : 'rules'}
       <ul>
         {[...new Set([...insights, ...advice, ...(note ? [note] : [])])].map((line) => (
           <li key={line}>

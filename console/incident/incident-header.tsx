@@ -1,109 +1,160 @@
-import Box from '@cloudscape-design/components/box';
+import Button from '@cloudscape-design/components/button';
 import Container from '@cloudscape-design/components/container';
-import Header from '@cloudscape-design/components/header';
-import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
-import SpaceBetween from '@cloudscape-design/components/space-between';
-import type { ReactNode } from 'react';
+import CopyToClipboard from '@cloudscape-design/components/copy-to-clipboard';
+import Link from '@cloudscape-design/components/link';
+import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
+import { type ReactNode, useState } from 'react';
 import { type IncidentDetails, listWaitingPlans } from '../../src/contracts/api/incidents.ts';
-import { formatLocation } from '../../src/contracts/aws/resources.ts';
-import { describeScanUsage } from '../../src/contracts/incidents/scan-usage.ts';
+import type { IncidentOverview } from '../../src/contracts/incidents/overview.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
-import { BandLabel, DemoLabel, SeverityLabel, StatusLabel } from '../components/labels.tsx';
+import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { ReasoningNotes } from '../llm/reasoning.tsx';
 import { TriageReviewCard, WaitingPlanCard } from '../review/incident-cards.tsx';
-import { describeNextStep, listPendingApprovals } from '../view-models/approvals.ts';
-import { formatPercent } from '../view-models/format.ts';
+import { listPendingApprovals } from '../view-models/approvals.ts';
+import { formatPercent, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { IncidentActions } from './incident-actions.tsx';
 
-/** Shows an incident's status, severity, confidence, policy band and pending approvals. */
+const icons = {
+  investigating: 'in-progress',
+  pending: 'pending',
+  running: 'in-progress',
+  verifying: 'in-progress',
+  recovered: 'success',
+  escalated: 'error',
+  unexplained: 'error',
+  closed: 'stopped',
+} as const satisfies Record<IncidentOverview['state'], StatusIndicatorProps.Type>;
+
+/** More entries would push the next step off a phone's first screen. */
+const maxDone = 3;
+
+/** Shows an incident's summary, followed by whatever waits for a user's decision. */
 export function IncidentHeader({ details }: { details: IncidentDetails }): ReactNode {
   const now = useNowInstant();
   const canEdit = canApprove(useCurrentUser());
-  const { incident, proposals } = details;
-  const approvalRequests = listPendingApprovals(details, now);
-  const finding = incident.diagnosis?.findings[0];
-  const proposal = proposals.find(({ id }) => id === approvalRequests[0]?.proposal) ?? proposals.at(-1);
-  const confidence = finding?.confidence ?? incident.triage?.confidence;
+  const { incident, overview } = details;
   const warnings = details.reasoning?.notes.filter(({ level }) => level === 'warning') ?? [];
   return (
-    <Container
-      header={
-        <Header
-          variant="h1"
-          actions={
-            incident.mergedInto ? (
-              <RouterLink href={`/incidents/${incident.mergedInto}`}>Open the merged incident</RouterLink>
-            ) : (
-              canEdit && <IncidentActions details={details} />
-            )
-          }
-          description={
-            // Cloudscape renders the description in a <p>, which cannot contain block elements.
-            <span className="mg-metadata">
-              <StatusLabel status={incident.status} />
-              {proposal?.demo === true && <DemoLabel />}
-              <span className="mg-code">{incident.id}</span>
-              {details.remediations.map(
-                ({ id, runbook }) =>
-                  runbook && (
-                    <RouterLink key={id} href={`/executions/${incident.id}/${id}`}>
-                      Execution of {runbook.name}
-                    </RouterLink>
-                  ),
-              )}
-              {incident.assignee && <InlineText text={`Assigned to ${incident.assignee}`} />}
-              {incident.acknowledged && <InlineText text={`Acknowledged by ${incident.acknowledged.by}`} />}
-            </span>
-          }
-        >
-          <InlineText text={incident.title} maxLength={160} />
-        </Header>
-      }
-    >
-      <SpaceBetween size="m">
-        <KeyValuePairs
-          columns={4}
-          minColumnWidth={150}
-          items={[
-            { label: 'Severity', value: <SeverityLabel severity={incident.triage?.severity} /> },
-            {
-              label: 'Policy band',
-              value: proposal?.policy ? <BandLabel band={proposal.policy.band} /> : 'not evaluated',
-            },
-            {
-              label: finding?.origin === 'llm' ? 'Confidence (LLM)' : 'Confidence',
-              value: confidence === undefined ? 'unknown' : formatPercent(confidence),
-            },
-            {
-              label: 'Location',
-              value: toDisplayLine(
-                [formatLocation(incident), incident.namespace, incident.workload].filter(Boolean).join(' / ') ||
-                  (incident.resource?.name ?? 'No cluster'),
-                160,
-              ),
-            },
-            ...(incident.project === undefined ? [] : [{ label: 'Project', value: incident.project }]),
-            { label: 'Opened', value: <Time at={incident.openedAt} /> },
-            { label: 'Last updated', value: <Time at={incident.updatedAt} /> },
-            { label: 'Alerts', value: `${incident.alerts}${incident.flapping ? ', flapping' : ''}` },
-            ...(details.scanUsage ? [{ label: 'Log cost', value: describeScanUsage(details.scanUsage) }] : []),
-            { label: 'Next step', value: <Box variant="strong">{describeNextStep(details, now)}</Box> },
-          ]}
-        />
-        {warnings.length > 0 && <ReasoningNotes notes={warnings} />}
-        {incident.review && <TriageReviewCard details={details} />}
+    <Container>
+      <div className="mg-incident" data-state={overview.state}>
+        <h1>
+          <InlineText text={overview.title} maxLength={160} />
+        </h1>
+        <div className="mg-metadata mg-incident-status">
+          <SeverityLabel severity={incident.triage?.severity} />
+          <StatusIndicator type={icons[overview.state]}>{toDisplayLine(overview.label, 80)}</StatusIndicator>
+          <span className="mg-secondary">
+            opened <Time at={incident.openedAt} />
+            {incident.flapping && ', flapping'}
+            {incident.assignee && <InlineText text={` · Assigned to ${incident.assignee}`} />}
+            {incident.acknowledged && <InlineText text={` · Acknowledged by ${incident.acknowledged.by}`} />}
+          </span>
+          <Links details={details} />
+        </div>
+        <Answers overview={overview} isFromLlm={incident.diagnosis?.findings[0]?.origin === 'llm'} />
+        {incident.review && <TriageReviewCard incident={incident} />}
         {listWaitingPlans(details).map((request) => (
           <WaitingPlanCard key={request.id} details={details} request={request} />
         ))}
-        {approvalRequests.map((approvalRequest) => (
+        {listPendingApprovals(details, now).map((approvalRequest) => (
           <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} />
         ))}
-      </SpaceBetween>
+        {warnings.length > 0 && <ReasoningNotes notes={warnings} />}
+        <div className="mg-incident-actions">
+          {incident.mergedInto ? (
+            <RouterLink href={`/incidents/${incident.mergedInto}`}>Open the merged incident</RouterLink>
+          ) : (
+            canEdit && <IncidentActions details={details} />
+          )}
+        </div>
+      </div>
     </Container>
   );
 }
+
+const Links = ({ details: { incident, overview, remediations } }: { details: IncidentDetails }): ReactNode => (
+  <>
+    {overview.links.map(({ label, url }) => (
+      // An alert's sender chooses the address, so its host is shown on hover and to screen readers.
+      <span key={url} title={URL.parse(url)?.host}>
+        <Link external variant="primary" href={url} externalIconAriaLabel={`at ${URL.parse(url)?.host}`}>
+          {toDisplayLine(label, 40)}
+        </Link>
+      </span>
+    ))}
+    {remediations.map(
+      ({ id, runbook }) =>
+        runbook && (
+          <RouterLink key={id} variant="primary" href={`/executions/${incident.id}/${id}`}>
+            Execution of {runbook.name}
+          </RouterLink>
+        ),
+    )}
+  </>
+);
+
+function Answers({ overview, isFromLlm }: { overview: IncidentOverview; isFromLlm: boolean }): ReactNode {
+  const { what, where, why, confidence, done, next } = overview;
+  const [showsAll, setShowsAll] = useState(false);
+  const hidden = showsAll ? 0 : Math.max(0, done.length - maxDone);
+  return (
+    <dl className="mg-answers">
+      <dt>What</dt>
+      <dd>
+        <InlineText text={what} />
+        {where && (
+          <strong>
+            <InlineText text={where} />
+          </strong>
+        )}
+      </dd>
+      <dt>Why</dt>
+      <dd>
+        <InlineText text={why} maxLength={1000} />{' '}
+        {confidence !== undefined && <span className="mg-secondary">({formatPercent(confidence)} confidence)</span>}{' '}
+        {isFromLlm && <LlmLabel />}
+      </dd>
+      <dt>Done</dt>
+      <dd>
+        {done.length === 0 && 'Nothing has been changed.'}
+        {hidden > 0 && (
+          <Button variant="inline-link" onClick={() => setShowsAll(true)}>
+            {`Show ${pluralize(hidden, 'earlier step')}`}
+          </Button>
+        )}
+        {[...done.entries()].slice(hidden).map(([position, text]) => (
+          <p key={position}>
+            <InlineText text={text} maxLength={1000} />
+          </p>
+        ))}
+      </dd>
+      <dt>Next</dt>
+      <dd>
+        <strong>
+          <InlineText text={next.text} maxLength={1000} />
+        </strong>
+        {next.commands.map((command) => (
+          <Command key={command} command={toDisplayLine(command, 2000)} />
+        ))}
+      </dd>
+    </dl>
+  );
+}
+
+const Command = ({ command }: { command: string }): ReactNode => (
+  <div className="mg-copyable">
+    <code>{command}</code>
+    <CopyToClipboard
+      variant="icon"
+      textToCopy={command}
+      copyButtonAriaLabel={`Copy ${command}`}
+      copySuccessText="Copied"
+      copyErrorText="Failed to copy"
+    />
+  </div>
+);

@@ -1,9 +1,8 @@
 import Box from '@cloudscape-design/components/box';
-import BreadcrumbGroup from '@cloudscape-design/components/breadcrumb-group';
 import Skeleton from '@cloudscape-design/components/skeleton';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Tabs from '@cloudscape-design/components/tabs';
-import { lazy, type ReactNode, Suspense } from 'react';
+import type { ReactNode } from 'react';
 import { useLocation, useParams } from 'wouter';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { toApiError } from '../api/client.ts';
@@ -12,39 +11,24 @@ import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { useShortcuts } from '../app/use-shortcuts.ts';
 import { ErrorBoundary } from '../components/error-boundary.tsx';
 import { EvidenceIncident } from '../components/evidence-lines.tsx';
-import { followLink, RouterLink } from '../components/router-link.tsx';
-import { LoadError, LoadingSkeleton } from '../components/section.tsx';
+import { RouterLink } from '../components/router-link.tsx';
+import { LoadError } from '../components/section.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 import { EvidenceTab } from './evidence-tab.tsx';
 import { IncidentHeader } from './incident-header.tsx';
-import { LlmTab } from './llm-tab.tsx';
 import { OverviewTab } from './overview-tab.tsx';
 import { ResolutionTab } from './resolution-tab.tsx';
 import { TimelineTab } from './timeline-tab.tsx';
-import { TriageTab } from './triage-tab.tsx';
-
-const PostmortemTab = lazy(() => import('./postmortem-tab.tsx').then((module) => ({ default: module.PostmortemTab })));
 
 interface TabProps {
   details: IncidentDetails;
 }
-const tabs: readonly { id: string; label: string; render(props: TabProps): ReactNode }[] = [
-  { id: 'overview', label: 'Overview', render: (props) => <OverviewTab {...props} /> },
-  { id: 'triage', label: 'Triage', render: (props) => <TriageTab {...props} /> },
-  { id: 'resolution', label: 'Resolution', render: (props) => <ResolutionTab {...props} /> },
-  { id: 'evidence', label: 'Evidence', render: (props) => <EvidenceTab {...props} /> },
-  { id: 'llm', label: 'LLM', render: (props) => <LlmTab {...props} /> },
-  { id: 'timeline', label: 'Timeline', render: (props) => <TimelineTab {...props} /> },
-  {
-    id: 'postmortem',
-    label: 'Postmortem',
-    render: ({ details: { incident } }) => (
-      <Suspense fallback={<LoadingSkeleton label="the postmortem" />}>
-        <PostmortemTab key={incident.updatedAt} incident={incident.id} />
-      </Suspense>
-    ),
-  },
-];
+const tabs = [
+  { id: 'overview', label: 'Overview', Content: OverviewTab },
+  { id: 'evidence', label: 'Evidence', Content: EvidenceTab },
+  { id: 'resolution', label: 'Resolution', Content: ResolutionTab },
+  { id: 'timeline', label: 'Timeline', Content: TimelineTab },
+] as const;
 
 /** Incident detail page. The active tab is part of the URL. */
 export function IncidentPage(): ReactNode {
@@ -52,17 +36,8 @@ export function IncidentPage(): ReactNode {
   const query = useIncident(id, usePollIntervalMs());
   const [, navigate] = useLocation();
   useShortcuts({ escape: () => hasUnsavedInput() || navigate('/incidents') });
-  const title = query.data === undefined ? toDisplayLine(id, 40) : toDisplayLine(query.data.incident.title, 80);
   return (
     <SpaceBetween size="m">
-      <BreadcrumbGroup
-        items={[
-          { text: 'Incidents', href: '/incidents' },
-          { text: title, href: `/incidents/${id}` },
-        ]}
-        onFollow={followLink}
-        ariaLabel="Breadcrumbs"
-      />
       {query.error !== null &&
         (toApiError(query.error).status === 404 ? (
           <IncidentNotFound id={id} />
@@ -94,16 +69,20 @@ function IncidentContent({
   return (
     <EvidenceIncident value={details.incident.id}>
       <ErrorBoundary label="The incident summary">
-        <IncidentHeader details={details} />
+        <IncidentHeader key={details.incident.id} details={details} />
       </ErrorBoundary>
       <Tabs
         ariaLabel="Incident details"
         activeTabId={tabs.some(({ id }) => id === tab) ? tab : 'overview'}
         onChange={({ detail }) => onTabChange(detail.activeTabId)}
-        tabs={tabs.map(({ id, label, render }) => ({
+        tabs={tabs.map(({ id, label, Content }) => ({
           id,
           label,
-          content: <ErrorBoundary label={label}>{render({ details })}</ErrorBoundary>,
+          content: (
+            <ErrorBoundary label={label}>
+              <Content details={details} />
+            </ErrorBoundary>
+          ),
         }))}
       />
     </EvidenceIncident>

@@ -1,25 +1,25 @@
-import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { useConversations } from '../api/llm.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { LlmCalls } from '../llm/calls.tsx';
-import { Questions } from '../llm/questions.tsx';
-import { LlmSetupHint } from '../llm/reasoning.tsx';
+import { LlmTriageSection, ReasoningNotes } from '../llm/reasoning.tsx';
 import { ConversationSection } from '../llm/steps.tsx';
 import { formatTimestamp } from '../view-models/format.ts';
 
-/** Shows follow-up questions, the agent's steps and every LLM call of an incident. */
-export function LlmTab({ details: { incident, reasoning } }: { details: IncidentDetails }): ReactNode {
+/** Shows the agent's steps and every LLM call of an incident, and why a stage was skipped. */
+export function LlmActivity({ details: { incident, overview, reasoning } }: { details: IncidentDetails }): ReactNode {
   const isInvestigating = incident.status === 'open';
   const { data } = useConversations(incident.id, isInvestigating, usePollIntervalMs());
   const conversations = data?.filter(({ kind }) => kind !== 'question');
   // The incident keeps the steps of its last investigation after the conversations have been deleted.
   const kept = conversations?.length === 0 ? reasoning?.investigation : undefined;
+  const notes = reasoning?.notes.filter(({ level }) => level === 'info') ?? [];
   return (
-    <SpaceBetween size="l">
-      <LlmSetupHint />
-      <Questions key={incident.id} incident={incident.id} isWaiting={incident.status === 'waiting'} />
+    <>
+      {notes.length > 0 && <ReasoningNotes notes={notes} />}
+      {/* Until there is a cause, the Overview tab shows it. */}
+      {overview.confidence !== undefined && reasoning?.triage && <LlmTriageSection triage={reasoning.triage} />}
       {conversations?.map((conversation) => (
         <ConversationSection
           key={conversation.id}
@@ -37,6 +37,6 @@ export function LlmTab({ details: { incident, reasoning } }: { details: Incident
         />
       )}
       <LlmCalls incident={incident.id} isInvestigating={isInvestigating} />
-    </SpaceBetween>
+    </>
   );
 }

@@ -1,161 +1,131 @@
 import Box from '@cloudscape-design/components/box';
-import ColumnLayout from '@cloudscape-design/components/column-layout';
+import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
-import { describeRejections, type IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import { findMatchingPage, findRunbookUrl } from '../../src/contracts/incidents/matching-page.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { useIncidentLog } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
-import { QuotationLink } from '../components/evidence-lines.tsx';
 import { LlmLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
-import { EmptyState, QueryContent, Section } from '../components/section.tsx';
+import { QueryContent, Section } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { PassageList, SolutionList } from '../knowledge/citations.tsx';
-import { CitedTextView, LlmSetupHint } from '../llm/reasoning.tsx';
+import { Questions } from '../llm/questions.tsx';
+import { CitedTextView, LlmSetupHint, LlmTriageSection } from '../llm/reasoning.tsx';
 import { RunningInvestigation } from '../llm/steps.tsx';
 import { IncidentDraftSection } from '../runbooks/incident-draft.tsx';
-import { groupEvidence } from '../view-models/evidence.ts';
-import { formatPercent, formatTarget } from '../view-models/format.ts';
+import { toDisplayLine } from '../view-models/text.ts';
 import { AlertQuerySection } from './alert-query-section.tsx';
 import { ChangesSection } from './changes-section.tsx';
-import { FindingFigures } from './finding-figures.tsx';
+import { FindingsSection } from './findings-section.tsx';
 import { ProgressSteps } from './progress-steps.tsx';
 
-/** Shows an incident's workflow progress, findings and status. */
+/** Shows what the investigation found. If a user has to take over, what helps them most comes first. */
 export function OverviewTab({ details }: { details: IncidentDetails }): ReactNode {
-  const { incident, summary } = details;
+  const { incident, overview, summary, reasoning } = details;
   const log = useIncidentLog(incident.id, usePollIntervalMs());
-  const page = findMatchingPage(incident, details.reasoning);
-  const link = findRunbookUrl(
-    incident,
-    details.alerts.map(({ alert }) => alert),
-  );
-  const isUnexplained =
-    incident.notExamined === undefined &&
-    incident.diagnosis?.healthy === false &&
-    incident.diagnosis.findings.every(({ cause }) => cause.id === 'workload.cause-unknown');
+  const passages = [reasoning?.page, ...(reasoning?.citations ?? [])];
+  const page = overview.page && passages.find((passage) => passage?.document.id === overview.page?.id);
+  const isEscalated = incident.status === 'escalated';
+  const changes = details.changes && <ChangesSection report={details.changes} />;
   return (
     <div className="mg-columns">
-      <Section title="Progress">
-        <QueryContent query={log} label="Progress" lines={8}>
-          {(entries) => <ProgressSteps details={details} log={entries} />}
-        </QueryContent>
-      </Section>
-      <SpaceBetween size="l">
-        {(page ?? link) && (
-          <Section title={page ? 'Matching page' : 'Runbook link'}>
-            <SpaceBetween size="s">
-              {link && (
-                <Box color="text-body-secondary">
-                  The alert links to{' '}
-                  <span className="mg-code">
-                    <InlineText text={link} maxLength={500} />
-                  </span>
-                </Box>
-              )}
-              {page && <PassageList passages={[page]} />}
-            </SpaceBetween>
+      <div className="mg-stack">
+        {page && (
+          <Section title="Matching page">
+            <PassageList passages={[page]} />
           </Section>
         )}
-        {incident.status === 'escalated' && (page ?? details.draft) && <IncidentDraftSection incident={incident} />}
+        {isEscalated && (page ?? overview.draft) && <IncidentDraftSection incident={incident} />}
         {summary && (
           <Section title="Summary" info={<LlmLabel />}>
             <CitedTextView {...summary} />
           </Section>
         )}
-        {isUnexplained && <LlmSetupHint />}
         {incident.status === 'open' && <RunningInvestigation incident={incident.id} />}
-        <Section title="Findings">
-          <Findings details={details} />
-        </Section>
+        {incident.diagnosis === undefined && <TriageSection incident={incident} />}
+        {overview.confidence === undefined && reasoning?.triage && <LlmTriageSection triage={reasoning.triage} />}
+        {isEscalated && changes}
+        <Checks details={details} />
+        <FindingsSection details={details} />
         <AlertQuerySection details={details} />
-        {details.changes && <ChangesSection report={details.changes} />}
-        <Section title="Status">
-          <SpaceBetween size="s">
-            <Box>
-              <InlineText text={incident.reason} maxLength={1000} />
-            </Box>
-            {[...new Set(describeRejections(details))].map((text) => (
-              <Box key={text}>
-                <InlineText text={text} maxLength={1000} />
-              </Box>
-            ))}
-            {incident.triage !== undefined && (
-              <Box color="text-body-secondary">
-                <InlineText text={incident.triage.summary} maxLength={600} />
-              </Box>
-            )}
-          </SpaceBetween>
-        </Section>
-        <SimilarFixes details={details} />
-      </SpaceBetween>
+        {!isEscalated && changes}
+        <Questions key={incident.id} incident={incident.id} isWaiting={incident.status === 'waiting'} />
+        <RelatedKnowledge details={details} shown={page?.chunk} />
+        {overview.state === 'unexplained' && incident.notExamined === undefined && <LlmSetupHint />}
+      </div>
+      <Section title="Progress">
+        <QueryContent query={log} label="Progress" lines={8}>
+          {(entries) => <ProgressSteps details={details} log={entries} />}
+        </QueryContent>
+      </Section>
     </div>
   );
 }
 
-function Findings({ details: { incident, findings } }: { details: IncidentDetails }): ReactNode {
-  const { diagnosis } = incident;
-  if (diagnosis === undefined && incident.remediations.length > 0)
-    return <EmptyState title="Not investigated">The plans were requested directly. See the Resolution tab.</EmptyState>;
-  if (incident.notExamined !== undefined)
-    return (
-      <EmptyState title="Nothing was examined">
-        <InlineText text={incident.notExamined.replace(/^./, (first) => first.toUpperCase())} maxLength={1000} />
-      </EmptyState>
-    );
-  if (diagnosis === undefined && incident.status !== 'open')
-    return <EmptyState title="Not diagnosed">See the status below.</EmptyState>;
-  if (diagnosis === undefined)
-    return (
-      <EmptyState title="Not diagnosed yet">Diagnosis starts after a short wait to group related alerts.</EmptyState>
-    );
-  if (diagnosis.findings.length === 0)
-    return (
-      <EmptyState title={diagnosis.healthy ? 'All checked resources are healthy' : 'No cause was found'}>
-        {diagnosis.evidenceGaps.length > 0 && (
-          <RouterLink href={`/incidents/${incident.id}/evidence`}>
-            {diagnosis.evidenceGaps.length} evidence gap{diagnosis.evidenceGaps.length === 1 ? '' : 's'} to review
-          </RouterLink>
-        )}
-      </EmptyState>
-    );
+const TextList = ({ items }: { items: readonly string[] }): ReactNode => (
+  <ul className="mg-list-plain">
+    {[...new Set(items)].map((text) => (
+      <li key={text}>
+        <InlineText text={text} maxLength={1000} />
+      </li>
+    ))}
+  </ul>
+);
+
+function Checks({ details: { incident, overview } }: { details: IncidentDetails }): ReactNode {
+  const { ruledOut, notChecked } = overview;
+  if (ruledOut.length + notChecked.length === 0) return null;
   return (
-    <ColumnLayout borders="horizontal">
-      {diagnosis.findings.map((finding) => (
-        <SpaceBetween key={finding.rank} size="xxs">
-          <RouterLink href={`/incidents/${incident.id}/evidence`} fontSize="heading-s">
-            <InlineText text={finding.cause.title} />
-          </RouterLink>
-          <Box>
-            {formatTarget(finding.object)} · {formatPercent(finding.confidence)} confidence{' '}
-            {finding.origin === 'llm' && <LlmLabel />}
-          </Box>
-          {groupEvidence(finding.evidence)
-            .slice(0, 2)
-            .map(({ line }) => (
-              <Box key={line.id} color="text-body-secondary">
-                <InlineText text={line.message} /> <QuotationLink line={line} />
-              </Box>
-            ))}
-          {finding.affected.length > 0 && (
-            <Box color="text-body-secondary">Affected: {finding.affected.map(formatTarget).join('; ')}</Box>
-          )}
-          {finding.rank === 1 && <FindingFigures finding={finding} records={findings} />}
-        </SpaceBetween>
-      ))}
-    </ColumnLayout>
+    <Section
+      title={ruledOut.length > 0 ? 'Ruled out' : 'Not checked'}
+      actions={<RouterLink href={`/incidents/${incident.id}/evidence`}>See the evidence</RouterLink>}
+    >
+      {ruledOut.length > 0 && <TextList items={ruledOut} />}
+      {ruledOut.length > 0 && notChecked.length > 0 && (
+        <Box variant="h3" fontSize="heading-s" padding={{ top: 's' }}>
+          Not checked
+        </Box>
+      )}
+      {notChecked.length > 0 && <TextList items={notChecked} />}
+    </Section>
   );
 }
 
-function SimilarFixes({ details: { reasoning } }: { details: IncidentDetails }): ReactNode {
-  const { solutions = [], similarFixes = [] } = reasoning ?? {};
-  if (solutions.length + similarFixes.length === 0) return null;
+function TriageSection({ incident: { triage, correction } }: { incident: Incident }): ReactNode {
+  if (triage === undefined) return null;
   return (
-    <Section title="Similar past fixes">
+    <Section title="Triage" description="From the alerts alone, before any diagnosis.">
+      <KeyValuePairs
+        columns={3}
+        items={[
+          { label: 'Result', value: triage.actionable ? 'actionable' : 'false positive' },
+          { label: 'Category', value: triage.category },
+          { label: 'Affected', value: toDisplayLine(triage.affectedServices.join(', ') || 'none') },
+          {
+            label: correction?.likelyCause ? 'Likely cause, corrected by a user' : 'Likely cause',
+            value: <InlineText text={triage.likelyCause} maxLength={1000} />,
+          },
+          { label: 'Reasons', value: <TextList items={triage.reasons} /> },
+          { label: 'Recommended checks', value: <TextList items={triage.recommendedActions} /> },
+        ]}
+      />
+    </Section>
+  );
+}
+
+/** `shown` is the chunk of the matching page, which has its own section. */
+function RelatedKnowledge({ details, shown }: { details: IncidentDetails; shown: string | undefined }): ReactNode {
+  const { solutions = [], similarFixes = [], citations = [] } = details.reasoning ?? {};
+  const byChunk = new Map([...citations, ...similarFixes].map((passage) => [passage.chunk, passage]));
+  const passages = [...byChunk.values()].filter(({ chunk }) => chunk !== shown);
+  if (solutions.length + passages.length === 0) return null;
+  return (
+    <Section title="Past fixes and related pages">
       <SpaceBetween size="m">
         {solutions.length > 0 && <SolutionList solutions={solutions} />}
-        {similarFixes.length > 0 && <PassageList passages={similarFixes} />}
+        {passages.length > 0 && <PassageList passages={passages} />}
       </SpaceBetween>
     </Section>
   );

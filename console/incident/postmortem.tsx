@@ -6,7 +6,7 @@ import type { ReactNode } from 'react';
 import type { Postmortem } from '../../src/contracts/api/analytics.ts';
 import { useReport } from '../api/analytics.ts';
 import { saveAs } from '../api/client.ts';
-import { QueryContent, Section } from '../components/section.tsx';
+import { QueryContent } from '../components/section.tsx';
 
 const TextOnly = ({ children }: { children?: ReactNode }): ReactNode => children;
 
@@ -24,18 +24,17 @@ const options = {
 } as const;
 
 /** Previews the postmortem draft, and offers its Markdown. */
-export function PostmortemTab({ incident }: { incident: string }): ReactNode {
+export function PostmortemDraft({ incident }: { incident: string }): ReactNode {
   const query = useReport('get-postmortem', { params: { incident } });
   return (
-    <Section title="Postmortem draft" actions={query.data && <ExportButtons {...query.data} />}>
-      <QueryContent query={query} label="The postmortem" lines={8}>
-        {({ markdown }) => (
-          <div className="mg-markdown">
-            <Markdown options={options}>{markdown}</Markdown>
-          </div>
-        )}
-      </QueryContent>
-    </Section>
+    <QueryContent query={query} label="The postmortem" lines={8}>
+      {(draft) => (
+        <div className="mg-markdown">
+          <ExportButtons {...draft} />
+          <Markdown options={options}>{draft.markdown}</Markdown>
+        </div>
+      )}
+    </QueryContent>
   );
 }
 

@@ -1,69 +1,95 @@
 import Box from '@cloudscape-design/components/box';
+import ExpandableSection from '@cloudscape-design/components/expandable-section';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Steps from '@cloudscape-design/components/steps';
 import Toggle from '@cloudscape-design/components/toggle';
-import { type ReactNode, useState } from 'react';
+import { lazy, type ReactNode, Suspense, useState } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
 import { useIncidentLog } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
-import { LazyDetails, QueryContent, Section } from '../components/section.tsx';
+import { LazyDetails, LoadingSkeleton, QueryContent, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { TextBlock } from '../components/untrusted-text.tsx';
-import { buildTimeline } from '../view-models/timeline.ts';
+import { buildTimeline, listMilestones, type TimelineEntry } from '../view-models/timeline.ts';
+import { LlmActivity } from './llm-activity.tsx';
 
-/** Shows the audit log as a timeline. Each entry expands to its raw JSON. */
-export function TimelineTab({ details: { incident } }: { details: IncidentDetails }): ReactNode {
+const PostmortemDraft = lazy(() => import('./postmortem.tsx').then((module) => ({ default: module.PostmortemDraft })));
+
+/** Shows an incident's milestones or its whole audit log, the postmortem draft, and what an LLM did. */
+export function TimelineTab({ details }: { details: IncidentDetails }): ReactNode {
+  const { incident } = details;
   const log = useIncidentLog(incident.id, usePollIntervalMs());
+  const [isFull, setFull] = useState(false);
   const [newestFirst, setNewestFirst] = useState(false);
+  const [showsPostmortem, setShowsPostmortem] = useState(false);
   return (
-    <Section
-      title="Timeline"
-      description={
-        <>
-          The hash-chained audit log of this incident. To verify it offline, run{' '}
-          <span className="mg-code">mendgate audit verify</span>
-        </>
-      }
-      actions={
-        <Toggle checked={newestFirst} onChange={({ detail }) => setNewestFirst(detail.checked)}>
-          Newest first
-        </Toggle>
-      }
-    >
-      <QueryContent query={log} label="The timeline" lines={10}>
-        {(entries) => <Entries entries={newestFirst ? entries.toReversed() : entries} />}
-      </QueryContent>
-    </Section>
+    <div className="mg-stack">
+      <Section
+        title="Timeline"
+        description={
+          <>
+            Incident <span className="mg-code">{incident.id}</span>
+            {incident.project && ` of project ${incident.project}`}.
+            {isFull && ' To check the hashes of its audit log, run mendgate audit verify.'}
+          </>
+        }
+        actions={
+          <SpaceBetween direction="horizontal" size="m">
+            <Toggle checked={isFull} onChange={({ detail }) => setFull(detail.checked)}>
+              Full audit log
+            </Toggle>
+            <Toggle checked={newestFirst} onChange={({ detail }) => setNewestFirst(detail.checked)}>
+              Newest first
+            </Toggle>
+          </SpaceBetween>
+        }
+      >
+        <QueryContent query={log} label="The timeline" lines={10}>
+          {(entries) => {
+            const timeline = isFull ? buildTimeline(entries) : listMilestones(entries);
+            return <Entries entries={newestFirst ? timeline.toReversed() : timeline} isFull={isFull} />;
+          }}
+        </QueryContent>
+      </Section>
+      <ExpandableSection
+        variant="container"
+        headerText="Postmortem draft"
+        expanded={showsPostmortem}
+        onChange={({ detail }) => setShowsPostmortem(detail.expanded)}
+      >
+        <Suspense fallback={<LoadingSkeleton label="the postmortem" />}>
+          {showsPostmortem && <PostmortemDraft key={incident.updatedAt} incident={incident.id} />}
+        </Suspense>
+      </ExpandableSection>
+      <LlmActivity details={details} />
+    </div>
   );
 }
 
-const Entries = ({ entries }: { entries: readonly AuditEntry[] }): ReactNode => (
+const Entries = ({ entries, isFull }: { entries: readonly TimelineEntry[]; isFull: boolean }): ReactNode => (
   <Steps
     ariaLabel="Timeline"
-    steps={buildTimeline(entries).map((entry, index) => ({
-      status: entry.tone,
-      statusIconAriaLabel: entry.tone,
-      header: (
-        <span>
-          {entry.title}
-          {entry.actor.kind === 'user' && ` by ${entry.actor.name}`}
-        </span>
-      ),
+    steps={entries.map(({ raw, tone, title, actor, details }) => ({
+      status: tone,
+      statusIconAriaLabel: tone,
+      header: actor.kind === 'user' ? `${title} by ${actor.name}` : title,
       details: (
-        <SpaceBetween size="xxs">
+        <>
           <Box variant="small">
-            <Time exact at={entry.at} /> · {entry.actor.kind === 'user' ? 'user' : entry.actor.name} · entry {entry.seq}
+            <Time exact at={raw.at} />
+            {isFull && ` · ${actor.kind === 'user' ? 'user' : actor.name} · entry ${raw.seq}`}
           </Box>
-          {entry.details.map((line) => (
+          {details.map((line) => (
             <Box key={line} color="text-body-secondary">
               <bdi className="mg-line">{line}</bdi>
             </Box>
           ))}
-          <LazyDetails title="Raw entry">
-            {() => <TextBlock text={JSON.stringify(entries[index], null, 2)} label={`Entry ${entry.seq}`} />}
-          </LazyDetails>
-        </SpaceBetween>
+          {isFull && (
+            <LazyDetails title="Raw entry">
+              {() => <TextBlock text={JSON.stringify(raw, null, 2)} label={`Entry ${raw.seq}`} />}
+            </LazyDetails>
+          )}
+        </>
       ),
     }))}
   />

@@ -20,6 +20,7 @@ const sourceOptions: SelectProps.Option[] = [
   ...Alert.shape.source.options.map((value) => ({ value, label: value })),
 ];
 const sortingOptions: (SelectProps.Option & { value: SortOrder })[] = [
+  { value: 'priority', label: 'Active first' },
   { value: 'newest', label: 'Newest first' },
   { value: 'oldest', label: 'Oldest first' },
   { value: 'severity', label: 'Most severe first' },

@@ -6,7 +6,12 @@ import { lazy, type ReactNode, Suspense, useCallback, useDeferredValue, useEffec
 import { useSearchParams } from 'wouter';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { useOptimisticRows } from '../api/bulk-commands.ts';
-import { type IncidentListQuery, useIncidentList, useIncidentSearch } from '../api/incident-list.ts';
+import {
+  type IncidentListQuery,
+  useActiveIncidents,
+  useIncidentList,
+  useIncidentSearch,
+} from '../api/incident-list.ts';
 import { useApprovalRequests } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { usePreference } from '../app/preferences.ts';
@@ -18,12 +23,13 @@ import { EmptyState, LoadError, LoadingSkeleton } from '../components/section.ts
 import { isFiltering, parseFilter, parseSortOrder, selectRows, toSearchParams } from '../view-models/incident-rows.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { IncidentFilter } from './incident-filter.tsx';
-import { IncidentTable, type PendingPlan } from './incident-table.tsx';
+import { IncidentTable } from './incident-table.tsx';
 import { OverviewCards } from './overview-cards.tsx';
 
 /** The start page: the setup checklist, the overview cards and the incident list. */
 export function IncidentListPage(): ReactNode {
   const list = useIncidentList(usePollIntervalMs());
+  const active = useActiveIncidents(list.loaded);
   const [wantsChecklist, hideChecklist] = usePreference('checklist');
   const { demo } = useSiteConfig();
   const showsChecklist = isOwner(useCurrentUser()) && wantsChecklist && !demo && !list.isLoading;
@@ -31,7 +37,7 @@ export function IncidentListPage(): ReactNode {
   return (
     <div className="mg-stack">
       <Suspense>{showsChecklist && <SetupChecklist hasAlerts={hasAlerts} onHide={hideChecklist} />}</Suspense>
-      <OverviewCards incidents={list.loaded} />
+      <OverviewCards rows={active.data && list.loaded.rows} />
       <IncidentList list={list} />
     </div>
   );
@@ -39,6 +45,7 @@ export function IncidentListPage(): ReactNode {
 
 /** Lists incidents. The filter and sort order are stored in the URL, so views can be shared and restored. */
 function IncidentList({ list }: { list: IncidentListQuery }): ReactNode {
+  const active = useActiveIncidents(list.loaded);
   const approvalRequests = useApprovalRequests(usePollIntervalMs()).data;
   const pendingPlans = useMemo(() => indexPendingPlans(approvalRequests ?? []), [approvalRequests]);
   const [params, setParams] = useSearchParams();
@@ -50,24 +57,29 @@ function IncidentList({ list }: { list: IncidentListQuery }): ReactNode {
   const visibleRows = useMemo(() => selectRows(rows.values(), deferred, sorting), [rows, deferred, sorting]);
   const selection = useSelection(visibleRows);
   const [loadError, setLoadError] = useState<Error>();
-  const search = useIncidentSearch(toSearchParams(deferred, 'newest'));
+  const search = useIncidentSearch(toSearchParams(deferred, 'priority'));
   const isFiltered = isFiltering(deferred);
   const hasMore = isFiltered ? search.hasNextPage && !search.isFetching && !search.isError : typeof cursor === 'string';
-  const error = list.error ?? search.error ?? loadError;
-  // Sorting runs in the browser, so it needs every page.
-  const needsAllPages = sorting !== 'newest';
+  const error = list.error ?? active.error ?? search.error ?? loadError;
+  // Sorting runs in the browser, so other orders need every page. A page can also consist of hidden runs.
+  const needsAllPages = sorting !== 'priority' || visibleRows.length === 0;
+  const refresh = () => {
+    list.retry();
+    void active.refetch();
+  };
+  // biome-ignore lint/correctness/useExhaustiveDependencies: if a page adds no rows, the table must ask for the next
   const loadMore = useMemo(
     () => () =>
       void (isFiltered ? search.fetchNextPage({ cancelRefetch: false }) : list.loadMore())
         .then(() => setLoadError(undefined))
         .catch((error: unknown) => setLoadError(error as Error)),
-    [isFiltered, search.fetchNextPage, list.loadMore],
+    [isFiltered, search.fetchNextPage, list.loadMore, cursor],
   );
   useEffect(() => {
     if (needsAllPages && hasMore && cursor !== undefined && loadError === undefined) loadMore();
   }, [needsAllPages, hasMore, cursor, loadError, loadMore]);
-  useShortcuts({ r: list.retry, '/': focusSearch });
-  const searching = search.isFetching || (needsAllPages && hasMore && !error);
+  useShortcuts({ r: refresh, '/': focusSearch });
+  const searching = search.isFetching || active.isLoading || (needsAllPages && hasMore && !error);
   const counter = `${visibleRows.length}${hasMore ? '+' : ''}${isFiltered ? ' matching' : ''}${searching ? ', searching' : ''}`;
   return (
     <Container
@@ -78,7 +90,7 @@ function IncidentList({ list }: { list: IncidentListQuery }): ReactNode {
           counter={list.isLoading ? '' : `(${counter})`}
           actions={
             <SpaceBetween direction="horizontal" size="xs">
-              <Button iconName="refresh" ariaLabel="Refresh the list" onClick={list.retry} />
+              <Button iconName="refresh" ariaLabel="Refresh the list" onClick={refresh} />
               <CreateIncidentButton />
             </SpaceBetween>
           }
@@ -110,12 +122,12 @@ function IncidentList({ list }: { list: IncidentListQuery }): ReactNode {
               stale={rows.size > 0}
               retry={() => {
                 setLoadError(undefined);
-                list.retry();
+                refresh();
                 if (isFiltered) void search.refetch();
               }}
             />
           )}
-          {list.isLoading || (search.isLoading && visibleRows.length === 0) ? (
+          {list.isLoading || (searching && visibleRows.length === 0) ? (
             <div className="mg-pad">
               <LoadingSkeleton label="incidents" lines={8} />
             </div>
@@ -172,15 +184,8 @@ function CreateIncidentButton(): ReactNode {
 const focusSearch = (): void => document.querySelector<HTMLInputElement>('search input')?.focus();
 
 /** Maps each incident to its highest-risk pending plan. Expects requests sorted by descending risk. */
-function indexPendingPlans(approvalRequests: readonly ApprovalDetails[]): Map<string, PendingPlan> {
-  return new Map(
-    approvalRequests
-      .toReversed()
-      .map(({ incident, policy, plan }) => [
-        incident,
-        { band: policy === null ? undefined : toDisplayLine(policy.band, 24), plan: toDisplayLine(plan.title, 120) },
-      ]),
-  );
+function indexPendingPlans(approvalRequests: readonly ApprovalDetails[]): Map<string, string> {
+  return new Map(approvalRequests.toReversed().map(({ incident, plan }) => [incident, toDisplayLine(plan.title, 120)]));
 }
 
 function EmptyList({

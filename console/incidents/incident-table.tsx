@@ -6,21 +6,15 @@ import { type KeyboardEvent, memo, type ReactNode, useEffect, useRef } from 'rea
 import { navigate } from 'wouter/use-browser-location';
 import { formatStatus } from '../components/labels.tsx';
 import { useNow } from '../components/time.tsx';
-import { formatAge, formatPercent, formatTimestamp } from '../view-models/format.ts';
+import { formatAge, formatPercent, formatTimestamp, pluralize } from '../view-models/format.ts';
 import type { IncidentRow } from '../view-models/incident-rows.ts';
 
 const narrowScreen = matchMedia('(max-width: 799px)');
 /** Must match the row height in console.css. */
-const rowHeight = (): number => (narrowScreen.matches ? 84 : 60);
+const rowHeight = (): number => (narrowScreen.matches ? 104 : 60);
 const headerHeight = (): number => (narrowScreen.matches ? 0 : 40);
 /** Load the next page when this many rows remain below the viewport. */
 const prefetchThreshold = 30;
-
-/** The title and policy band of a plan that is pending approval. */
-export interface PendingPlan {
-  band: string | undefined;
-  plan: string;
-}
 
 /** Virtualized incident table that renders only the visible rows. */
 export function IncidentTable({
@@ -34,8 +28,8 @@ export function IncidentTable({
   /** Undefined if the user cannot act on incidents. */
   onToggle: RowProps['onToggle'];
   rows: readonly IncidentRow[];
-  /** Plans pending approval, by incident ID. */
-  pendingPlans: ReadonlyMap<string, PendingPlan>;
+  /** The titles of the plans pending approval, by incident ID. */
+  pendingPlans: ReadonlyMap<string, string>;
   onLoadMore: (() => void) | undefined;
 }): ReactNode {
   const scroller = useRef<HTMLDivElement>(null);
@@ -102,7 +96,7 @@ export function IncidentTable({
 
 interface RowProps {
   row: IncidentRow;
-  pendingPlan: PendingPlan | undefined;
+  pendingPlan: string | undefined;
   isSelected: boolean;
   onToggle: ((id: string) => void) | undefined;
   index: number;
@@ -146,13 +140,13 @@ const Row = memo(function Row({ row, pendingPlan, isSelected, onToggle, index, t
           <bdi>{row.title}</bdi>
         </a>
         <small>
-          <bdi>{row.cause ?? row.reason}</bdi>
+          <bdi>{row.subtitle}</bdi>
         </small>
       </span>
       <span className="mg-cell mg-cell-location" role="cell">
         <bdi>{row.location}</bdi>
         <small>
-          {row.cluster} · {row.alerts} alert{row.alerts === 1 ? '' : 's'}
+          {row.cluster} · {pluralize(row.alerts, 'alert')}
         </small>
       </span>
       <span className="mg-cell mg-cell-status" role="cell">
@@ -160,13 +154,12 @@ const Row = memo(function Row({ row, pendingPlan, isSelected, onToggle, index, t
         {pendingPlan === undefined && row.assignee && <small>Assigned to {row.assignee}</small>}
         {pendingPlan !== undefined && (
           <small>
-            <bdi>{pendingPlan.plan}</bdi>
+            <bdi>{pendingPlan}</bdi>
           </small>
         )}
       </span>
       <span className="mg-cell mg-cell-confidence" role="cell">
         {row.confidence === undefined ? '–' : formatPercent(row.confidence)}
-        {pendingPlan?.band !== undefined && <small>{pendingPlan.band}</small>}
       </span>
       <span className="mg-cell mg-cell-age" role="cell" title={formatTimestamp(row.openedAt)}>
         {formatAge(row.openedAt, now)}

@@ -13,28 +13,27 @@ import type { LoadedIncidents } from '../view-models/incident-rows.ts';
 
 const periodDays = 30;
 
-/** Shows what needs attention now and how recent fixes went. Each card links to its details. */
-export function OverviewCards({ incidents: { rows, cursor } }: { incidents: LoadedIncidents }): ReactNode {
+/** Shows what needs attention now and how recent fixes went. `rows` must include every active incident. */
+export function OverviewCards({ rows }: { rows: LoadedIncidents['rows'] | undefined }): ReactNode {
   const isTenantWide = !getProjectLimit(useCurrentUser());
-  const active = [...rows.values()].filter(({ status }) => !hasEnded(status));
+  const active = [...(rows?.values() ?? [])].filter(({ status }) => !hasEnded(status));
   const escalated = active.filter(({ status }) => status === 'escalated').length;
   const critical = active.filter(({ severity }) => severity === 'critical').length;
-  const partialNote = cursor ? `Of ${formatCount(rows.size)} loaded` : undefined;
-  const format = (count: number) => (cursor === undefined ? undefined : formatCount(count));
+  const format = (count: number) => rows && formatCount(count);
   return (
     <section className="mg-cards" aria-label="Overview">
       <Card
         label="Active"
         href="/incidents?status=active"
         value={format(active.length)}
-        note={partialNote ?? `${critical} critical`}
+        note={rows ? `${critical} critical` : 'Counting'}
       />
       <ApprovalsCard />
       <Card
         label="Escalated"
         href="/incidents?status=escalated"
         value={format(escalated)}
-        note={partialNote ?? 'Manual work'}
+        note="Manual work"
         isUrgent={escalated > 0}
       />
       {isTenantWide && <OutcomeCards />}

@@ -14,7 +14,7 @@ import { EvidenceLines, QuotationLink } from '../components/evidence-lines.tsx';
 import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
 import { LazyDetails, Section } from '../components/section.tsx';
 import { InlineText, Paragraph, TextBlock } from '../components/untrusted-text.tsx';
-import { formatDuration, formatPercent, pluralize } from '../view-models/format.ts';
+import { formatDuration, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 /** Explains what an LLM would add. Renders nothing if one is configured. */
@@ -74,7 +74,6 @@ export const LlmTriageSection = ({ triage }: { triage: LlmTriage }): ReactNode =
         items={[
           { label: 'Severity', value: <SeverityLabel severity={triage.severity} /> },
           { label: 'Category', value: toDisplayLine(triage.category) },
-          { label: 'Confidence', value: formatPercent(triage.confidence) },
           { label: 'Likely false positive', value: triage.likelyFalsePositive ? 'yes' : 'no' },
           { label: 'Affected', value: toDisplayLine(triage.affectedServices.join(', ') || 'none', 300) },
         ]}

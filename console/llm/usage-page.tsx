@@ -113,7 +113,9 @@ function Report({ report: { usage, budget, days, incidents } }: { report: LlmUsa
         title="Most expensive incidents"
         heading="Incident"
         rows={incidents.map((item) => ({
-          name: <RouterLink href={`/incidents/${encodeURIComponent(item.incident)}/llm`}>{item.incident}</RouterLink>,
+          name: (
+            <RouterLink href={`/incidents/${encodeURIComponent(item.incident)}/timeline`}>{item.incident}</RouterLink>
+          ),
           ...item.usage.total,
         }))}
       />

@@ -11,15 +11,13 @@ import { useNotifications } from '../app/notifications.tsx';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { LoadingSkeleton, Section } from '../components/section.tsx';
-import { findPlanBlocker, needsTriageReview } from '../view-models/review.ts';
+import { findPlanBlocker } from '../view-models/review.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { TriageForm } from './forms.ts';
 
-/** Shows approvers the triage form while the triage needs a review. */
-export function TriageReviewCard({ details }: { details: IncidentDetails }): ReactNode {
-  const { incident } = details;
-  const me = useCurrentUser();
-  if (!canApprove(me) || incident.triage === undefined || !needsTriageReview(details)) return null;
+/** Shows approvers the form for a triage that waits for their review. */
+export function TriageReviewCard({ incident }: { incident: Incident }): ReactNode {
+  if (!canApprove(useCurrentUser()) || incident.triage === undefined) return null;
   return (
     <Section title="Review the triage">
       <Suspense fallback={<LoadingSkeleton label="the triage form" />}>

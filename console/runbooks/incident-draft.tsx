@@ -43,7 +43,7 @@ export function IncidentDraftSection({ incident }: { incident: Incident }): Reac
           </RouterLink>
         )}
         {runbook && incident.status === 'escalated' && (
-          <span className="mg-secondary">Once it is active, choose Actions, Investigate again to run it.</span>
+          <span className="mg-secondary">Once it is active, choose Actions, Run runbook.</span>
         )}
         {error && <ErrorAlert header="The request failed" error={error} />}
       </SpaceBetween>

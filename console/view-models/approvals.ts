@@ -1,5 +1,5 @@
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { type IncidentDetails, listWaitingPlans } from '../../src/contracts/api/incidents.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../src/contracts/remediation/remediation.ts';
 
@@ -59,34 +59,4 @@ export function selectPrimaryRemediation(remediations: readonly Remediation[]): 
   return remediations.toSorted(
     (a, b) => order.indexOf(a.status) - order.indexOf(b.status) || (a.openedAt < b.openedAt ? 1 : -1),
   )[0];
-}
-
-/** Describes an incident's next step for the page header. */
-export function describeNextStep(details: IncidentDetails, now: string): string {
-  const [request] = listPendingApprovals(details, now);
-  if (request?.kind === 'confirmation') return 'Decide how the plan continues';
-  if (request?.plan.inputs !== undefined) return 'Enter the values that the plan needs';
-  if (request !== undefined)
-    return request.status === 'info_needed'
-      ? "Answer the approver's question"
-      : request.requiredApprovals > 1
-        ? `Pending approval: ${request.approvals.length} of ${request.requiredApprovals} received`
-        : 'Approve or reject the plan';
-  switch (details.incident.status) {
-    case 'open':
-      return 'Investigating: no action needed yet';
-    case 'waiting':
-      if (listWaitingPlans(details).length > 0) return 'None: the plan starts automatically';
-      return details.incident.review ? 'Review the triage' : 'Processing the decision';
-    case 'running':
-      return selectPrimaryRemediation(details.remediations)?.status === 'verifying'
-        ? 'Verifying recovery'
-        : 'Executing the approved plan';
-    case 'recovered':
-      return 'None: recovered';
-    case 'escalated':
-      return 'Manual intervention required';
-    case 'closed':
-      return 'None: closed';
-  }
 }

@@ -2,6 +2,7 @@ import { Alert, Severity } from '../../src/contracts/alerts/alert.ts';
 import { formatLocation } from '../../src/contracts/aws/resources.ts';
 import { getSearchText, hasEnded } from '../../src/contracts/incidents/filter.ts';
 import { type Incident, IncidentStatus } from '../../src/contracts/incidents/incident.ts';
+import { formatIncidentTitle } from '../../src/contracts/incidents/overview.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
 import { toDisplayLine } from './text.ts';
 
@@ -14,8 +15,10 @@ export interface IncidentRow {
   confidence: number | undefined;
   location: string;
   cluster: string;
-  cause: string | undefined;
-  reason: string;
+  /** The alert's title once the cause has replaced it, and until then the reason for the status. */
+  subtitle: string;
+  /** Whether a user ran a runbook without an alert. */
+  isRun: boolean;
   openedAt: string;
   updatedAt: string;
   alerts: number;
@@ -36,17 +39,17 @@ export function toIncidentRow(incident: Incident): IncidentRow {
   const finding = incident.diagnosis?.findings[0];
   return {
     id: incident.id,
-    title: toDisplayLine(incident.title, 200),
+    title: toDisplayLine(formatIncidentTitle(incident), 200),
     status: incident.status,
     severity: incident.triage?.severity,
-    confidence: finding?.confidence ?? incident.triage?.confidence,
+    confidence: finding?.confidence,
     location,
     cluster: toDisplayLine(formatLocation(incident) ?? 'No cluster', 80),
-    cause:
-      finding === undefined
-        ? undefined
-        : toDisplayLine(`${finding.origin === 'llm' ? 'LLM-generated: ' : ''}${finding.cause.title}`, 200),
-    reason: toDisplayLine(incident.reason, 200),
+    subtitle: toDisplayLine(
+      finding ? `${finding.origin === 'llm' ? 'LLM-generated cause · ' : ''}${incident.title}` : incident.reason,
+      200,
+    ),
+    isRun: incident.alerts === 0 && incident.runbook !== undefined && incident.diagnosis === undefined,
     openedAt: incident.openedAt,
     updatedAt: incident.updatedAt,
     alerts: incident.alerts,
@@ -92,7 +95,7 @@ export function mergePage(
 const hasChanged = (a: IncidentRow, b: IncidentRow): boolean =>
   a.searchText !== b.searchText || a.alerts !== b.alerts || a.confidence !== b.confidence;
 
-export const sortOrders = ['newest', 'oldest', 'severity', 'updated', 'confidence'] as const;
+export const sortOrders = ['priority', 'newest', 'oldest', 'severity', 'updated', 'confidence'] as const;
 /** A sort order for the incident list. */
 export type SortOrder = (typeof sortOrders)[number];
 /** Criteria for the incident list. `active` matches incidents that are neither recovered nor closed. */
@@ -109,7 +112,10 @@ export const isFiltering = (filter: Filter): boolean =>
 
 const compareNewest = (a: IncidentRow, b: IncidentRow): number => (a.id < b.id ? 1 : a.id > b.id ? -1 : 0);
 const getSeverityRank = (row: IncidentRow): number => (row.severity === undefined ? -1 : getRiskRank(row.severity));
+/** Ended incidents rank equally, so that they stay in the order in which their pages arrive. */
+const getPriority = (row: IncidentRow): number => (hasEnded(row.status) ? -2 : getSeverityRank(row));
 const comparators: Readonly<Record<SortOrder, (a: IncidentRow, b: IncidentRow) => number>> = {
+  priority: (a, b) => getPriority(b) - getPriority(a) || compareNewest(a, b),
   newest: compareNewest,
   oldest: (a, b) => compareNewest(b, a),
   severity: (a, b) => getSeverityRank(b) - getSeverityRank(a) || compareNewest(a, b),
@@ -117,11 +123,16 @@ const comparators: Readonly<Record<SortOrder, (a: IncidentRow, b: IncidentRow) =
   confidence: (a, b) => (b.confidence ?? -1) - (a.confidence ?? -1) || compareNewest(a, b),
 };
 
-/** Filters and sorts rows. A row must contain every search term. */
+/**
+ * Filters and sorts rows. A row must contain every search term. Without a filter, runs on request are left out, unless
+ * they are escalated.
+ */
 export function selectRows(rows: Iterable<IncidentRow>, filter: Filter, sorting: SortOrder): IncidentRow[] {
   const terms = filter.text.toLowerCase().split(/\s+/).filter(Boolean);
   const matches: IncidentRow[] = [];
+  const hidesRuns = !isFiltering(filter);
   for (const row of rows) {
+    if (hidesRuns && row.isRun && row.status !== 'escalated') continue;
     if (filter.source !== undefined && row.source !== filter.source) continue;
     if (filter.severity !== 'all' && row.severity !== filter.severity) continue;
     if (filter.status === 'active' ? hasEnded(row.status) : filter.status !== 'all' && row.status !== filter.status)
@@ -142,9 +153,9 @@ export function parseFilter(params: URLSearchParams): Filter {
   };
 }
 
-/** Parses the sort order from URL parameters. Defaults to `newest`. */
+/** Parses the sort order from URL parameters. Defaults to `priority`. */
 export const parseSortOrder = (params: URLSearchParams): SortOrder =>
-  sortOrders.find((sorting) => sorting === params.get('sort')) ?? 'newest';
+  sortOrders.find((sorting) => sorting === params.get('sort')) ?? 'priority';
 
 /** Converts a filter and sort order to URL parameters, omitting defaults. */
 export function toSearchParams(filter: Filter, sorting: SortOrder): Record<string, string> {
@@ -153,6 +164,6 @@ export function toSearchParams(filter: Filter, sorting: SortOrder): Record<strin
     ...(filter.status !== 'all' && { status: filter.status }),
     ...(filter.severity !== 'all' && { severity: filter.severity }),
     ...(filter.source && { source: filter.source }),
-    ...(sorting !== 'newest' && { sort: sorting }),
+    ...(sorting !== 'priority' && { sort: sorting }),
   };
 }

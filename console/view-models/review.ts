@@ -1,4 +1,3 @@
-import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { EditIssue } from '../../src/contracts/api/reviews.ts';
 import type { Json } from '../../src/contracts/common/json.ts';
 import { type Incident, type Triage, TriageCorrection } from '../../src/contracts/incidents/incident.ts';
@@ -69,16 +68,6 @@ export function parseParamEdit(params: Record<string, Json>, values: ReviewValue
     }
   }
   return edit;
-}
-
-/** Whether to offer the triage form: a review is pending, or a plan needs approval and nobody has reviewed the triage. */
-export function needsTriageReview({ incident, proposals }: Pick<IncidentDetails, 'incident' | 'proposals'>): boolean {
-  if (incident.review !== undefined) return true;
-  return (
-    incident.correction === undefined &&
-    incident.status === 'waiting' &&
-    proposals.some(({ status }) => status === 'waiting')
-  );
 }
 
 /** Returns why a plan cannot be requested now, or undefined if it can. */

@@ -4,8 +4,7 @@ import { toDisplayLine } from './text.ts';
 
 /** An audit log entry prepared for display. */
 export interface TimelineEntry {
-  seq: number;
-  at: string;
+  raw: AuditEntry;
   title: string;
   /** The user or workflow step that wrote the entry. */
   actor: { kind: AuditEntry['actor']['kind']; name: string };
@@ -15,47 +14,23 @@ export interface TimelineEntry {
 
 /** Event titles. Events not listed here get a title derived from their name. */
 const titles: Readonly<Partial<Record<EventName, string>>> = {
-  incident_opened: 'Incident opened',
   alert_correlated: 'Alert added',
   alert_resolved: 'Alert resolved at the source',
-  alerts_moved: 'Alerts moved',
   incident_merged: 'Incidents merged',
   alert_refired: 'Alert fired again',
   incident_triaged: 'Triaged',
-  evidence_collected: 'Evidence collected',
   incident_diagnosed: 'Diagnosed',
-  knowledge_retrieved: 'Knowledge retrieved',
   tool_called: 'MCP tool called by the LLM',
   reasoning_applied: 'Knowledge and LLM results recorded',
-  remediation_opened: 'Remediation opened',
   remediations_started: 'Remediation started',
-  plan_created: 'Plan created',
   plan_reviewed: 'Plan reviewed by the LLM',
-  dry_run_completed: 'Dry run completed',
-  policy_evaluated: 'Policy evaluated',
   proposals_submitted: 'Plans submitted',
-  approval_requested: 'Approval requested',
-  question_answered: 'Question answered',
-  alternative_selected: 'Alternative selected',
   approval_reminded: 'Approvers reminded',
   approval_expired: 'Approval request expired',
   approval_resolved: 'Decision processed',
-  plan_withdrawn: 'Plan withdrawn',
-  preconditions_revalidated: 'Preconditions revalidated',
-  plan_invalidated: 'Plan invalidated',
-  execution_started: 'Execution started',
-  operation_started: 'Operation started',
   execution_blocked: 'Waiting for another plan',
   operation_pending: 'Operation in progress',
-  operation_completed: 'Operation completed',
-  execution_finished: 'Execution finished',
-  execution_stopped: 'Execution stopped',
   verification_completed: 'Recovery checked',
-  rolled_back: 'Rolled back',
-  remediation_closed: 'Remediation closed',
-  incident_closed: 'Incident closed',
-  incident_escalated: 'Incident escalated',
-  setting_changed: 'Setting changed',
 };
 const verdicts: Readonly<Record<string, string>> = {
   approved: 'Approved',
@@ -94,8 +69,7 @@ const displayedFields = [
 /** Converts audit log entries to sanitized timeline entries in the same order. */
 export function buildTimeline(log: readonly AuditEntry[]): TimelineEntry[] {
   return log.map((entry) => ({
-    seq: entry.seq,
-    at: entry.at,
+    raw: entry,
     title:
       entry.event === 'decision_made'
         ? (verdicts[entry.detail.skipStep ? 'skipped' : String(entry.detail.verdict)] ?? 'Decision')
@@ -114,6 +88,38 @@ export function buildTimeline(log: readonly AuditEntry[]): TimelineEntry[] {
           }),
   }));
 }
+
+/** The events that change what is known about an incident or what happens to it. */
+const milestones: ReadonlySet<EventName> = new Set([
+  'incident_opened',
+  'incident_diagnosed',
+  'plan_created',
+  'approval_requested',
+  'approval_expired',
+  'approval_escalated',
+  'notification_failed',
+  'plan_invalidated',
+  'plan_withdrawn',
+  'execution_started',
+  'execution_stopped',
+  'rolled_back',
+  'remediation_closed',
+  'problem_recurred',
+  'alert_refired',
+  'flapping_detected',
+  'incident_merged',
+  'incident_reopened',
+  'incident_escalated',
+  'incident_closed',
+]);
+
+/** Lists the milestones and everything that users did, each with at most one line of detail. */
+export const listMilestones = (log: readonly AuditEntry[]): TimelineEntry[] =>
+  buildTimeline(log.filter(({ event, actor }) => milestones.has(event) || actor.kind === 'user')).map((entry) => {
+    const { title, message, reason } = entry.raw.detail;
+    const text = [title, message, reason].find((value) => typeof value === 'string' && value !== '');
+    return { ...entry, details: typeof text === 'string' ? [toDisplayLine(text, 4000)] : [] };
+  });
 
 const humanizeEventName = (event: EventName): string =>
   event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');

@@ -23,28 +23,18 @@ interface Screen {
 function listScreens(incident: string, deadLetterId: string): Screen[] {
   const tabPath = (tab: string) => `/incidents/${incident}/${tab}`;
   return [
-    { name: 'list', path: '/incidents', ready: /pending approval/ },
     { name: 'no-matches', path: '/incidents?q=nothing-like-this', ready: /No matching incidents/ },
+    { name: 'questions', path: tabPath('overview'), ready: /cited by/ },
     {
-      name: 'overview',
-      path: tabPath('overview'),
-      ready: /Alert received/,
+      name: 'llm-and-postmortem',
+      path: tabPath('timeline'),
+      ready: /Approval requested/,
       after: async (page) => {
-        await page.getByRole('img', { name: /web.* depends on Service/ }).waitFor();
-        await page.getByText('Limit 64 MiB').first().waitFor();
+        await page.getByText('Prompt and reply').first().click();
+        await page.getByRole('button', { name: 'Postmortem draft' }).click();
+        await page.getByText('Action items').waitFor();
       },
     },
-    { name: 'triage', path: tabPath('triage'), ready: /actionable/ },
-    { name: 'resolution', path: tabPath('resolution'), ready: /Not covered by the dry run/ },
-    { name: 'evidence', path: tabPath('evidence'), ready: /Evidence gaps|Stored evidence/ },
-    { name: 'timeline', path: tabPath('timeline'), ready: /Approval requested/ },
-    {
-      name: 'llm',
-      path: tabPath('llm'),
-      ready: /cited by/,
-      after: (page) => page.getByText('Prompt and reply').first().click(),
-    },
-    { name: 'postmortem', path: tabPath('postmortem'), ready: /Action items/ },
     { name: 'analytics', path: '/analytics?dataset=sample', ready: /MTTR by phase/ },
     { name: 'llm-usage', path: '/llm-usage', ready: /By model tier/ },
     { name: 'search', path: '/knowledge/search?q=OOMKilled', ready: /best match first/ },

@@ -46,7 +46,8 @@ test('an owner explores sample history, rolls back a strategy, grants autonomy a
   await expectScreen('versions', /rolled back/i);
 
   const { incident } = await server.waitForApprovalRequest();
-  await page.goto(`${server.address}/incidents/${incident}/postmortem`);
+  await page.goto(`${server.address}/incidents/${incident}/timeline`);
+  await click('button', 'Postmortem draft');
   await expectScreen('postmortem', 'Action items');
   const [download] = await Promise.all([page.waitForEvent('download'), click('button', 'Download')]);
   expect(download.suggestedFilename()).toBe(`postmortem-${incident}.md`);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { expectNoPageErrors, setUpBrowser } from './browser.ts';
+import { expectNoPageErrors, setUpBrowser, waitForIncidentState } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -12,7 +12,7 @@ describe('approval flow for the demo incident', () => {
     await page.getByRole('button', { name: 'Simulate outage' }).click();
     await page.getByRole('menuitem', { name: 'ImagePullBackOff' }).click();
     await page.getByText('Outage started in namespace shop-image').waitFor();
-    await page.getByRole('link', { name: 'KubeDeploymentRolloutStuck' }).waitFor();
+    await page.getByRole('row', { name: 'shop-image' }).waitFor();
   });
 
   test('signs in, reviews and approves the plan, and shows the recovery', async () => {
@@ -28,8 +28,8 @@ describe('approval flow for the demo incident', () => {
     expect(await page.evaluate('history.length')).toBeLessThanOrEqual(2);
     await page.getByText('Demo cluster.').waitFor();
 
-    await page.getByRole('link', { name: 'KubePodCrashLooping' }).click();
-    await page.getByRole('heading', { name: 'KubePodCrashLooping', level: 1 }).waitFor();
+    await page.getByRole('link', { name: 'cart: OOMKilled' }).click();
+    await page.getByRole('heading', { name: 'cart: OOMKilled', level: 1 }).waitFor();
     const approvalPanel = page.getByRole('region', { name: 'Pending approval' });
     await approvalPanel.getByText('medium risk').waitFor();
     await page.getByRole('tab', { name: 'Resolution' }).click();
@@ -49,9 +49,11 @@ describe('approval flow for the demo incident', () => {
     await dialog.getByRole('button', { name: 'Approve' }).click();
     await page.getByText('Approved: Raise the memory limit of cart/app to 128Mi').waitFor();
 
-    await page.getByText('None: recovered').waitFor({ timeout: 60_000 });
+    await waitForIncidentState(page, 'recovered');
     await page.getByRole('tab', { name: 'Timeline' }).click();
     await page.getByText('Approved by owner').waitFor();
+    await page.getByText('seen in the browser').first().waitFor();
+    await page.getByLabel('Full audit log').check();
     await page.getByText('reason: seen in the browser').waitFor();
     await page.getByText('Incident closed', { exact: true }).waitFor();
     const { items } = await server.get<{ items: { seq: number }[] }>(

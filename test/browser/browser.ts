@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import axe from 'axe-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
+import type { IncidentOverview } from '../../src/contracts/incidents/overview.ts';
 import { launchBrowser } from './launch.ts';
 
 /** Runs axe and returns serious and critical accessibility violations. */
@@ -78,6 +79,10 @@ function monitorPage(page: Page): MonitoredPage {
 }
 
 export const phone: BrowserContextOptions = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
+
+/** Waits until the incident page shows a state. */
+export const waitForIncidentState = (page: Page, state: IncidentOverview['state']): Promise<void> =>
+  page.locator(`.mg-incident[data-state="${state}"]`).waitFor();
 
 /** Simulates a proxy without WebSocket support, which forces polling. Call before navigating. */
 export const blockWebSocket = (page: Page): Promise<void> =>

@@ -8,7 +8,7 @@ const browser = setUpBrowser();
 const rightToLeft = String.fromCharCode(0x202e);
 
 describe('error handling', () => {
-  test('shows an error and a retry button only in the section that failed to load', async () => {
+  test('shows an error only in the section that failed to load or to render', async () => {
     const server = await startDemoServer();
     const approvalRequest = await server.waitForApprovalRequest();
     const { page } = await browser.open();
@@ -31,6 +31,18 @@ describe('error handling', () => {
     await page.getByRole('button', { name: 'Try again' }).click();
     await page.getByText('Alert received').waitFor();
     expect(await page.getByText('Progress could not be loaded').count()).toBe(0);
+
+    await page.route('**/log?**', async (route) => {
+      const response = await route.fetch();
+      const body = (await response.json()) as { items: { at: string }[] };
+      // This timestamp passes schema validation but throws when formatted.
+      for (const entry of body.items) entry.at = '9999-99-99T99:99:99.999Z';
+      await route.fulfill({ response, json: body });
+    });
+    await page.reload();
+    await page.getByText('Progress could not be displayed').waitFor();
+    await page.getByRole('heading', { name: 'Findings' }).waitFor();
+    await page.getByRole('button', { name: 'Approve' }).waitFor();
   });
 
   test('marks cached data as stale during an outage and recovers automatically', async () => {
@@ -43,7 +55,7 @@ describe('error handling', () => {
     await page.getByRole('button', { name: 'Approve' }).waitFor();
     await page.route('**/api/**', (route) => route.abort());
     await page.getByText('may be out of date').first().waitFor({ timeout: 120_000 });
-    await page.getByRole('heading', { name: 'KubePodCrashLooping', level: 1 }).waitFor();
+    await page.getByRole('heading', { name: 'cart: OOMKilled', level: 1 }).waitFor();
     await page.unroute('**/api/**');
     await expect.poll(() => page.getByText('may be out of date').count(), { timeout: 120_000 }).toBe(0);
   });
@@ -139,24 +151,6 @@ describe('error handling', () => {
       .waitFor();
     expect((await server.waitForApprovalRequest()).id).toBe(approvalRequest.id);
   });
-
-  test('contains a rendering error within its section', async () => {
-    const server = await startDemoServer();
-    const approvalRequest = await server.waitForApprovalRequest();
-    const { page } = await browser.open();
-    await signInToConsole(page, server);
-    await page.route(`**/api/v1/incidents/${approvalRequest.incident}/log?**`, async (route) => {
-      const response = await route.fetch();
-      const body = (await response.json()) as { items: { at: string }[] };
-      // This timestamp passes schema validation but throws when formatted.
-      for (const entry of body.items) entry.at = '9999-99-99T99:99:99.999Z';
-      await route.fulfill({ response, json: body });
-    });
-    await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
-    await page.getByText('Progress could not be displayed').waitFor();
-    await page.getByRole('heading', { name: 'Findings' }).waitFor();
-    await page.getByRole('button', { name: 'Approve' }).waitFor();
-  });
 });
 
 test('escapes markup, strips bidirectional overrides and truncates long cluster data', async () => {
@@ -169,7 +163,7 @@ test('escapes markup, strips bidirectional overrides and truncates long cluster 
   await page.route(`**/api/v1/incidents/${approvalRequest.incident}`, async (route) => {
     const response = await route.fetch();
     const body = (await response.json()) as IncidentDetails;
-    body.incident.title = message;
+    Object.assign(body.overview, { title: message, what: message, why: message, done: [message] });
     for (const finding of body.incident.diagnosis?.findings ?? [])
       for (const line of finding.evidence) line.message = message;
     for (const { plan } of body.proposals) {
@@ -202,7 +196,7 @@ describe('keyboard access and permissions', () => {
     await page.getByRole('table', { name: 'Incidents' }).focus();
     await page.keyboard.press('ArrowDown');
     await page.keyboard.press('Enter');
-    await page.getByRole('heading', { name: 'KubePodCrashLooping', level: 1 }).waitFor();
+    await page.getByRole('heading', { name: 'cart: OOMKilled', level: 1 }).waitFor();
     await page.getByRole('button', { name: 'Approve' }).focus();
     await page.keyboard.press('Enter');
     const dialog = page.getByRole('dialog', { name: 'Approve this plan?' });
@@ -226,7 +220,7 @@ describe('keyboard access and permissions', () => {
     const refetch = page.waitForRequest((request) => request.url().includes('/api/v1/incidents?'));
     await page.keyboard.press('r');
     await refetch;
-    await page.getByRole('link', { name: 'KubePodCrashLooping' }).click();
+    await page.getByRole('link', { name: 'cart: OOMKilled' }).click();
     await page.getByRole('tab', { name: 'Timeline' }).waitFor();
     for (const [key, name] of Object.entries({ n: 'Create incident', '?': 'Keyboard shortcuts' })) {
       await page.keyboard.press(key);

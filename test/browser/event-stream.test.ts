@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { blockWebSocket, expectNoPageErrors, type MonitoredPage, setUpBrowser } from './browser.ts';
+import {
+  blockWebSocket,
+  expectNoPageErrors,
+  type MonitoredPage,
+  setUpBrowser,
+  waitForIncidentState,
+} from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -31,7 +37,7 @@ test('pushes a decision and the kill switch state to a second browser', async ()
   await first.page.getByRole('button', { name: 'Approve' }).click();
   await first.page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
   await second.page.getByRole('button', { name: 'Approve' }).waitFor({ state: 'detached' });
-  await second.page.getByText('None: recovered').waitFor({ timeout: 60_000 });
+  await waitForIncidentState(second.page, 'recovered');
   await first.page.getByRole('button', { name: 'Stop all execution' }).click();
   await first.page.getByRole('dialog').getByRole('button', { name: 'Stop all' }).click();
   await second.page.getByText('Execution is stopped').waitFor();
@@ -51,7 +57,7 @@ test('falls back to polling when the WebSocket is blocked', async () => {
   await page.getByRole('button', { name: 'Approve' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
   await page.getByText(/^Approved: /).waitFor();
-  await page.getByText('None: recovered').waitFor({ timeout: 60_000 });
+  await waitForIncidentState(page, 'recovered');
 });
 
 test('reconnects and shows missed entries without duplicates', async () => {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
+import { findAccessibilityViolations, getScreenshotDir, setUpBrowser, waitForIncidentState } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -35,18 +35,18 @@ test('creates, merges, splits, corrects and closes an incident, and manages a si
 
   await click('Create incident');
   await submit('Create incident', { Title: 'Slow invoices', Namespace: 'payments' });
-  await page.getByText('Manual intervention required').waitFor();
+  await waitForIncidentState(page, 'unexplained');
   await choose('Merge');
   await page.getByRole('button', { name: /Merge into/ }).click();
   await page.getByRole('option', { name: /shop\/cart/ }).click();
   await submit('Merge', {});
-  await page.getByText('Manual intervention required').waitFor({ state: 'hidden' });
+  await page.getByRole('heading', { name: /^cart: /, level: 1 }).waitFor();
   await choose('Split');
   await page.getByRole('button', { name: /Alerts to move/ }).click();
   await page.getByRole('option', { name: 'Slow invoices' }).click();
   await page.getByRole('heading', { name: 'Split' }).click();
   await submit('Split', {});
-  await page.getByText('Manual intervention required').waitFor();
+  await waitForIncidentState(page, 'unexplained');
   await click('Acknowledge');
   await page.getByText('Acknowledged by').waitFor();
   await choose('Review triage');
@@ -55,7 +55,7 @@ test('creates, merges, splits, corrects and closes an incident, and manages a si
   await page.getByRole('dialog', { name: 'Review triage' }).waitFor({ state: 'hidden' });
   await choose('Close incident');
   await submit('Close incident', { Reason: 'Fixed by the vendor' });
-  await page.getByText('None: closed').waitFor();
+  await waitForIncidentState(page, 'closed');
 
   await page.getByRole('link', { name: 'Silences' }).click();
   await click('Create silence');

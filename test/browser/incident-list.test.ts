@@ -35,7 +35,9 @@ test('scrolls through 10,000 incidents with fewer than 60 rows rendered at a tim
   const table = page.getByRole('table', { name: 'Incidents' });
   await table.waitFor();
   const rows = table.getByRole('row');
-  await page.getByRole('heading', { name: 'Incidents (100+)' }).waitFor();
+  // Two thirds are active. They are counted without scrolling, and the newest critical one is first.
+  await page.getByRole('link', { name: /^Active 6,?667 / }).waitFor();
+  await rows.nth(1).getByText('KubePodCrashLooping 9991', { exact: true }).waitFor();
 
   // Each scroll to the end loads another page.
   await expect
@@ -48,18 +50,19 @@ test('scrolls through 10,000 incidents with fewer than 60 rows rendered at a tim
       { timeout: 90_000, interval: 50 },
     )
     .toBe(1);
-  await table.getByRole('link', { name: 'KubePodCrashLooping 0', exact: true }).waitFor();
+  await table.evaluate(scrollToEnd);
+  await table.getByText('KubePodCrashLooping 3', { exact: true }).waitFor();
   expect(await table.getAttribute('aria-rowcount')).toBe(`${count + 1}`);
   expect(Math.max(...rowCounts, await rows.count())).toBeLessThan(60);
 
   await page.getByLabel('Find incidents').fill('crashlooping 4711');
-  await table.getByRole('link', { name: 'KubePodCrashLooping 4711', exact: true }).waitFor();
+  await table.getByText('KubePodCrashLooping 4711', { exact: true }).waitFor();
   expect(await rows.count()).toBe(2);
   expect(new URL(page.url()).search).toBe('?q=crashlooping+4711');
   await table.getByRole('link').press('Enter');
-  await page.getByRole('heading', { name: 'KubePodCrashLooping 4711', level: 1 }).waitFor();
+  await page.getByRole('heading', { name: 'app-55: OOMKilled', level: 1 }).waitFor();
   await page.goBack();
-  await table.getByRole('link', { name: 'KubePodCrashLooping 4711', exact: true }).waitFor();
+  await table.getByText('KubePodCrashLooping 4711', { exact: true }).waitFor();
   // Seeded incidents have no audit log, so that request returns 404.
   expectNoPageErrors(view, /404/);
 });
@@ -70,7 +73,7 @@ test('filters across all pages, including those not yet loaded', async () => {
   await page.goto(server.signIn);
   await page.getByRole('table', { name: 'Incidents' }).waitFor();
   await page.goto(`${server.address}/incidents?q=crashlooping%207&sort=oldest`);
-  await page.getByRole('link', { name: 'KubePodCrashLooping 7', exact: true }).waitFor();
+  await page.getByText('KubePodCrashLooping 7', { exact: true }).waitFor();
   await page.getByRole('heading', { name: /\d matching\)$/ }).waitFor();
 });
 

@@ -90,11 +90,9 @@ test('a search result opens a long document at its passage, until the document i
   expectNoPageErrors(view, /404/);
 });
 
-test('without an LLM, the plan cites a past incident and the console says what an LLM would add', async () => {
+test('without an LLM, the plan cites a past incident', async () => {
   const { page, address, incident } = await openDemo();
-  await page.goto(`${address}/incidents/${incident}/llm`);
-  await page.getByText('No LLM is configured').waitFor();
-  await page.getByRole('tab', { name: 'Resolution' }).click();
+  await page.goto(`${address}/incidents/${incident}/resolution`);
   await page.getByRole('listitem').filter({ hasText: 'cart-out-of-memory.md' }).getByRole('link').first().click();
   await page.locator(selectedPassage).waitFor();
 });

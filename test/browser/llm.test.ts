@@ -19,13 +19,13 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   const view = await browser.open();
   const { page } = view;
   await signInToConsole(page, server);
-  await page.goto(`${server.address}/incidents/${incident}/triage`);
+  await page.goto(`${server.address}/incidents/${incident}/timeline`);
   await expectLabeledPlainText(page, 'The cart pods keep restarting.');
+  await page.getByText(/1\. Read .*cart/).waitFor();
   await page.getByRole('tab', { name: 'Resolution' }).click();
   await expectLabeledPlainText(page, 'Reduce the cache size.');
 
-  await page.getByRole('tab', { name: 'LLM' }).click();
-  await page.getByText(/1\. Read .*cart/).waitFor();
+  await page.getByRole('tab', { name: 'Overview' }).click();
   await page.getByLabel('Your question').fill('Why does it restart? password=hunter2hunter2');
   const answered = Promise.withResolvers<void>();
   answering.wait = answered.promise;
@@ -38,6 +38,7 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   await question.getByRole('button', { name: 'Show in context' }).click();
   expect(await page.getByRole('dialog').locator('mark').textContent()).toBe('memory":"64Mi');
   await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
+  await page.getByRole('tab', { name: 'Timeline' }).click();
   const call = page
     .getByRole('listitem')
     .filter({ hasText: /^\d+\. question/ })
@@ -67,7 +68,7 @@ test('a question ends in a plan that its asker cannot approve, and whose claims 
   const view = await browser.open();
   const { page } = view;
   await signInToConsole(page, server);
-  await page.goto(`${server.address}/incidents/${incident}/llm`);
+  await page.goto(`${server.address}/incidents/${incident}`);
   await page.getByLabel('Your question').fill('Fix it with more memory');
   await page.getByLabel('replace the plan that is waiting').check();
   await page.getByRole('button', { name: 'Ask the LLM' }).click();
@@ -86,11 +87,12 @@ test('a model that replies with prose leaves the rule-based plan and a note', as
   await server.addUser('vera', 'viewer');
   const { page } = await browser.open();
   await signInToConsole(page, server, 'vera');
-  await page.goto(`${server.address}/incidents/${incident}/llm`);
+  await page.goto(`${server.address}/incidents/${incident}/timeline`);
   await page.getByText('The LLM investigation failed, so the result is rule-based').waitFor();
   expect(await page.getByRole('region', { name: 'Pending approval' }).textContent()).not.toContain('LLM-generated');
   await page.getByText('Prompt and reply').first().click();
   await page.getByText('Have you tried restarting it?').waitFor();
+  await page.getByRole('tab', { name: 'Overview' }).click();
   await page.getByText('Only approvers and owners can ask questions.').waitFor();
 });
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import defaultPolicy from '../../layers/default-config/policy.json' with { type: 'json' };
-import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
+import { findAccessibilityViolations, getScreenshotDir, setUpBrowser, waitForIncidentState } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -92,7 +92,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await button('Cancel execution').click();
   await confirm('Cancel execution');
 
-  await page.getByText('Manual intervention required').waitFor();
+  await waitForIncidentState(page, 'escalated');
   await page.goto(`${restarted.address}/settings/policy`);
   await button('Edit').click();
   const policy = page.getByLabel('Document (JSON)');
@@ -116,6 +116,6 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await button('Approve').click();
   await confirm('Approve');
   await openTab('Timeline');
-  for (const title of ['Triage reviewed', 'Plan edited', 'Execution canceled', 'Execution finished'])
+  for (const title of ['Triage reviewed', 'Plan edited', 'Execution canceled', 'Execution started'])
     await page.getByText(title).first().waitFor();
 });

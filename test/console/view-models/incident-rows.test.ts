@@ -20,10 +20,10 @@ const row = (overrides: Partial<IncidentRow> & { id: string }): IncidentRow => (
   confidence: 0.9,
   location: 'shop/cart',
   cluster: 'prod',
-  cause: undefined,
+  subtitle: '',
+  isRun: false,
   source: 'alertmanager',
   assignee: undefined,
-  reason: '',
   openedAt: '2026-03-01T08:00:00.000Z',
   updatedAt: '2026-03-01T08:00:00.000Z',
   alerts: 1,
@@ -84,6 +84,18 @@ describe('selectRows', () => {
     expect(ids(selectRows(rows, noFilter, sorting))).toEqual(order);
   });
 
+  test('by default, lists active incidents by severity, then ended ones by age, and only the runs that need work', () => {
+    const all = [
+      ...rows,
+      row({ id: '00', status: 'escalated' }),
+      row({ id: '04', status: 'recovered', severity: 'low' }),
+      row({ id: '05', status: 'recovered', isRun: true }),
+      row({ id: '06', status: 'escalated', severity: undefined, isRun: true }),
+    ];
+    expect(ids(selectRows(all, noFilter, 'priority'))).toEqual(['00', '03', '06', '02', '04', '01']);
+    expect(ids(selectRows(all, { ...noFilter, status: 'recovered' }, 'priority'))).toEqual(['05', '04']);
+  });
+
   test('returns all 10,000 rows in every sort order', () => {
     const many = Array.from({ length: 10_000 }, (_, index) => row({ id: String(index).padStart(6, '0') }));
     for (const sorting of sortOrders) expect(new Set(ids(selectRows(many, noFilter, sorting))).size).toBe(10_000);
@@ -109,6 +121,6 @@ describe('URL parameters', () => {
   test('fall back to defaults for invalid values', () => {
     const params = new URLSearchParams('status=burning&severity=__proto__&sort=constructor');
     expect(isFiltering(parseFilter(params))).toBe(false);
-    expect(parseSortOrder(params)).toBe('newest');
+    expect(parseSortOrder(params)).toBe('priority');
   });
 });

@@ -1,9 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import {
-  describeNextStep,
-  listPendingApprovals,
-  selectPrimaryRemediation,
-} from '../../../console/view-models/approvals.ts';
+import { listPendingApprovals, selectPrimaryRemediation } from '../../../console/view-models/approvals.ts';
 import {
   getInvestigationProgress,
   getRemediationProgress,
@@ -62,8 +58,6 @@ describe('progress of the demo incident', () => {
       'diagnose-incident': 'todo',
       'plan-remediation': 'todo',
     });
-    const { details } = await loadIncident(server);
-    expect(describeNextStep(details, server.now())).toBe('Investigating: no action needed yet');
   });
 
   test('advances through approval, execution and verification', async () => {
@@ -80,7 +74,6 @@ describe('progress of the demo incident', () => {
     expect(listPendingApprovals(waiting.details, server.now()).map(({ planHash }) => planHash)).toEqual([
       approvalRequest.planHash,
     ]);
-    expect(describeNextStep(waiting.details, server.now())).toBe('Approve or reject the plan');
     expect(listPendingApprovals(waiting.details, approvalRequest.expiresAt)).toEqual([]);
 
     const response = await server.decide(approvalRequest, {
@@ -103,7 +96,6 @@ describe('progress of the demo incident', () => {
     const end = await loadIncident(server);
     expect(end.details.incident.status).toBe('recovered');
     expect(new Set(Object.values(await getStepStates(server)))).toEqual(new Set(['done']));
-    expect(describeNextStep(end.details, server.now())).toBe('None: recovered');
   });
 
   test('marks approval as failed and skips later steps after a rejection', async () => {
@@ -134,7 +126,7 @@ describe('buildTimeline', () => {
     });
     const { log } = await loadIncident(server);
     const entries = buildTimeline(log);
-    expect(entries.map(({ seq }) => seq)).toEqual(log.map(({ seq }) => seq));
+    expect(entries.map(({ raw }) => raw.seq)).toEqual(log.map(({ seq }) => seq));
     expect(entries.every(({ title }) => title.length > 0)).toBe(true);
     expect(entries.at(-1)).toMatchObject({
       title: 'More information requested',

@@ -96,7 +96,7 @@ export async function buildMessage(
   ];
   const common = { id, event, at, isFollowUp, links, incident };
   if (event === 'answer') {
-    const evidence = siteUrl ? [{ label: 'See the evidence', url: `${siteUrl}/incidents/${incident.id}/llm` }] : [];
+    const evidence = siteUrl ? [{ label: 'See the evidence', url: `${siteUrl}/incidents/${incident.id}` }] : [];
     return { ...common, links: evidence, ...(await describeAnswer(ports, snapshot.incident, notification)) };
   }
   const context = { Where: incident.location, Severity: incident.severity };

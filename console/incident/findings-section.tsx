@@ -1,0 +1,50 @@
+import Box from '@cloudscape-design/components/box';
+import ColumnLayout from '@cloudscape-design/components/column-layout';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import type { ReactNode } from 'react';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { EvidenceLines } from '../components/evidence-lines.tsx';
+import { LlmLabel } from '../components/labels.tsx';
+import { RouterLink } from '../components/router-link.tsx';
+import { LazyDetails, Section } from '../components/section.tsx';
+import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
+import { formatTarget } from '../view-models/format.ts';
+import { FindingFigures } from './finding-figures.tsx';
+
+/** Shows each finding with the evidence that supports it, most likely first. */
+export function FindingsSection({ details: { incident, findings: records } }: { details: IncidentDetails }): ReactNode {
+  const findings = incident.diagnosis?.findings ?? [];
+  if (findings.length === 0) return null;
+  return (
+    <Section
+      title="Findings"
+      actions={<RouterLink href={`/incidents/${incident.id}/evidence`}>Search the evidence</RouterLink>}
+    >
+      <ColumnLayout borders="horizontal">
+        {findings.map((finding) => {
+          const facts = records.find(({ rank }) => rank === finding.rank)?.analysis.facts;
+          return (
+            <SpaceBetween key={finding.rank} size="xs">
+              <div>
+                <Box variant="h3" fontSize="heading-s" padding="n">
+                  <InlineText text={finding.cause.title} /> {finding.origin === 'llm' && <LlmLabel />}
+                </Box>
+                {formatTarget(finding.object)}
+              </div>
+              <EvidenceLines evidence={finding.evidence} />
+              {finding.affected.length > 0 && (
+                <Box color="text-body-secondary">Affected: {finding.affected.map(formatTarget).join('; ')}</Box>
+              )}
+              <FindingFigures finding={finding} records={records} />
+              <LazyDetails title="Cause ID and preconditions">
+                {() => (
+                  <TextBlock text={JSON.stringify({ cause: finding.cause.id, facts }, null, 2)} label="Preconditions" />
+                )}
+              </LazyDetails>
+            </SpaceBetween>
+          );
+        })}
+      </ColumnLayout>
+    </Section>
+  );
+}
