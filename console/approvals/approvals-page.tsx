@@ -14,13 +14,11 @@ import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ErrorBoundary } from '../components/error-boundary.tsx';
 import { EvidenceIncident } from '../components/evidence-lines.tsx';
-import { DemoLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, LoadMore, QueryContent } from '../components/section.tsx';
 import { useNow } from '../components/time.tsx';
-import { PlanView } from '../plan/plan-view.tsx';
-import { formatDuration, formatPercent } from '../view-models/format.ts';
-import { toDisplayLine } from '../view-models/text.ts';
+import { PlanDetails } from '../plan/plan-view.tsx';
+import { formatDuration } from '../view-models/format.ts';
 import { ApprovalPanel } from './approval-panel.tsx';
 import { BulkDecisionButtons } from './bulk-decision.tsx';
 
@@ -95,21 +93,13 @@ function ApprovalCard({ approvalRequest }: { approvalRequest: ApprovalDetails })
     <Container>
       <SpaceBetween size="s">
         <ApprovalPanel approvalRequest={approvalRequest} />
-        <Box>
+        <Box color="text-body-secondary">
           {approvalRequest.project !== undefined && `${approvalRequest.project} · `}
-          {formatPercent(approvalRequest.plan.confidence)} confidence · pending for {formatDuration(pendingSeconds)}{' '}
-          {approvalRequest.cluster === 'demo' && <DemoLabel />}
+          pending for {formatDuration(pendingSeconds)}
         </Box>
-        <Box color="text-body-secondary">{toDisplayLine(approvalRequest.plan.basis, 400)}</Box>
         <ExpandableSection headerText="Plan details">
           <EvidenceIncident value={approvalRequest.incident}>
-            <PlanView
-              plan={approvalRequest.plan}
-              planHash={approvalRequest.planHash}
-              dryRun={approvalRequest.dryRun}
-              citations={approvalRequest.citations}
-              policy={approvalRequest.policy}
-            />
+            <PlanDetails {...approvalRequest} />
           </EvidenceIncident>
         </ExpandableSection>
       </SpaceBetween>

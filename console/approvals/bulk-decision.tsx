@@ -11,8 +11,7 @@ import { type ApprovalDetails, isCompletePlan } from '../../src/contracts/api/ap
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
-import { LlmLabel, RiskLabel } from '../components/labels.tsx';
-import { TargetWarning } from '../plan/target-warning.tsx';
+import { PlanSummary } from '../plan/plan-summary.tsx';
 import { type BulkDecisionResult, summarizeDecisions } from '../view-models/approvals.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
@@ -63,6 +62,7 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
   return (
     <Modal
       visible
+      size="large"
       onDismiss={onClose}
       closeAriaLabel="Close"
       header={`${verb} these ${requests.length} plans?`}
@@ -85,15 +85,10 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
             Each plan runs as soon as its preconditions are revalidated. Review every plan first.
           </Alert>
         )}
-        <ul className="mg-evidence">
-          {requests.map(({ id, plan, planHash, policy }) => (
-            <li key={id}>
-              <span>
-                <RiskLabel risk={plan.action.risk} /> {plan.origin === 'llm' && <LlmLabel />}{' '}
-                {toDisplayLine(plan.title, 160)}
-              </span>
-              <code>{planHash.slice(0, 16)}…</code>
-              {policy?.warning && <TargetWarning text={policy.warning} />}
+        <ul className="mg-plan-list">
+          {requests.map((request) => (
+            <li key={request.id} className={`mg-risk mg-risk-${request.plan.action.risk}`}>
+              <PlanSummary context={request} title={<Box variant="h3">{toDisplayLine(request.plan.title, 160)}</Box>} />
             </li>
           ))}
         </ul>

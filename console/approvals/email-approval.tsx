@@ -10,15 +10,15 @@ import type { CurrentUser } from '../../src/contracts/api/users.ts';
 import type { ApprovalStatus } from '../../src/contracts/remediation/remediation.ts';
 import { canApprove } from '../app/session.ts';
 import { EvidenceIncident } from '../components/evidence-lines.tsx';
-import { DemoLabel, RiskLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
-import { PlanView } from '../plan/plan-view.tsx';
-import { ConfirmationAlert } from '../plan/steps.tsx';
+import { PlanSummary } from '../plan/plan-summary.tsx';
+import { PlanDetails } from '../plan/plan-view.tsx';
 import { RequestNotes } from '../review/request-notes.tsx';
 import { SignInPrompt } from '../sign-in/sign-in-prompt.tsx';
+import { isBarredAuthor } from '../view-models/approvals.ts';
 import { formatTarget } from '../view-models/format.ts';
 import { describeOutcome } from '../view-models/outcomes.ts';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -32,7 +32,7 @@ interface EmailApprovalProps {
 
 /** Mobile-friendly view of an approval request opened from an email link. */
 export function EmailApproval(props: EmailApprovalProps): ReactNode {
-  const { details, site } = props;
+  const { details } = props;
   const { approvalRequest, incident, finding } = details;
   return (
     <SpaceBetween size="m">
@@ -41,11 +41,10 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
           <Header
             variant="h1"
             description={
-              <SpaceBetween direction="horizontal" size="xs" alignItems="center">
-                <RiskLabel risk={approvalRequest.plan.action.risk} />
-                {(site.demo || approvalRequest.cluster === 'demo') && <DemoLabel />}
+              <>
+                <InlineText text={incident.title} /> · opened <Time at={incident.openedAt} /> · code{' '}
                 <span className="mg-code">{approvalRequest.code}</span>
-              </SpaceBetween>
+              </>
             }
           >
             <InlineText text={approvalRequest.plan.title} />
@@ -54,28 +53,15 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
       >
         <SpaceBetween size="s">
           <RequestStatus details={details} />
-          <div>
-            <Box variant="h4">Incident</Box>
-            <InlineText text={incident.title} /> ·{' '}
-            {toDisplayLine([incident.cluster, incident.namespace, incident.workload].filter(Boolean).join(' / '), 160)}
-            <Box color="text-body-secondary">
-              {incident.severity !== null && `${incident.severity} · `}opened <Time at={incident.openedAt} />
-              {finding !== null && finding.affected.length > 0 && (
-                <> · affected: {finding.affected.map(formatTarget).join('; ')}</>
-              )}
-            </Box>
-          </div>
+          <PlanSummary context={approvalRequest} />
+          {finding !== null && finding.affected.length > 0 && (
+            <Box color="text-body-secondary">Affected: {finding.affected.map(formatTarget).join('; ')}</Box>
+          )}
         </SpaceBetween>
       </Container>
       <Container>
         <EvidenceIncident value={approvalRequest.incident}>
-          <PlanView
-            plan={approvalRequest.plan}
-            planHash={approvalRequest.planHash}
-            dryRun={approvalRequest.dryRun}
-            citations={approvalRequest.citations}
-            policy={approvalRequest.policy}
-          />
+          <PlanDetails {...approvalRequest} />
         </EvidenceIncident>
       </Container>
       {details.open && <DecisionBar {...props} />}
@@ -116,7 +102,6 @@ function RequestStatus({ details }: { details: OpenLinkResponse }): ReactNode {
           ` ${approvalRequest.approvals.length} of ${approvalRequest.requiredApprovals} approvals received.`}
       </Box>
       <RequestNotes approvalRequest={approvalRequest} />
-      <ConfirmationAlert confirmation={approvalRequest.confirmation} />
       {approvalRequest.status === 'info_needed' && (
         <Alert type="info" header="More information requested">
           <InlineText text={approvalRequest.question ?? ''} maxLength={2000} />
@@ -148,7 +133,11 @@ function DecisionBar({ details, link, site, me }: EmailApprovalProps): ReactNode
     <div className="mg-action-bar">
       <SpaceBetween size="xs">
         <Box color="text-body-secondary">Signed in as {toDisplayLine(me.name, 80)}.</Box>
-        <DecisionButtons approvalRequest={approvalRequest} link={usedAt === null ? link : undefined} />
+        <DecisionButtons
+          approvalRequest={approvalRequest}
+          link={usedAt === null ? link : undefined}
+          hideApprove={isBarredAuthor(approvalRequest, me.id)}
+        />
       </SpaceBetween>
     </div>
   );

@@ -103,11 +103,11 @@ function Summary({ execution: { remediation, title, params, mode } }: { executio
 }
 
 function StepCard({ step }: { step: ExecutionStep }): ReactNode {
-  const { type, command, outcome, message, log, checkpoint, completedAt } = step;
+  const { type, host, command, outcome, message, log, checkpoint, completedAt } = step;
   const title = formatStepTitle(step);
   const approvers = checkpoint?.approvals.length ? ` by ${checkpoint.approvals.join(', ')}` : '';
   const notes = [
-    type,
+    host ? `${type} on ${host}` : type,
     message,
     outcome !== 'not_needed' && checkpoint && `checkpoint ${checkpoint.status}${approvers}`,
   ].filter(Boolean);

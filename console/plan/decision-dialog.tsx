@@ -4,7 +4,6 @@ import Button from '@cloudscape-design/components/button';
 import Checkbox from '@cloudscape-design/components/checkbox';
 import FormField from '@cloudscape-design/components/form-field';
 import Input from '@cloudscape-design/components/input';
-import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
@@ -12,12 +11,8 @@ import { type ReactNode, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { parseInstant } from '../../src/contracts/common/time.ts';
 import { formatSchedule } from '../../src/contracts/remediation/timing.ts';
-import { Diff } from '../components/diff.tsx';
-import { LlmLabel, RiskLabel } from '../components/labels.tsx';
-import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
-import { formatBlastRadius, formatTarget } from '../view-models/format.ts';
-import { IrreversibleWarning } from './steps.tsx';
-import { TargetWarning } from './target-warning.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
+import { PlanSummary } from './plan-summary.tsx';
 import { getVerdictLabels, type Verdict } from './verdicts.ts';
 
 interface DialogProps {
@@ -48,7 +43,6 @@ export function DecisionDialog({
   const runAt = parseInstant(startTime);
   const isBadTime = startTime !== undefined && (runAt === undefined || runAt <= new Date().toISOString());
   const labels = getVerdictLabels(approvalRequest, verdict);
-  const command = approvalRequest.confirmation?.command;
   const missing = labels.needsReason && reason.trim() === '';
   const tooLong = reason.length > maxReasonLength;
   const errorText = tooLong
@@ -81,42 +75,30 @@ export function DecisionDialog({
     >
       <SpaceBetween size="m">
         {errorAlert}
-        <KeyValuePairs
-          columns={2}
-          items={[
-            { label: 'Plan', value: <InlineText text={approvalRequest.plan.title} /> },
-            { label: 'Target', value: formatTarget(approvalRequest.plan.target) },
-            {
-              label: 'Risk',
-              value: (
-                <SpaceBetween direction="horizontal" size="xs" alignItems="center">
-                  <RiskLabel risk={approvalRequest.plan.action.risk} />
-                  {approvalRequest.plan.origin === 'llm' && <LlmLabel />}
-                  <span>{formatBlastRadius(approvalRequest.plan.blastRadius)}</span>
-                </SpaceBetween>
-              ),
-            },
-            { label: 'Plan hash', value: <span className="mg-code">{approvalRequest.planHash.slice(0, 16)}…</span> },
-          ]}
-        />
-        {verdict === 'approved' && approvalRequest.plan.diff !== '' && (
-          <Diff diff={approvalRequest.plan.diff} label="Diff" />
-        )}
         <Box>{labels.description}</Box>
-        {verdict === 'approved' && command && <TextBlock text={command} label="Command to run" />}
-        {verdict === 'skipped' && command && <TextBlock text={command} label="Command to skip" />}
-        {approvalRequest.policy?.warning && <TargetWarning text={approvalRequest.policy.warning} />}
-        {verdict === 'approved' && approvalRequest.dryRun?.rollback.ok !== true && (
-          <Alert type="warning">This plan has no verified rollback.</Alert>
-        )}
-        {verdict === 'approved' && <IrreversibleWarning plan={approvalRequest.plan} />}
+        <PlanSummary
+          context={approvalRequest}
+          title={
+            <Box variant="h3">
+              <InlineText text={approvalRequest.plan.title} />
+            </Box>
+          }
+        />
+        <Box variant="small">
+          Plan hash <span className="mg-code">{approvalRequest.planHash.slice(0, 16)}…</span>
+        </Box>
         <FormField
           label={labels.needsReason ? 'Your question' : 'Reason (optional)'}
           description="Recorded with your name in the audit log."
           errorText={errorText}
           constraintText={`${reason.length} of ${maxReasonLength} characters`}
         >
-          <Textarea value={reason} onChange={({ detail }) => setReason(detail.value)} rows={3} autoFocus />
+          <Textarea
+            value={reason}
+            onChange={({ detail }) => setReason(detail.value)}
+            rows={2}
+            autoFocus={labels.needsReason}
+          />
         </FormField>
         {verdict === 'approved' && approvalRequest.kind === 'plan_approval' && (
           <StartTime

@@ -6,10 +6,16 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { describeInput } from '../../src/contracts/remediation/plan.ts';
+import { describeInput, type Plan, type PlanInput } from '../../src/contracts/remediation/plan.ts';
 import { api, toApiError } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
+
+/** An action that sets a variable or a key calls its parameter `value`, which does not say of what. */
+function getLabel({ name }: PlanInput, { action: { params } }: Plan): string {
+  const subject = params.name ?? params.key;
+  return name === 'value' && typeof subject === 'string' ? toDisplayLine(`Value of ${subject}`) : name;
+}
 
 /** A form for the values that a plan asks for. The completed plan gets its own dry run and approval request. */
 export function SupplyInputs({ approvalRequest }: { approvalRequest: ApprovalDetails }): ReactNode {
@@ -36,7 +42,11 @@ export function SupplyInputs({ approvalRequest }: { approvalRequest: ApprovalDet
         </Alert>
       )}
       {plan.inputs?.map((input) => (
-        <FormField key={input.name} label={input.name} description={toDisplayLine(describeInput(input), 600)}>
+        <FormField
+          key={input.name}
+          label={getLabel(input, plan)}
+          description={toDisplayLine(describeInput(input), 600)}
+        >
           <Input
             value={values[input.name] ?? ''}
             onChange={({ detail }) => setValues({ ...values, [input.name]: detail.value })}

@@ -1,4 +1,5 @@
 import { type ApprovalDetails, type DecisionChoice, toDecisionFields } from '../../src/contracts/api/approvals.ts';
+import { hasVerification } from '../../src/contracts/remediation/description.ts';
 import { skipChoice } from '../../src/contracts/remediation/remediation.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
@@ -17,8 +18,7 @@ const verdictLabels: Readonly<Record<Exclude<Verdict, 'kept' | 'skipped'>, Verdi
   approved: {
     title: 'Approve this plan?',
     button: 'Approve',
-    description:
-      'Mendgate revalidates the preconditions, runs this exact plan once and verifies recovery. If the fix fails, its reversible steps are rolled back.',
+    description: 'Mendgate checks that this plan still applies, and runs it once.',
     success: 'Approved',
     needsReason: false,
   },
@@ -40,7 +40,12 @@ const verdictLabels: Readonly<Record<Exclude<Verdict, 'kept' | 'skipped'>, Verdi
 };
 
 /** Returns the wording for a verdict. For a question about a running plan, it names what the answer does. */
-export function getVerdictLabels({ confirmation }: ApprovalDetails, verdict: Verdict): VerdictLabels {
+export function getVerdictLabels({ confirmation, plan }: ApprovalDetails, verdict: Verdict): VerdictLabels {
+  if (confirmation === undefined && verdict === 'approved' && hasVerification(plan)) {
+    const { approved } = verdictLabels;
+    const rollback = plan.rollback === undefined ? '' : ', and rolls back what it can if the fix fails';
+    return { ...approved, description: `${approved.description} It then checks the result${rollback}.` };
+  }
   if (confirmation === undefined || verdict === 'need_more_info')
     return verdictLabels[toDecisionFields(verdict).verdict];
   const { label } = { ...confirmation, kept: confirmation.expired, skipped: skipChoice }[verdict];

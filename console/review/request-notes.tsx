@@ -8,13 +8,18 @@ import { toParamValues } from '../view-models/review.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { EditDiff } from './forms.ts';
 
-/** Shows a request's edit, the reason that an edit was refused, its start time and its next escalation. */
+/** Shows the question of a running plan, a request's edit, the reason that an edit was refused, its start time and its next escalation. */
 export function RequestNotes({ approvalRequest }: { approvalRequest: ApprovalDetails }): ReactNode {
-  const { edit, inputError, plan, kind } = approvalRequest;
+  const { edit, inputError, plan, kind, confirmation } = approvalRequest;
   const timing = describeTiming(approvalRequest).join(' ');
-  if (!edit && !inputError && !timing) return null;
+  if (!edit && !inputError && !timing && !confirmation) return null;
   return (
     <SpaceBetween size="s">
+      {confirmation && (
+        <Alert type="warning" header="This plan has started and needs a decision">
+          {toDisplayLine(`${confirmation.message} Without an answer: ${confirmation.expired.label}.`, 4200)}
+        </Alert>
+      )}
       {inputError && !plan.inputs && kind === 'plan_approval' && (
         <Alert type="warning" header="An edit was refused, so this is the previous plan">
           {toDisplayLine(inputError, 1000)}

@@ -1,5 +1,5 @@
-import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { type ApprovalDetails, toApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../src/contracts/remediation/remediation.ts';
 
@@ -25,6 +25,10 @@ export function summarizeDecisions(
   };
 }
 
+/** Whether a user cannot approve a plan because they submitted it or asked for it. */
+export const isBarredAuthor = ({ submittedBy, askedBy = [], singleApprover }: ApprovalDetails, user: string): boolean =>
+  [submittedBy, ...askedBy].includes(user) && singleApprover !== user;
+
 /** Returns an incident's unexpired pending approval requests with their plans, highest risk first. */
 export function listPendingApprovals(details: IncidentDetails, now: string): ApprovalDetails[] {
   return details.approvalRequests
@@ -32,21 +36,7 @@ export function listPendingApprovals(details: IncidentDetails, now: string): App
       const proposal = details.proposals.find((item) => item.id === request.proposal);
       const isPending = (request.status === 'pending' || request.status === 'info_needed') && request.expiresAt > now;
       if (!isPending || proposal === undefined) return [];
-      return [
-        {
-          ...request,
-          name: `${request.incident}.${request.id}`,
-          cluster: proposal.cluster,
-          plan: proposal.plan,
-          alternatives: proposal.alternatives ?? [],
-          edit: proposal.edit,
-          submittedBy: proposal.submission?.by,
-          askedBy: proposal.askedBy,
-          inputError: proposal.inputError,
-          dryRun: proposal.dryRun ?? null,
-          policy: proposal.policy ?? null,
-        },
-      ];
+      return [toApprovalDetails(request, proposal, details.incident)];
     })
     .toSorted(
       (a, b) => getRiskRank(b.plan.action.risk) - getRiskRank(a.plan.action.risk) || (a.openedAt < b.openedAt ? -1 : 1),

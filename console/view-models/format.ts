@@ -1,7 +1,7 @@
 import { sanitizeLine } from '../../src/contracts/common/text.ts';
 import { type Instant, toMillis } from '../../src/contracts/common/time.ts';
 import type { LlmCharge } from '../../src/contracts/llm/call.ts';
-import type { BlastRadius, Target } from '../../src/contracts/remediation/plan.ts';
+import type { Target } from '../../src/contracts/remediation/plan.ts';
 
 /** Formats a resource, for example `Deployment shop/cart, container app`. */
 export function formatTarget(target: Target): string {
@@ -17,12 +17,6 @@ export const formatCount = (count: number): string => count.toLocaleString('en')
 /** Formats a count with a regular noun, for example `2 files`. */
 export const pluralize = (count: number, noun: string): string =>
   `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
-
-/** Formats a plan's impact, for example `1 workload, 2 replicas, service cart`. */
-export function formatBlastRadius(radius: BlastRadius): string {
-  const services = radius.services.length === 0 ? [] : [`service ${radius.services.map(sanitizeLine).join(', ')}`];
-  return [pluralize(radius.workloads, 'workload'), pluralize(radius.replicas, 'replica'), ...services].join(', ');
-}
 
 /** Formats a ratio from 0 to 1 as a whole percentage. */
 export const formatPercent = (ratio: number): string => `${Math.round(ratio * 100)}%`;

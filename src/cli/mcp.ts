@@ -129,9 +129,17 @@ function summarizeIncident({ id, title, status, reason, cluster, resource, proje
   return { id, title, status, reason, cluster, resource, project, openedAt, severity: triage?.severity };
 }
 
-function summarizeApproval({ name, incident, status, expiresAt, cluster, plan }: ApprovalList['items'][number]) {
+function summarizeApproval({
+  name,
+  incident,
+  status,
+  expiresAt,
+  cluster,
+  plan,
+  blocker,
+}: ApprovalList['items'][number]) {
   const { title, target, action } = plan;
-  return { approvalRequest: name, incident, status, expiresAt, cluster, title, target, action };
+  return { approvalRequest: name, incident, status, expiresAt, cluster, title, target, action, blocker };
 }
 
 /** Serves the tools on stdin and stdout until the client closes stdin. */

@@ -27,7 +27,8 @@ test('approves the reviewed plans and reports stale or unknown ones as skipped',
     { approvalRequest: `${approvalRequest.incident}.unknown`, planHash: approvalRequest.planHash },
     { approvalRequest: `another.${approvalRequest.id}`, planHash: approvalRequest.planHash },
   ];
-  expect((await decideAll([reviewed, ...unknownRequests])).body).toMatchObject({
+  const byId = { ...reviewed, approvalRequest: approvalRequest.id };
+  expect((await decideAll([byId, ...unknownRequests])).body).toMatchObject({
     decided: [{ approvalRequest: name, status: 'approved', by: 'ada' }],
     skipped: [{ code: 'NotFound' }, { code: 'NotFound' }],
   });

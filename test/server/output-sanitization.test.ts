@@ -125,7 +125,7 @@ test('redacts workload secrets from API responses, emails and terminal output', 
     expect(before.get(path)).toContain(approvalRequest.planHash);
   }
   for (const entry of server.published) expectNoSecret(formatEvent(entry, proposal, 'mendgate') ?? '', entry.event);
-  expectNoSecret(formatPlan(proposal.plan, proposal.dryRun ?? null, proposal.policy ?? null), 'the CLI plan output');
+  expectNoSecret(formatPlan(proposal), 'the CLI plan output');
 
   expect(server.mailbox).toHaveLength(2);
   const link = /\/decide#(\S+)/.exec(server.mailbox[0]?.text ?? '')?.[1];
@@ -176,7 +176,7 @@ test('prevents untrusted text from injecting escape sequences or output lines', 
     evidence: [{ id: 'e1', from: forged, message: forged }],
   };
   const forgedProposal = { ...proposal, plan, dryRun: undefined };
-  const text = formatPlan(plan, null, null);
+  const text = formatPlan({ plan });
   expect(findControlCharacters(text.replaceAll(new RegExp(`${esc}\\[\\d+m`, 'g'), ''))).toEqual([]);
   expect(text).not.toMatch(/^ {2}dry run {3}passed/m);
   const entry = server.published.find(({ event }) => event === 'approval_requested') as AuditEntry;

@@ -212,5 +212,5 @@ test('a single owner can save the workflow with its quorum unchanged, and reques
   expect((await server.save({ maxAttempts: 2 }, 'workflow')).status).toBe(200);
   await server.openApprovalRequest();
   const { bytes } = await server.send('GET', '/api/v1/approvals', { as: 'owner' });
-  expect(bytes.toString()).toContain('Too few users can approve this plan (1 of 2)');
+  expect(bytes.toString()).toContain('This plan needs 2 approvals, but only 1 can be given');
 });

@@ -146,7 +146,7 @@ test('a fix from Slack is planned only once its asker confirms it, and the asker
   await click('UADA', (await click('UADA', propose)).confirm);
   expect(await listQuestions()).toMatchObject([{ plan: { status: 'proposed' } }]);
   const request = slack.bodies('/chat.postMessage').at(-1);
-  expect(request?.blocks).toContain('Asked for by');
+  expect(request?.blocks).toContain('asked for by');
   const [approve] = listButtons(request);
   expect((await click('UADA', (await click('UADA', approve)).confirm)).text).toContain('you cannot approve it');
   expect((await click('UBOB', (await click('UBOB', approve)).confirm)).text).toContain('is approved');

@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
+import { sanitizeLine } from '../../contracts/common/text.ts';
 import { listDependencies, type ServiceManifest } from '../../contracts/probes/manifest.ts';
 import type { ServiceFix } from '../../contracts/probes/report.ts';
 import type { ApprovedAction, ApprovedManifest } from '../../contracts/probes/review.ts';
@@ -111,6 +112,7 @@ async function applyAction(run: ApplyRun, action: ApprovedAction): Promise<Outco
 async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Promise<string | undefined> {
   const needsOthers = `The plan needs ${request.requiredApprovals} approvals. Ask another approver to run \`mendgate approve ${request.code}\` while the server is running.`;
   if (request.status === 'info_needed') return `An approver has asked: ${request.question}`;
+  if (request.blocker !== undefined) return request.blocker;
   if (request.approvals.length > 0) return needsOthers;
   // The review showed a container fix in full, but only the name of a runbook.
   const isApproved = request.kind === 'plan_approval' && (request.plan.runbook === undefined || session.yes);
@@ -125,15 +127,11 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   return body.status === 'pending' ? needsOthers : undefined;
 }
 
-async function ask({
-  plan,
-  dryRun,
-  policy,
-  confirmation,
-}: ApprovalDetails): Promise<'approved' | 'rejected' | undefined> {
+async function ask(request: ApprovalDetails): Promise<'approved' | 'rejected' | undefined> {
+  const { confirmation } = request;
   if (!process.stdin.isTTY) return undefined;
   const { select } = await import('@clack/prompts');
-  printStderr(`\n${confirmation ? `${plan.title}: ${confirmation.message}` : formatPlan(plan, dryRun, policy)}\n`);
+  printStderr(`\n${formatPlan(request)}\n${sanitizeLine(confirmation?.message ?? '')}`);
   const answer = await select({
     message: 'Decision',
     options: [

@@ -144,7 +144,7 @@ function reportOutcome({ format }: Session, details: IncidentDetails): void {
 async function presentRequest(session: Session, request: ApprovalDetails, shouldPrompt: boolean): Promise<void> {
   const { plan, planHash, code, incident } = request;
   const client = session.client;
-  printStderr(formatPlan(plan, request.dryRun, request.policy, request.citations));
+  printStderr(formatPlan(request));
   printStderr(formatChoices(request, session.commandPrefix));
   printStderr(
     `You can also decide at ${client.address}/incidents/${incident}, or with \`${session.commandPrefix} approve ${code}\`.`,

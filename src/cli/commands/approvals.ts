@@ -7,6 +7,8 @@ import {
   isCompletePlan,
 } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { sanitizeLine } from '../../contracts/common/text.ts';
+import { describePlan } from '../../contracts/remediation/description.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
@@ -56,16 +58,20 @@ export const approvalsCommand = defineCommand({
         if (page.items.length === 0) return printLine('No pending approval requests.');
         const now = Date.now();
         printTable(
-          ['CODE', 'RISK', 'AGE', 'EXPIRES', 'INCIDENT', 'PLAN'],
+          ['CODE', 'RISK', 'SEVERITY', 'WHERE', 'AGE', 'EXPIRES', 'INCIDENT', 'PLAN'],
           page.items.map((request) => [
             request.code,
             colorize(riskStyle[request.plan.action.risk] ?? 'reset', request.plan.action.risk),
+            request.severity ?? '-',
+            describePlan(request).location || '-',
             formatAge(request.openedAt, now),
             request.expiresAt.slice(0, 16).replace('T', ' '),
             request.incident.slice(0, 12),
             summarizeRequest(request),
           ]),
         );
+        if (page.items.some(({ singleApprover }) => singleApprover)) printLine('\nSingle-approver mode is on.');
+        for (const { code, blocker } of page.items) if (blocker) printLine(`\n${code}: ${sanitizeLine(blocker)}`);
         if (page.cursor !== null) printLine(`\nFor more requests, add --cursor ${page.cursor}`);
       },
     }),
@@ -214,11 +220,7 @@ async function decide(
 }
 
 function formatRequest(request: ApprovalDetails, commandPrefix: string): string {
-  return [
-    formatPlan(request.plan, request.dryRun, request.policy, request.citations),
-    formatChoices(request, commandPrefix),
-    formatQuestion(request),
-  ].join('\n');
+  return [formatPlan(request), formatChoices(request, commandPrefix), formatQuestion(request)].join('\n');
 }
 
 async function selectRequests(client: ApiClient, ids: readonly string[], all: boolean): Promise<ApprovalDetails[]> {

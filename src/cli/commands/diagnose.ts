@@ -99,7 +99,7 @@ export const planCommand = defineCommand({
     printDiagnosis(diagnosis, at, options.verbose);
     for (const { plan, policy } of plans)
       printLine(
-        `\n${formatPlan(plan, null, policy, [], at)}\n${colorize('gray', '  Dry run skipped: requires a running server and the dry-run role.')}`,
+        `\n${formatPlan({ plan, policy }, at)}\n${colorize('gray', '  Dry run skipped: requires a running server and the dry-run role.')}`,
       );
     for (const { object, reason } of unplanned) printLine(`\n  No plan for ${object}: ${reason}`);
   },

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { SubmissionRequest, type SubmissionStatus } from '../../contracts/api/submissions.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { findIncident } from '../client/lookup.ts';
 import { waitForSubmission } from '../client/submissions.ts';
@@ -28,8 +29,11 @@ export const submitCommand = defineCommand({
   examples: ['approvals submit plans.yaml', 'approvals submit - --key run-42 --wait'],
   async run({ client, args }, options: Options) {
     const body = await readSubmission(args.file);
-    const { incident } = await client.call('submit-proposals', { body, idempotencyKey: options.key });
-    printStderr(`Submitted as incident ${incident}. Each plan needs the approval of another user.`);
+    const { incident, proposals } = await client.call('submit-proposals', { body, idempotencyKey: options.key });
+    const approver = proposals[0]?.singleApprover;
+    const needs = approver ? `${approver} (single-approver mode)` : 'another user';
+    printStderr(`Submitted as incident ${incident}. Each plan needs the approval of ${needs}.`);
+    for (const blocker of listBlockers(proposals)) printStderr(blocker);
     return readStatus(client, incident, options);
   },
   print: printStatus,
@@ -42,7 +46,10 @@ export const statusCommand = defineCommand({
   examples: ['approvals status 01K7M2Q', 'approvals status 01K7M2Q --wait --timeout 600'],
   run: async ({ client, args }, options: Options) =>
     readStatus(client, (await findIncident(client, args.incident)).id, options),
-  print: printStatus,
+  print(status, session) {
+    printStatus(status, session);
+    for (const blocker of listBlockers(status.proposals)) printLine(blocker);
+  },
 });
 
 /** The `mcp` command. */
@@ -84,6 +91,9 @@ async function readStatus(client: ApiClient, incident: string, { wait, timeout }
   if (wait && !result.done) printStderr(`No result after ${timeout} seconds. The plans can still be approved and run.`);
   return result;
 }
+
+const listBlockers = (proposals: SubmissionStatus['proposals']): Set<string> =>
+  new Set(proposals.flatMap(({ blocker }) => (blocker === undefined ? [] : sanitizeLine(blocker))));
 
 function printStatus({ incident, proposals, done }: SubmissionStatus, { commandPrefix }: Session): void {
   printTable(

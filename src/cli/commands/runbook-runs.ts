@@ -169,7 +169,7 @@ async function printDryRun(session: Session, id: string): Promise<void> {
       const { plan, dryRun = null } = proposal;
       if (!dryRun?.ok) process.exitCode = 1;
       if (session.format === 'json') return printJson({ plan, dryRun });
-      return printLine(`${formatPlan(plan, dryRun, null)}\nResult: ${sanitizeLine(remediation.reason)}`);
+      return printLine(`${formatPlan({ plan, dryRun })}\nResult: ${sanitizeLine(remediation.reason)}`);
     }
     await setTimeout(500);
   }

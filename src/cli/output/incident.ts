@@ -116,11 +116,10 @@ function formatRemediation(
   const state = `${colorize('bold', outcome === 'pending' ? 'In progress' : outcome)}: ${sanitizeLine(reason)}`;
   const proposal = proposals.find((item) => item.id === id);
   if (proposal === undefined) return [state];
-  const plan = formatPlan(proposal.plan, proposal.dryRun ?? null, proposal.policy ?? null, proposal.citations);
   const approvalRequest = approvalRequests.find((item) => item.proposal === id && !item.acknowledged);
   return [
     state,
-    plan,
+    formatPlan({ ...proposal, confirmation: approvalRequest?.confirmation }),
     ...formatOperations(operations.filter((item) => item.proposal === id)),
     approvalRequest === undefined
       ? ''

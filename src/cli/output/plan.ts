@@ -2,8 +2,7 @@ import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
-import { type DryRunResult, describeSteps, needsManualCommit, type Plan } from '../../contracts/remediation/plan.ts';
-import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { describePlan, type PlanContext } from '../../contracts/remediation/description.ts';
 import {
   compareOperations,
   getKeepChoice,
@@ -12,8 +11,7 @@ import {
 } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { describeTiming } from '../../contracts/remediation/timing.ts';
-import { describeSources } from '../../contracts/remediation/value-source.ts';
-import { formatEvidence, formatSection, formatTarget } from './finding.ts';
+import { formatEvidence, formatSection } from './finding.ts';
 import { colorize, colorizeDiff, getTerminalWidth, riskStyle } from './terminal.ts';
 
 /** Formats what an approver can do besides approving the plan: answer a question, supply values or pick an alternative. */
@@ -37,7 +35,6 @@ export function formatChoices(
   if (confirmation !== undefined)
     return [
       `   ${colorize('yellow', sanitizeLine(confirmation.message))}`,
-      ...(confirmation.command === undefined ? [] : [sanitizeText(confirmation.command).replace(/^/gm, '     > ')]),
       `   ${confirmation.approved.label}: ${commandPrefix} approve ${code}`,
       ...(request.approvalsToSkip ? [`   ${skipChoice.label}: ${commandPrefix} approve ${code} --skip-step`] : []),
       `   ${confirmation.rejected.label}: ${commandPrefix} reject ${code}`,
@@ -91,49 +88,43 @@ function formatAlternatives(
   return lines.length === 0 ? '' : [...formatSection('Options', lines, options), ...commands].join('\n');
 }
 
-/** Formats a plan for review: cause, evidence, impact, policy decision, dry-run result and diff. */
+/** Formats a plan for review: its description, evidence, policy decision, dry-run result, and diff or commands. */
 export function formatPlan(
-  plan: Plan,
-  dryRun: DryRunResult | null,
-  policy: PolicyDecision | null,
-  citations: readonly Citation[] = [],
+  context: PlanContext & { citations?: readonly Citation[] | undefined },
   at = new Date().toISOString(),
 ): string {
+  const { plan, dryRun, policy, citations = [] } = context;
+  const { facts, notices, confidence, steps, changes } = describePlan(context);
   const options = { at, width: getTerminalWidth(), verbose: false };
   const section = (label: string, ...texts: readonly string[]) =>
     formatSection(label, texts.map(sanitizeLine), options);
-  const { action, target, blastRadius } = plan;
-  const container = target.container === undefined ? '' : `, container ${target.container}`;
-  const replicas = `${blastRadius.replicas} replica${blastRadius.replicas === 1 ? '' : 's'}`;
-  const services = blastRadius.services.length > 0 ? `, service ${blastRadius.services.join(', ')}` : '';
+  const { action, target } = plan;
   const assurance = plan.runbook ? 'untested' : 'verified';
   const coverage = plan.steps.some(isIrreversible) ? 'incomplete' : assurance;
-  const lines = [
+  const risk = colorize(riskStyle[action.risk] ?? 'reset', `${action.risk} risk`);
+  return [
     `   ${colorize('bold', sanitizeLine(plan.title))}`,
-    ...section('Target', `${formatTarget(target)}${container}`),
-    ...(policy?.warning ? section('Warning', policy.warning) : []),
-    ...section('Cause', plan.rootCause),
+    ...facts.flatMap(({ label, text }) => section(label, text)),
     ...section('Fix', plan.solution),
-    ...section('Values', ...[describeSources(plan.sources) ?? []].flat()),
     ...formatSection('Evidence', formatEvidence({ evidence: plan.evidence, object: target }, options), options),
-    `   ${colorize('cyan', 'Change   ')}${sanitizeLine(action.id)}, ${colorize(riskStyle[action.risk] ?? 'reset', `${action.risk} risk`)}, ${Math.round(plan.confidence * 100)}% confidence`,
-    ...section('Steps', ...describeSteps(plan)),
+    `   ${colorize('cyan', 'Change   ')}${[sanitizeLine(action.id), risk, confidence].filter(Boolean).join(', ')}`,
+    ...section('Steps', ...steps),
     ...section('Basis', plan.basis),
     ...section('Sources', ...citations.map(formatCitation)),
-    ...section('Impact', `${blastRadius.workloads} workload, ${replicas}${services}`),
-    ...(policy === null ? [] : section('Policy', `${policy.band}: ${policy.reason}`)),
-    ...(dryRun === null
-      ? []
-      : [
+    ...(policy ? section('Policy', `${policy.band}: ${policy.reason}`) : []),
+    ...(dryRun
+      ? [
           ...section('Dry run', `${dryRun.ok ? '' : 'failed: '}${dryRun.forward.message}`, ...dryRun.warnings),
           ...section('Rollback', `${dryRun.rollback.ok ? coverage : 'none'}: ${dryRun.rollback.message}`),
           ...section('Untested', ...dryRun.limitations),
-        ]),
-  ];
-  const previewLabel = plan.runbook ? '   Commands:' : '   Patch to commit:';
-  const patch =
-    needsManualCommit(plan) || plan.runbook
-      ? ['', previewLabel, sanitizeText(plan.preview).replace(/^(?=.)/gm, '     ')]
-      : [];
-  return [...lines, '', colorizeDiff(sanitizeText(plan.diff), '   '), ...patch].join('\n');
+        ]
+      : []),
+    ...changes.flatMap(({ label, text, isDiff }) =>
+      isDiff
+        ? ['', colorizeDiff(sanitizeText(text), '   ')]
+        : ['', `   ${label}:`, sanitizeText(text).replace(/^/gm, '     > ')],
+    ),
+    // Last, so that they are still on the screen at the prompt.
+    ...notices.flatMap(({ level, title, text }) => section(level === 'info' ? 'Note' : 'Warning', `${title}: ${text}`)),
+  ].join('\n');
 }

@@ -1,7 +1,9 @@
 import * as z from 'zod';
+import { Severity } from '../alerts/alert.ts';
 import { Problem } from '../common/errors.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { parseInstant } from '../common/time.ts';
+import type { Incident } from '../incidents/incident.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
 import { Alternative, ApprovalStatus, Decision, Proposal } from '../remediation/remediation.ts';
@@ -108,7 +110,12 @@ export const BatchDecisionRequest = z.strictObject({
   verdict: z.enum(['approved', 'rejected']),
   reason: z.string().max(2000).optional(),
   approvalRequests: z
-    .array(z.strictObject({ approvalRequest: z.string().min(1).max(200), planHash: PlanHash }))
+    .array(
+      z.strictObject({
+        approvalRequest: z.string().min(1).max(200).describe('Its `id` or `name`'),
+        planHash: PlanHash,
+      }),
+    )
     .min(1)
     .max(100)
     .refine(
@@ -152,10 +159,12 @@ nameSchema({ AlternativeResponse }, 'The selected alternative, which gets a new 
 export const ApprovalDetails = ApprovalRequestView.extend({
   name: z.string(),
   cluster: z.string().optional(),
+  /** The severity of the incident, if it was triaged. */
+  severity: Severity.optional(),
   plan: Proposal.shape.plan,
   /** Other fixes for the same finding, best first. */
   alternatives: z.array(Alternative),
-  /** The user who submitted the plan, and so cannot approve it. */
+  /** The user who submitted the plan, and so can approve it only in single-approver mode. */
   submittedBy: z.string().optional(),
   askedBy: Proposal.shape.askedBy,
   citations: Proposal.shape.citations,
@@ -166,6 +175,27 @@ export const ApprovalDetails = ApprovalRequestView.extend({
 });
 export type ApprovalDetails = z.infer<typeof ApprovalDetails>;
 nameSchema({ ApprovalDetails }, 'An approval request with its plan, dry run result and policy decision.');
+
+/** Joins a request with its proposal and incident. It redacts nothing. */
+export const toApprovalDetails = (
+  request: ApprovalRequestView,
+  { cluster, plan, alternatives = [], submission, askedBy, citations, edit, inputError, dryRun, policy }: Proposal,
+  { triage }: Pick<Incident, 'triage'>,
+): ApprovalDetails => ({
+  ...request,
+  name: `${request.incident}.${request.id}`,
+  cluster,
+  severity: triage?.severity,
+  plan,
+  alternatives,
+  submittedBy: submission?.by,
+  askedBy,
+  citations,
+  edit,
+  inputError,
+  dryRun: dryRun ?? null,
+  policy: policy ?? null,
+});
 
 /** Whether a request can be decided in bulk. One that asks a question or needs a value cannot. */
 export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>

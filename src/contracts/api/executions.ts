@@ -45,6 +45,8 @@ export const ExecutionStep = z.strictObject({
   title: z.string(),
   /** The type of the connection, `manual`, or the type of a catalog action's step. */
   type: z.string(),
+  /** The address of its connection. */
+  host: z.string().optional(),
   /** Until the step starts, this shows expressions in place of earlier outputs. */
   command: z.string(),
   outcome: z.enum([...OperationRecord.shape.outcome.options, 'not_started']),

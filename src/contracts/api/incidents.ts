@@ -40,7 +40,12 @@ export type RemediationView = z.infer<typeof RemediationView>;
 nameSchema({ Remediation: RemediationView }, 'The progress of fixing one finding.');
 
 /** An approval request without its task token, which the API never returns. */
-export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true });
+export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true }).extend({
+  /** Set while the request is open and single-approver mode lets this user approve it alone. */
+  singleApprover: z.string().optional(),
+  /** Set while the request is open and cannot get its approvals: why, and what to do. */
+  blocker: z.string().optional(),
+});
 export type ApprovalRequestView = z.infer<typeof ApprovalRequestView>;
 nameSchema({ ApprovalRequestView }, 'An open or closed approval request.');
 

@@ -33,6 +33,10 @@ export const ProposalProgress = z.strictObject({
   approvedBy: z.array(z.string()),
   /** An approver's open question. */
   question: z.string().optional(),
+  /** Set if the plan cannot get its approvals: why, and what to do. */
+  blocker: z.string().optional(),
+  /** Set if single-approver mode lets this user approve the plan alone. */
+  singleApprover: z.string().optional(),
 });
 export type ProposalProgress = z.infer<typeof ProposalProgress>;
 
@@ -58,7 +62,7 @@ export const submissionRoutes = defineRoutes(
       endpoint: 'POST /api/v1/proposals',
       summary: 'Submit plans for approval',
       description:
-        'Opens one incident. Each plan passes the guardrails, dry run and policy, and needs the approval of another user. If any plan cannot be built, nothing is stored.',
+        'Opens one incident. Each plan passes the guardrails, dry run and policy, and needs the approval of another user, except in single-approver mode. If any plan cannot be built, nothing is stored.',
       access: { role: 'approver', scope: 'propose', projectMembers: true },
       body: SubmissionRequest,
       idempotency: 'response',

@@ -3,9 +3,10 @@ import { nameSchema } from '../common/schema-names.ts';
 
 /** The `{variables}` available in each template. Values are sanitized when the email is rendered. */
 const templateVariables = {
-  /** The approval request email. `{evidence}`, `{changes}`, `{steps}`, `{diff}` and `{link}` must be separate paragraphs. */
+  /** The approval request email. `{evidence}`, `{changes}`, `{facts}`, `{steps}`, `{diff}` and `{link}` must be separate paragraphs. */
   request: [
     'name',
+    'location',
     'cluster',
     'namespace',
     'object',
@@ -19,6 +20,7 @@ const templateVariables = {
     'incident',
     'evidence',
     'changes',
+    'facts',
     'steps',
     'diff',
     'link',
@@ -26,6 +28,7 @@ const templateVariables = {
   /** The email for a question about a running plan. `{default}` is what happens without an answer. */
   confirmation: [
     'name',
+    'location',
     'cluster',
     'namespace',
     'object',
@@ -35,14 +38,16 @@ const templateVariables = {
     'expires',
     'code',
     'incident',
+    'facts',
     'steps',
+    'diff',
     'link',
   ],
   /**
    * The follow-up email for a request that closed without the recipient's decision. `{outcome}` comes from
    * `ended.outcomes`.
    */
-  ended: ['name', 'cluster', 'namespace', 'object', 'plan', 'risk', 'code', 'incident', 'outcome'],
+  ended: ['name', 'location', 'cluster', 'namespace', 'object', 'plan', 'risk', 'code', 'incident', 'outcome'],
   outcome: ['by', 'at'],
   /** The email about a change to an incident. `{event}` comes from `incident.events`. */
   incident: ['name', 'event', 'alert', 'location', 'severity', 'reason', 'incident', 'evidence', 'changes', 'link'],
@@ -64,7 +69,7 @@ export const IncidentEmailEvent = z.enum([
 export type IncidentEmailEvent = z.infer<typeof IncidentEmailEvent>;
 
 /** Placeholders that must be a paragraph by themselves. */
-const blockPlaceholders: readonly string[] = ['{evidence}', '{changes}', '{steps}', '{diff}', '{link}'];
+const blockPlaceholders: readonly string[] = ['{evidence}', '{changes}', '{facts}', '{steps}', '{diff}', '{link}'];
 
 const template = (variables: readonly string[], maxLength: number) =>
   z

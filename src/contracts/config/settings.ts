@@ -39,6 +39,8 @@ export const WorkflowSettings = z.strictObject({
     .optional(),
   /** Required approvals by plan risk (default 1). Changes do not affect open approval requests. */
   approvals: z.record(Risk, z.int().min(1).max(10)).optional(),
+  /** Lets the only approver approve any plan alone, including their own. It has no effect while there are several. */
+  singleApprover: z.boolean().optional(),
   /** The rate limit of each user and each webhook in local mode. If omitted, there is none. */
   requestsPerMinute: z.strictObject({ user: z.int().min(10), webhook: z.int().min(1) }).optional(),
   /** How long a step may stay pending, unless it has its own timeout. */

@@ -236,6 +236,10 @@ export const ApprovalRequest = z.strictObject({
   status: ApprovalStatus,
   requiredApprovals: z.int().min(1),
   approvals: z.array(z.string()),
+  /** Set if the tenant had no other approver when this and each earlier request of the remediation opened. */
+  onlyApprover: z.string().optional(),
+  /** Set if the approval needed single-approver mode. It counts only while the mode applies. */
+  approvedAlone: z.literal(true).optional(),
   openedAt: Instant,
   expiresAt: Instant,
   /** The reminders and escalations that are still to come, earliest first. */

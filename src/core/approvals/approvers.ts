@@ -4,8 +4,8 @@ import { listAuthors, type Proposal } from '../../contracts/remediation/remediat
 import { coversPlan } from '../access/tenancy/plans.ts';
 import type { Attribution, Store } from '../ports.ts';
 import { indexes, keys } from '../store/keys.ts';
-import { iterateIndex, loadItem } from '../store/read.ts';
-import { parseItem, type Stored, schemas } from '../store/schemas.ts';
+import { iterateList, loadItem } from '../store/read.ts';
+import { type Stored, schemas } from '../store/schemas.ts';
 import { deriveApprovalId } from './requests.ts';
 
 /** Whether the user has a role that can approve or reject plans. */
@@ -26,44 +26,35 @@ export async function requireApprover(store: Pick<Store, 'get'>, { tenant, id }:
   );
 }
 
-/**
- * Lists a tenant's approvers for notifications. Uses an eventually consistent index, so it must not be used for
- * authorization.
- */
+/** Lists a tenant's approvers with one query of an index, which on AWS can lag a moment behind a change of role. */
+export async function listIndexedApprovers(store: Pick<Store, 'queryIndex'>, tenant: string): Promise<User[]> {
+  const users: User[] = [];
+  for await (const item of iterateList(store, schemas.user, { list: indexes.users(tenant), limit: 200 }))
+    users.push(item.value);
+  return users.filter(canApprove);
+}
+
+/** Lists a tenant's approvers for notifications, without those whose role was just revoked. */
 export async function listApprovers(store: Pick<Store, 'queryIndex' | 'get'>, tenant: string): Promise<User[]> {
   const approvers: User[] = [];
-  for await (const item of iterateIndex(store, { list: indexes.users(tenant), limit: 200 })) {
-    if (!canApprove(parseItem(schemas.user, item).value)) continue;
-    // The index may still list a user whose role was just revoked.
-    const current = (await loadItem(store, schemas.user, { pk: item.pk, sk: item.sk }))?.value;
-    if (current !== undefined && current.tenant === tenant && canApprove(current)) approvers.push(current);
+  for (const { id } of await listIndexedApprovers(store, tenant)) {
+    const current = (await loadItem(store, schemas.user, keys.user(tenant, id)))?.value;
+    if (current !== undefined && canApprove(current)) approvers.push(current);
   }
   return approvers;
 }
 
-/** Like `listApprovers`, without a plan's authors and those whose projects do not cover it. */
-export async function listPlanApprovers(store: Store, proposal: Proposal): Promise<User[]> {
+/** Leaves out a plan's authors, and the approvers whose projects do not cover it. */
+export async function selectPlanApprovers(
+  store: Store,
+  approvers: readonly User[],
+  proposal: Proposal,
+): Promise<User[]> {
   const { tenant, incident, id } = proposal;
   const authors = listAuthors(proposal);
-  const approvers = (await listApprovers(store, tenant)).filter((user) => !authors.includes(user.id));
-  const covered = await Promise.all(
-    approvers.map((user) => coversPlan(store, user, { tenant, incident, proposal: id })),
-  );
-  return approvers.filter((_, index) => covered[index]);
-}
-
-/** Returns a warning if too few users can approve a plan, so that its request does not just expire. */
-export async function warnOfQuorum(store: Store, proposal: Proposal, required: number): Promise<string | undefined> {
-  // Every tenant has an owner.
-  if (required === 1 && listAuthors(proposal).length === 0) return undefined;
-  const { length } = await listPlanApprovers(store, proposal);
-  if (length >= required) return undefined;
-  if (proposal.askedBy)
-    return `Too few users can approve this plan (${length} of ${required}). Those who asked for it cannot: ${proposal.askedBy.join(', ')}.`;
-  const remedy = proposal.submission
-    ? 'Its submitter cannot. Add approvers, then submit it again.'
-    : `Add approvers, or lower approvals.${proposal.plan.action.risk} in the workflow setting, then investigate again.`;
-  return `Too few users can approve this plan (${length} of ${required}). ${remedy} Each approver must sign in by email or single sign-on.`;
+  const others = approvers.filter((user) => !authors.includes(user.id));
+  const covered = await Promise.all(others.map((user) => coversPlan(store, user, { tenant, incident, proposal: id })));
+  return others.filter((_, index) => covered[index]);
 }
 
 /**

@@ -8,12 +8,12 @@ import {
   SkippableErrorCode,
 } from '../../contracts/api/approvals.ts';
 import type { EditRequest } from '../../contracts/api/reviews.ts';
-import type { Principal } from '../../contracts/auth/principal.ts';
+import { listCredentialHolders, type Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { sanitizeText } from '../../contracts/common/text.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
-import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import { type ApprovalRequest, listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { assertCoversPlan } from '../access/tenancy/plans.ts';
 import { redactText } from '../common/redaction.ts';
@@ -30,6 +30,7 @@ import { checkEdit } from './edits.ts';
 import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
 import { buildNotificationUpdate, getNotificationKey } from './notification-records.ts';
 import { queueFollowUpEmails } from './outbox.ts';
+import { isSingleApprover, waiveQuorum } from './quorum.ts';
 import { deriveCallbackId, formatApprovalName, getApprovalRequest, requireProposal } from './requests.ts';
 import { countVotes } from './validity.ts';
 import { verifyVote } from './voters.ts';
@@ -79,9 +80,14 @@ export async function submitDecision(
     // A user can ask several questions, and approve again if their approval has lapsed.
     const id = deriveId(approvalRequest.value.id, user.id, `${request.verdict} ${approvalRequest.rev}`);
     const { stopped, stops } = await readKillSwitch(store, tenant);
-    const { voters: approvers } = await countVotes(store, approvalRequest.value);
+    // Another user could be holding a sign-in that they issued, even after losing their own role.
+    const isOwnApproval = request.verdict === 'approved' && listCredentialHolders(user).length === 1;
+    const isAlone = isOwnApproval && (await isSingleApprover(store, approvalRequest.value, user.id));
+    const approvers = isAlone ? [] : (await countVotes(store, approvalRequest.value)).voters;
     const decided = applyDecision({
-      approvalRequest: { ...approvalRequest.value, approvals: approvers.map((approver) => approver.value.id) },
+      approvalRequest: isAlone
+        ? prepareSingleApproval(approvalRequest.value, proposal.value, request)
+        : { ...approvalRequest.value, approvals: approvers.map((approver) => approver.value.id) },
       proposal: proposal.value,
       request,
       user,
@@ -96,6 +102,7 @@ export async function submitDecision(
       voter: { ...user, ...storedUser.value },
       verdict: request.verdict,
       approvers: approvers.map(({ value }) => value),
+      isAlone,
     });
     const ended = decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected';
     const callback: OutboxRow = {
@@ -156,6 +163,7 @@ export async function submitDecision(
             reason: request.reason ?? '',
             ...(request.keepChanges && { keepChanges: true }),
             ...(request.skipStep && { skipStep: true }),
+            ...(isAlone && { singleApprover: true }),
             ...decided.approvalRequest.schedule,
             status: decided.approvalRequest.status,
             ...proof,
@@ -165,6 +173,17 @@ export async function submitDecision(
       ],
     };
   });
+}
+
+/** An approval that would count without single-approver mode does not lapse with it. */
+function prepareSingleApproval(
+  open: ApprovalRequest,
+  proposal: Proposal,
+  { skipStep }: DecisionRequest,
+): ApprovalRequest {
+  const required = (skipStep && open.approvalsToSkip) || open.requiredApprovals;
+  const needsMode = required > 1 || listAuthors(proposal).length > 0;
+  return { ...waiveQuorum(open), ...(needsMode && { approvedAlone: true }) };
 }
 
 /** Uses the user as authenticated, so that a revocation during the request also applies to its decision. */
@@ -191,7 +210,10 @@ export async function submitBatchDecision(
   const decided: BatchDecisionResponse['decided'] = [];
   const skipped: BatchDecisionResponse['skipped'] = [];
   for (const { approvalRequest, planHash } of request.approvalRequests) {
-    if (!approvalRequest.startsWith(`${incident}.`)) {
+    const name = approvalRequest.includes('.')
+      ? approvalRequest
+      : formatApprovalName({ incident, id: approvalRequest });
+    if (!name.startsWith(`${incident}.`)) {
       skipped.push({
         approvalRequest,
         code: 'NotFound',
@@ -200,10 +222,10 @@ export async function submitBatchDecision(
       continue;
     }
     try {
-      if ((await getApprovalRequest(store, tenant, approvalRequest)).value.kind === 'confirmation')
+      if ((await getApprovalRequest(store, tenant, name)).value.kind === 'confirmation')
         throw new MendgateError('Conflict', 'this request is a question about a running plan', 'Answer it separately.');
       const decision = { verdict, planHash, ...(reason !== undefined && { reason }) };
-      decided.push(await submitDecision(ports, { user, name: approvalRequest, request: decision, key: undefined }));
+      decided.push(await submitDecision(ports, { user, name, request: decision, key: undefined }));
     } catch (thrown) {
       const error = toMendgateError(thrown);
       const code = SkippableErrorCode.safeParse(error.code);

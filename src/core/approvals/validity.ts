@@ -8,6 +8,7 @@ import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { type Stored, schemas } from '../store/schemas.ts';
 import { canApprove } from './approvers.ts';
+import { isSingleApprover } from './quorum.ts';
 
 /** The votes on a request, checked against the current state. */
 export interface VoteCount {
@@ -53,6 +54,8 @@ async function findVoterLapse(
 ): Promise<string | undefined> {
   if (!canApprove(user)) return `${user.id} is no longer an approver`;
   if (!(await coversPlan(store, user, request))) return `the plan is now outside the projects of ${user.id}`;
+  if (request.approvedAlone && !(await isSingleApprover(store, request, user.id)))
+    return `${user.id} approved it alone, and single-approver mode no longer applies`;
   const twin = user.email && voters.find(({ value }) => value.email?.toLowerCase() === user.email?.toLowerCase());
   if (twin) return `${user.id} and ${twin.value.id} now have the same email address`;
   if (votes.length === 0) return `the decision of ${user.id} is missing`;

@@ -1,9 +1,14 @@
-import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
-import type { ApprovalSummary } from '../../contracts/api/incidents.ts';
+import { type ApprovalDetails, toApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { ApprovalRequestView, ApprovalSummary } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { type ApprovalRequest, ApprovalStatus, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { redactStep } from '../common/masking.ts';
-import { formatApprovalName } from './requests.ts';
+import type { Store } from '../ports.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+import { assessQuorum, loadRoster, type Roster, waiveQuorum } from './quorum.ts';
+import { isOpen, requireProposal } from './requests.ts';
 
 /** Requests with these statuses do not count toward `all_approved` or `any_rejected`. */
 const excludedStatuses: ReadonlySet<ApprovalStatus> = new Set(['superseded', 'withdrawn']);
@@ -43,26 +48,35 @@ export function summarizeApprovals(options: {
   };
 }
 
+/** Builds the API view of a request: without its task token, and with who can approve it now if it is open. */
+export async function toRequestView(
+  store: Store,
+  request: ApprovalRequest,
+  proposal: Proposal | undefined,
+  roster?: Roster,
+): Promise<ApprovalRequestView> {
+  const { encryptedToken: _token, ...view } = request;
+  if (!isOpen(request) || proposal === undefined) return view;
+  const quorum = await assessQuorum(store, roster ?? (await loadRoster(store, request.tenant)), request, proposal);
+  return { ...(quorum.singleApprover === undefined ? view : waiveQuorum(view)), ...quorum };
+}
+
 /**
- * Builds the API view of an approval request with its plan, dry run and policy decision. Omits the task token and
- * redacts secrets.
+ * Loads everything that an approver is shown, with secrets redacted.
+ *
+ * @param roster - Saves reading the approvers again for each request of a list.
  */
-export function toApprovalView(
-  { encryptedToken: _token, ...approvalRequest }: ApprovalRequest,
-  proposal: Proposal,
-): ApprovalDetails {
-  return {
-    ...approvalRequest,
-    name: formatApprovalName(approvalRequest),
-    cluster: proposal.cluster,
-    plan: { ...proposal.plan, steps: proposal.plan.steps.map(redactStep) },
-    alternatives: proposal.alternatives ?? [],
-    ...(proposal.askedBy && { askedBy: proposal.askedBy }),
-    ...(proposal.submission && { submittedBy: proposal.submission.by }),
-    ...(proposal.citations && { citations: proposal.citations }),
-    ...(proposal.inputError !== undefined && { inputError: proposal.inputError }),
-    ...(proposal.edit && { edit: proposal.edit }),
-    dryRun: proposal.dryRun ?? null,
-    policy: proposal.policy ?? null,
-  };
+export async function loadApprovalDetails(
+  store: Store,
+  request: ApprovalRequest,
+  roster?: Roster,
+): Promise<ApprovalDetails> {
+  const key = keys.incident(request.tenant, request.incident);
+  const [{ value: proposal }, incident] = await Promise.all([
+    requireProposal(store, request),
+    loadItem(store, schemas.incident, key),
+  ]);
+  const plan = { ...proposal.plan, steps: proposal.plan.steps.map(redactStep) };
+  const view = await toRequestView(store, request, proposal, roster);
+  return toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {});
 }

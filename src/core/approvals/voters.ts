@@ -22,6 +22,8 @@ interface Vote {
   askedBy: readonly string[] | undefined;
   /** The users whose approvals count so far. */
   approvers: readonly User[];
+  /** Set if single-approver mode applies to the vote, which may then come from an author of the plan. */
+  isAlone: boolean;
 }
 
 /**
@@ -39,7 +41,7 @@ export async function verifyVote(store: Store, vote: Vote): Promise<VoteProof> {
       'Use the console, or run `mendgate access login`.',
     );
   const possibleVoters = await listPossibleVoters(store, vote);
-  if (verdict === 'approved') {
+  if (verdict === 'approved' && !vote.isAlone) {
     assertNotSubmitter(vote, possibleVoters);
     assertNotAsker(vote, possibleVoters);
   }
@@ -65,7 +67,12 @@ async function listPossibleVoters(store: Store, { voter, approvalRequest }: Vote
   return [...new Set([...listCredentialHolders(voter), ...recent.map(({ by }) => by)])];
 }
 
-function describeOwnSignIn({ voter: { redirect }, approvalRequest }: Vote): string {
+const askAnother =
+  'Ask another approver. If there is none, `mendgate approvals show` says what to do. To withdraw the plan, reject it.';
+
+function describeOwnSignIn({ voter: { redirect, accessChanges = [] }, approvalRequest }: Vote): string {
+  if (accessChanges.some(({ at }) => at >= approvalRequest.openedAt))
+    return 'Your access changed after this request was opened. Ask another approver, or have the plan proposed again.';
   if (redirect !== undefined && redirect.until > approvalRequest.openedAt)
     return `Ask another approver. Your approvals are your own again once you sign in after ${redirect.until}.`;
   return 'Sign out, sign in by email or single sign-on, and approve again. The server needs --smtp or --oidc-issuer for that.';
@@ -82,11 +89,7 @@ function assertNotSubmitter(vote: Vote, possibleVoters: readonly string[]): void
       'Ask another approver, or submit the plan again after signing in by email or single sign-on.',
     );
   if (submitter === voter.id)
-    throw new MendgateError(
-      'Forbidden',
-      'you submitted this plan, so you cannot approve it',
-      'Ask another approver. To withdraw the plan, reject it.',
-    );
+    throw new MendgateError('Forbidden', 'you submitted this plan, so you cannot approve it', askAnother);
   throw new MendgateError(
     'Forbidden',
     `${submitter} submitted this plan, and created your sign-in link or changed your access`,
@@ -101,7 +104,7 @@ function assertNotAsker(vote: Vote, possibleVoters: readonly string[]): void {
     throw new MendgateError(
       'Forbidden',
       'a question that counts as yours led to this plan, so you cannot approve it',
-      'Ask another approver. To withdraw the plan, reject it.',
+      askAnother,
     );
   throw new MendgateError(
     'Forbidden',

@@ -53,7 +53,8 @@ export async function findApprovalLapse(
     const required = (await settings.read(tenant, 'workflow')).value.approvals?.[plan.action.risk] ?? 1;
     const { voters, lapse } = await countVotes(store, request);
     if (lapse !== undefined) return { message: lapse };
-    if (voters.length < required) return { message: `the plan now needs ${required} approvals` };
+    if (!request.approvedAlone && voters.length < required)
+      return { message: `the plan now needs ${required} approvals` };
   }
   const answer = confirmation && (await loadRequest(store, proposal, confirmation.topic));
   return answer?.status === 'approved' ? findVoteLapse(store, answer) : undefined;

@@ -1,6 +1,7 @@
 import type { IncidentDetails, IncidentRecords, RemediationView } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { toRequestView } from '../approvals/views.ts';
 import { redactStep } from '../common/masking.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import type { Store } from '../ports.ts';
@@ -70,8 +71,14 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
       plan: { ...proposal.plan, steps: proposal.plan.steps.map(redactStep) },
       editQuestion: undefined,
     })),
-    approvalRequests: values(approvalRequests).map(
-      ({ encryptedToken: _sealed, ...approvalRequest }) => approvalRequest,
+    approvalRequests: await Promise.all(
+      values(approvalRequests).map((request) =>
+        toRequestView(
+          store,
+          request,
+          values(proposals).find(({ id }) => id === request.proposal),
+        ),
+      ),
     ),
     ...(reasoning && { reasoning: reasoning.value }),
     ...(summary && { summary: summary.value }),

@@ -2,8 +2,8 @@ import type { PendingAction } from '../../contracts/api/reviews.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import { isOpen, requireProposal } from '../approvals/requests.ts';
-import { toApprovalView } from '../approvals/views.ts';
+import { isOpen } from '../approvals/requests.ts';
+import { loadApprovalDetails } from '../approvals/views.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
@@ -24,7 +24,7 @@ export async function listPendingActions(store: Store, incident: Incident, now: 
     actions.push({ name: 'review_triage', expiresAt: review.expiresAt ?? null, triage });
   for (const { value } of requests) {
     if (!isOpen(value) || value.expiresAt <= now) continue;
-    const approvalRequest = toApprovalView(value, (await requireProposal(store, value)).value);
+    const approvalRequest = await loadApprovalDetails(store, value);
     actions.push({ name: getActionName(value), expiresAt: value.expiresAt, approvalRequest });
   }
   if (status === 'escalated')

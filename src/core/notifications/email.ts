@@ -1,4 +1,5 @@
 import escapeHtml from 'escape-html';
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { formatLocation } from '../../contracts/aws/resources.ts';
 import { type ChangeReport, summarizeChanges } from '../../contracts/changes/report.ts';
@@ -7,10 +8,8 @@ import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { EmailTemplates, IncidentEmailEvent } from '../../contracts/config/email-templates.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
-import { describeSteps } from '../../contracts/remediation/plan.ts';
-import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import { describePlan, type PlanContext, type PlanDescription } from '../../contracts/remediation/description.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
-import { describeSources } from '../../contracts/remediation/value-source.ts';
 import { redactText } from '../common/redaction.ts';
 
 /** An email with plain-text and HTML bodies. */
@@ -28,6 +27,7 @@ export interface RenderOptions {
   variables: Readonly<Record<string, string>>;
   evidence?: readonly string[];
   changes?: ChangeReport | undefined;
+  facts?: readonly string[];
   steps?: readonly string[];
   diff?: readonly string[];
   link?: { url: string; label: string };
@@ -46,7 +46,10 @@ function renderEmail(options: RenderOptions): RenderedEmail {
       .map((piece) => (/^\{.*\}$/.test(piece) ? encode(variables[piece.slice(1, -1)] ?? '') : encode(piece)))
       .join('');
   const evidence = (options.evidence ?? []).map((line) => sanitize(line));
-  const steps = (options.steps ?? []).map((line) => sanitize(line));
+  const lines = new Map([
+    ['{facts}', options.facts?.map(sanitize)],
+    ['{steps}', options.steps?.map(sanitize)],
+  ]);
   const { link } = options;
   const diff = (options.diff ?? [])
     .map((line) => line.replace(/^([-+]? *)(.*)/s, (_, indent, rest) => indent + sanitize(rest)))
@@ -59,15 +62,15 @@ function renderEmail(options: RenderOptions): RenderedEmail {
     if (paragraph === '{diff}') return diff;
     if (paragraph === '{evidence}') return formatTextList(evidence);
     if (paragraph === '{changes}') return `${changesLabel}:\n${formatTextList(changes)}`;
-    if (paragraph === '{steps}') return steps.join('\n');
+    if (lines.has(paragraph)) return lines.get(paragraph)?.join('\n');
     if (paragraph === '{link}') return link?.url ?? '';
     return fill(paragraph, identity);
   });
   const html = paragraphs.map((paragraph) => {
-    if (paragraph === '{diff}') return `<pre style="overflow-x:auto">${escapeHtml(diff)}</pre>`;
+    if (paragraph === '{diff}') return `<pre style="white-space:pre-wrap;font-size:13px">${escapeHtml(diff)}</pre>`;
     if (paragraph === '{evidence}') return formatHtmlList(evidence);
     if (paragraph === '{changes}') return `<p>${changesLabel}:</p>${formatHtmlList(changes)}`;
-    if (paragraph === '{steps}') return `<p>${steps.map((line) => escapeHtml(line)).join('<br>')}</p>`;
+    if (lines.has(paragraph)) return `<p>${lines.get(paragraph)?.map(escapeHtml).join('<br>')}</p>`;
     if (paragraph === '{link}')
       return link
         ? `<p><a href="${escapeHtml(link.url)}" style="${buttonStyle}">${escapeHtml(link.label)}</a></p>`
@@ -111,9 +114,9 @@ ${body}
 export interface ApprovalEmailContext {
   templates: EmailTemplates;
   user: Pick<User, 'name'>;
-  incident: Pick<Incident, 'id' | 'title' | 'cluster'>;
-  approvalRequest: Pick<ApprovalRequest, 'code' | 'expiresAt' | 'confirmation' | 'keepsChanges' | 'skipsStep'>;
-  proposal: Pick<Proposal, 'plan' | 'cluster' | 'citations' | 'policy'>;
+  incident: Pick<Incident, 'id' | 'title'>;
+  approvalRequest: PlanContext &
+    Pick<ApprovalDetails, 'code' | 'expiresAt' | 'keepsChanges' | 'skipsStep' | 'citations'>;
   changes?: ChangeReport | undefined;
 }
 
@@ -121,10 +124,10 @@ export interface ApprovalEmailContext {
 const maxEvidenceLines = 6;
 const maxDiffLines = 40;
 
-/** Only changes in Git are shown, because their title does not say which file or value they edit. */
-function excerptSourceDiff({ steps, diff }: Proposal['plan']): string[] {
-  const lines = steps.some(({ type }) => type === 'git.change') ? diff.trimEnd().split('\n') : [];
-  return lines.length > maxDiffLines ? [...lines.slice(0, maxDiffLines), '…'] : lines;
+function excerptChanges({ changes }: PlanDescription): string[] {
+  const lines = changes.flatMap(({ text }) => text.split('\n')).filter((line) => line.trim() !== '');
+  const omitted = lines.length - maxDiffLines;
+  return omitted > 0 ? [...lines.slice(0, maxDiffLines), `… (+${omitted})`] : lines;
 }
 
 /**
@@ -133,26 +136,27 @@ function excerptSourceDiff({ steps, diff }: Proposal['plan']): string[] {
  * @param url - The decision page URL with the recipient's signed link.
  */
 export function renderRequestEmail(context: ApprovalEmailContext, url: string): RenderedEmail {
-  const { templates, proposal } = context;
-  const { evidence } = proposal.plan;
-  const template = context.approvalRequest.confirmation === undefined ? templates.request : templates.confirmation;
+  const { templates, approvalRequest } = context;
+  const { evidence } = approvalRequest.plan;
+  const template = approvalRequest.confirmation === undefined ? templates.request : templates.confirmation;
   const omitted = evidence.length - maxEvidenceLines;
-  const sources = describeSources(proposal.plan.sources);
-  const warning = proposal.policy?.warning ?? '';
+  const description = describePlan(approvalRequest);
+  const notices = description.notices.map(({ title, text }, index) => [`notice ${index}`, `${title}: ${text}`]);
   return renderEmail({
     language: templates.language,
     subject: template.subject,
-    // A custom template must not be able to omit the warning.
-    paragraphs: warning ? ['{warning}', ...template.paragraphs] : template.paragraphs,
-    variables: { ...buildTemplateVariables(context), warning },
+    // A custom template must not be able to omit the notices.
+    paragraphs: [...notices.map(([name]) => `{${name}}`), ...template.paragraphs],
+    variables: { ...buildTemplateVariables(context), ...Object.fromEntries(notices) },
     evidence: [
       ...evidence.slice(0, maxEvidenceLines).map(({ from, message }) => `${from}: ${message}`),
       ...(omitted > 0 ? [`… (+${omitted})`] : []),
-      ...(proposal.citations ?? []).map(formatCitation),
+      ...(approvalRequest.citations ?? []).map(formatCitation),
     ],
-    steps: [...describeSteps(proposal.plan), ...(sources === undefined ? [] : [`Values: ${sources}.`])],
+    facts: description.facts.map(({ label, text }) => `${label}: ${text}`),
+    steps: description.steps,
     changes: context.changes,
-    diff: excerptSourceDiff(proposal.plan),
+    diff: excerptChanges(description),
     link: { url, label: template.link },
   });
 }
@@ -216,26 +220,23 @@ export function renderIncidentEmail(
   });
 }
 
-function buildTemplateVariables({
-  user,
-  incident,
-  approvalRequest,
-  proposal,
-}: ApprovalEmailContext): Record<string, string> {
-  const { plan } = proposal;
+function buildTemplateVariables({ user, incident, approvalRequest }: ApprovalEmailContext): Record<string, string> {
+  const { plan } = approvalRequest;
+  const { location } = describePlan(approvalRequest);
   const { kind, name, container } = plan.target;
   return {
     name: user.name,
-    cluster: formatAwsLocation(plan.target) ?? proposal.cluster ?? '-',
+    location: [location, plan.target.namespace].filter(Boolean).join('/') || 'an unknown location',
+    cluster: formatAwsLocation(plan.target) ?? approvalRequest.cluster ?? '-',
     namespace: plan.target.namespace ?? '-',
     object: `${kind} ${name}${container === undefined ? '' : ` (${container})`}`,
     alert: incident.title,
     cause: plan.rootCause,
     plan: plan.title,
     risk: plan.action.risk,
-    confidence: `${Math.round(plan.confidence * 100)} %`,
+    confidence: `${Math.round(plan.confidence * 100)}%`,
     expires: formatUtcMinute(approvalRequest.expiresAt),
-    question: [approvalRequest.confirmation?.message, approvalRequest.confirmation?.command].filter(Boolean).join(' '),
+    question: approvalRequest.confirmation?.message ?? '',
     default: approvalRequest.confirmation?.expired.label ?? '',
     code: approvalRequest.code,
     incident: incident.id,

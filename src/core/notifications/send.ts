@@ -7,6 +7,7 @@ import {
   getNotificationKey,
   recordNotification,
 } from '../approvals/notification-records.ts';
+import { loadApprovalDetails } from '../approvals/views.ts';
 import { loadIncidentChanges } from '../incidents/changes.ts';
 import type { Ports } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
@@ -40,22 +41,16 @@ export async function sendApprovalEmail(
     keys.approvalRequest(tenant, incident, approvalRequest.id),
   );
   if (current === undefined || isOutdated(pending, current.value, ports.clock.now())) return 'outdated';
-  const [templates, storedIncident, proposal] = await Promise.all([
+  const [templates, storedIncident, details] = await Promise.all([
     ports.settings.read(tenant, 'emails'),
     requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
-    requireItem(
-      store,
-      schemas.proposal,
-      keys.proposal(tenant, incident, approvalRequest.proposal),
-      `proposal ${approvalRequest.proposal}`,
-    ),
+    loadApprovalDetails(store, approvalRequest),
   ]);
   const context = {
     templates: templates.value,
     user,
     incident: storedIncident.value,
-    approvalRequest,
-    proposal: proposal.value,
+    approvalRequest: details,
     changes: content.kind === 'request' ? await loadIncidentChanges(store, storedIncident.value) : undefined,
   };
   const email =

@@ -1,19 +1,17 @@
-import type { AnswerResponse, ApprovalDetails } from '../../contracts/api/approvals.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { AnswerResponse } from '../../contracts/api/approvals.ts';
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
 import { assertProjects } from '../access/tenancy/projects.ts';
 import { requireApprover } from '../approvals/approvers.ts';
 import { applyAnswer } from '../approvals/decisions.ts';
 import { readApprovalQueue } from '../approvals/queue.ts';
+import { loadRoster } from '../approvals/quorum.ts';
 import { formatApprovalName, getApprovalRequest } from '../approvals/requests.ts';
 import { assertWithinWindows } from '../approvals/schedule.ts';
 import { submitBatchDecision, submitDecision, submitReplacement } from '../approvals/submit.ts';
-import { toApprovalView } from '../approvals/views.ts';
-import type { Store } from '../ports.ts';
+import { loadApprovalDetails } from '../approvals/views.ts';
 import { commit } from '../store/commit.ts';
 import { deriveId, hashJson } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { requireItem, skipUnreadable } from '../store/read.ts';
+import { skipUnreadable } from '../store/read.ts';
 import { checkUnchanged, schemas, updateItem } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
@@ -90,7 +88,10 @@ export const approvalHandlers = defineHandlers('approvals', {
     const page = await readApprovalQueue(store, { ...query, tenant: caller.tenant, projects });
     const now = clock.now();
     const open = page.items.filter(({ expiresAt }) => expiresAt > now);
-    const details = await Promise.all(open.map((item) => loadApprovalDetails(store, item).catch(skipUnreadable)));
+    const roster = open.length > 0 ? await loadRoster(store, caller.tenant) : undefined;
+    const details = await Promise.all(
+      open.map((item) => loadApprovalDetails(store, item, roster).catch(skipUnreadable)),
+    );
     return ok({ ...page, items: details.filter((item) => item !== undefined) });
   },
   'get-approval': async ({ store }, { user, params }) => {
@@ -99,12 +100,3 @@ export const approvalHandlers = defineHandlers('approvals', {
     return ok(await loadApprovalDetails(store, approvalRequest.value), { etag: `"${approvalRequest.rev}"` });
   },
 });
-
-async function loadApprovalDetails(store: Store, approvalRequest: ApprovalRequest): Promise<ApprovalDetails> {
-  const { tenant, incident, proposal } = approvalRequest;
-  const key = keys.proposal(tenant, incident, proposal);
-  return toApprovalView(
-    approvalRequest,
-    (await requireItem(store, schemas.proposal, key, `proposal ${proposal}`)).value,
-  );
-}

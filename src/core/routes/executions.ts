@@ -3,6 +3,7 @@ import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { getHost } from '../../contracts/remediation/description.ts';
 import type { OperationRecord, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
@@ -204,6 +205,7 @@ function toStep(step: PlanStep, index: number, record: OperationRecord | undefin
     direction: record?.direction ?? 'forward',
     title: step.title,
     type: isRunbookStep ? (step.connection?.type ?? 'manual') : step.type,
+    host: getHost(step, record?.direction),
     command: String(command),
     outcome: record?.outcome ?? 'not_started',
     message: record?.message ?? '',

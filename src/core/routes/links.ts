@@ -13,7 +13,7 @@ import {
   parseApprovalLink,
 } from '../approvals/link.ts';
 import { getNotificationKey } from '../approvals/notification-records.ts';
-import { toApprovalView } from '../approvals/views.ts';
+import { loadApprovalDetails } from '../approvals/views.ts';
 import { redactJson } from '../common/redaction.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
@@ -50,14 +50,9 @@ async function loadLinkDetails(store: Store, link: ApprovalLink, now: string): P
       { reason: 'no_approver' },
     );
   const pk = incidentPartition(tenant, incident);
-  const [storedIncident, proposal, remediation, notification, decisions] = await Promise.all([
+  const [storedIncident, details, remediation, notification, decisions] = await Promise.all([
     requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
-    requireItem(
-      store,
-      schemas.proposal,
-      keys.proposal(tenant, incident, approvalRequest.proposal),
-      `proposal ${approvalRequest.proposal}`,
-    ),
+    loadApprovalDetails(store, approvalRequest),
     requireItem(
       store,
       schemas.remediation,
@@ -82,7 +77,7 @@ async function loadLinkDetails(store: Store, link: ApprovalLink, now: string): P
   const { status: remediationStatus, outcome, reason: remediationReason, attempt } = remediation.value;
   // The caller may not be signed in, so apply the same redaction as in the email.
   return redactJson<OpenLinkResponse>({
-    approvalRequest: toApprovalView(approvalRequest, proposal.value),
+    approvalRequest: details,
     incident: {
       id,
       title,

@@ -83,6 +83,13 @@ export const settingHandlers = defineHandlers('settings', {
         ? { stamp: stored, value: stored.document }
         : await settings.read(tenant, name);
       assertIfMatch(request, `"${current.version}"`, 'required');
+      const turnsOnSingleApprover = document.singleApprover === true && stored?.document.singleApprover !== true;
+      if (turnsOnSingleApprover && user.credential?.method === 'service-token')
+        throw new MendgateError(
+          'Forbidden',
+          'service tokens cannot turn on single-approver mode',
+          'An owner can, in the console or after `mendgate access login`.',
+        );
       const version = current.version + 1;
       const at = clock.now();
       const next: SettingVersion = { tenant, name, version, document, sha256: hashJson(document), by: user.id, at };

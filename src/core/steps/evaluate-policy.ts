@@ -1,7 +1,6 @@
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { findUnownedTarget } from '../access/tenancy/plans.ts';
-import { warnOfQuorum } from '../approvals/approvers.ts';
 import { getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
 import { isJsonEqual } from '../common/json.ts';
 import {
@@ -49,7 +48,7 @@ export const evaluatePolicyStep = defineStep({
           return { output: { verdict: 'ask_again', waitSeconds: 0, notBefore: now } };
         if (editQuestion && dryRun?.ok) return { output: { verdict: 'find_edit', waitSeconds: 0, notBefore: now } };
         const workflow = (await ports.settings.read(tenant, 'workflow')).value;
-        const decision = await decide(ports, context, workflow.approvals?.[plan.action.risk] ?? 1, now);
+        const decision = await decide(ports, context, now);
         if (plan.runbook?.isDryRun) {
           const reason = `the dry run ${dryRun?.ok ? 'passed' : 'failed'} and nothing was changed; policy: ${decision.reason}`;
           return {
@@ -97,7 +96,6 @@ export const evaluatePolicyStep = defineStep({
 async function decide(
   ports: StepPorts<'evaluate-policy'>,
   context: RemediationContext,
-  quorum: number,
   now: string,
 ): Promise<PolicyDecision> {
   const facts = getProposalFacts(context);
@@ -111,11 +109,8 @@ async function decide(
   );
   const guarded = facts.chosen?.isRequested ? await limitToProject(ports.store, context, checked) : checked;
   if (guarded.verdict === 'refuse') return guarded;
-  const warnings = [
-    findObjection(context),
-    guarded.verdict === 'needs_approval' && (await warnOfQuorum(ports.store, context.proposal.value, quorum)),
-  ].filter(Boolean);
-  return warnings.length === 0 ? guarded : { ...guarded, warning: [guarded.warning ?? [], warnings].flat().join(' ') };
+  const objection = findObjection(context);
+  return objection ? { ...guarded, warning: [guarded.warning, objection].filter(Boolean).join(' ') } : guarded;
 }
 
 /** Returns what the LLM said against this fix while it investigated the incident. */

@@ -5,6 +5,7 @@ import type { OutboxRow } from '../../contracts/store/items.ts';
 import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { planDeadlines } from '../approvals/follow-ups.ts';
 import { queueApprovalEmails, queueFollowUpEmails } from '../approvals/outbox.ts';
+import { findOnlyApprover } from '../approvals/quorum.ts';
 import { deriveCallbackId, deriveShortCode } from '../approvals/requests.ts';
 import { isSkippable } from '../execution/executors/runbook.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
@@ -76,6 +77,7 @@ export const waitForApproval = defineStep({
           status: 'pending',
           requiredApprovals: quorum,
           approvals: [],
+          onlyApprover: await findOnlyApprover(store, proposal),
           openedAt: now,
           ...planDeadlines(workflow, proposal.approvalTimeoutSeconds ?? defaultTimeoutSeconds, now),
           generation: 1,

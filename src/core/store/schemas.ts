@@ -188,7 +188,7 @@ export const schemas = {
             order: `${approvalOrderPrefix(value.risk, value.project)}${value.openedAt}:${value.id}`,
           }
         : undefined,
-    5,
+    6,
   ),
   episode: defineSchema(
     'EPISODE',

@@ -17,11 +17,11 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
 import { getIdentityName, redactionSecretName } from '../../contracts/deployment/clusters.ts';
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
-import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { createSignInCode, ownSignInCodeTtlSeconds } from '../../core/access/auth/tokens.ts';
 import { forEachTenant } from '../../core/access/tenancy/tenants.ts';
 import { linkSecretName } from '../../core/approvals/link.ts';
 import { assertValidPolicy } from '../../core/approvals/policy-review/validate.ts';
+import { loadApprovalDetails } from '../../core/approvals/views.ts';
 import { assertValidRules } from '../../core/causes/user-rules/validate.ts';
 import { withRedactionKey } from '../../core/common/evidence-redactor.ts';
 import { requestEmbedding } from '../../core/knowledge/ingestion/embedding.ts';
@@ -232,7 +232,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       onLogEntry: async ({ item }) => {
         if (options.isQuiet) return;
         const entry = AuditEntry.parse(item.body);
-        const text = formatEvent(entry, await loadEntryProposal(ports.store, entry), options.command);
+        const text = formatEvent(entry, await loadEntryRequest(ports.store, entry), options.command);
         if (text !== undefined) options.print(text);
       },
       onError,
@@ -333,10 +333,10 @@ async function openTelemetry(database: Database, clock: Clock, { data, log = () 
 }
 
 /** Loads the first proposal that an audit log entry refers to, if any. */
-async function loadEntryProposal(store: Store, entry: AuditEntry): Promise<Proposal | undefined> {
-  const [id] = Array.isArray(entry.detail.proposals) ? entry.detail.proposals : [];
-  if (typeof id !== 'string') return undefined;
-  return (await loadItem(store, schemas.proposal, keys.proposal(entry.tenant, entry.incident, id)))?.value;
+async function loadEntryRequest(store: Store, { event, tenant, incident, subject }: AuditEntry) {
+  if (event !== 'approval_requested') return undefined;
+  const request = await loadItem(store, schemas.approvalRequest, keys.approvalRequest(tenant, incident, subject));
+  return request && loadApprovalDetails(store, request.value);
 }
 
 /** Runs all cleanups in reverse order, even if some fail. */

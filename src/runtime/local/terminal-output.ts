@@ -1,16 +1,20 @@
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
-import { formatCitation } from '../../contracts/knowledge/citation.ts';
-import { describeSteps } from '../../contracts/remediation/plan.ts';
-import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
+import { describePlan, type PlanContext } from '../../contracts/remediation/description.ts';
 
 /**
  * Formats an audit log entry for the server's terminal.
  *
+ * @param request - The plan, if the entry is a request for approval.
  * @param command - CLI invocation to use in suggested commands.
  * @returns Undefined for events that are not printed.
  */
-export function formatEvent(entry: AuditEntry, proposal: Proposal | undefined, command: string): string | undefined {
+export function formatEvent(
+  entry: AuditEntry,
+  request: (PlanContext & { citations?: Citation[] | undefined }) | undefined,
+  command: string,
+): string | undefined {
   const { detail } = entry;
   const time = entry.at.slice(11, 19);
   const formatLine = (text: string) => `${time}  ${entry.incident.slice(0, 12)}  ${sanitizeLine(text)}`;
@@ -28,27 +32,24 @@ export function formatEvent(entry: AuditEntry, proposal: Proposal | undefined, c
     case 'reasoning_applied':
       return formatLine(`${detail.message}`);
     case 'approval_requested': {
-      const plan = proposal?.plan;
-      if (detail.question !== undefined || plan?.inputs !== undefined)
+      const plan = request?.plan;
+      if (request === undefined || detail.question !== undefined || plan?.inputs !== undefined)
         return `${formatLine(`input required: ${detail.question ?? plan?.title}`)}\n      Review:   ${command} approvals show ${detail.code}\n`;
-      const diff =
-        plan === undefined
-          ? []
-          : sanitizeText(plan.diff)
-              .trimEnd()
-              .split('\n')
-              .map((text) => `      ${text}`);
+      const { facts, confidence, steps, changes, notices } = describePlan(request);
+      const checks = [`${request.plan.action.risk} risk`, confidence, request.dryRun?.ok && 'dry run passed'];
+      const lines = [
+        ...facts.map(({ label, text }) => `${label}: ${text}`),
+        checks.filter(Boolean).join(', '),
+        ...steps,
+        ...(request.citations ?? []).map((citation) => `cites: ${formatCitation(citation)}`),
+      ].map(sanitizeLine);
       return [
-        formatLine(`approval required: ${plan?.title ?? entry.subject}`),
-        ...(plan
-          ? [
-              `      cause: ${sanitizeLine(plan.rootCause)}`,
-              `      risk ${plan.action.risk}, confidence ${Math.round(plan.confidence * 100)} %${proposal?.dryRun?.ok === true ? ', dry run passed' : ''}`,
-              ...describeSteps(plan).map((text) => `      ${sanitizeLine(text)}`),
-            ]
-          : []),
-        ...(proposal?.citations ?? []).map((citation) => `      cites: ${sanitizeLine(formatCitation(citation))}`),
-        ...diff,
+        formatLine(`approval required: ${request.plan.title}`),
+        ...[
+          ...lines,
+          ...changes.flatMap(({ text }) => sanitizeText(text).trimEnd().split('\n')),
+          ...notices.map(({ title, text }) => sanitizeLine(`${title}: ${text}`)),
+        ].map((line) => `      ${line}`),
         '',
         `      Review:   ${command} approvals list`,
         `      Approve:  ${command} approve ${detail.code}`,

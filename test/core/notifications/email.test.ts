@@ -14,21 +14,23 @@ const templates = EmailTemplates.parse(
   JSON.parse(readFileSync(join(root, 'layers/default-config/emails.json'), 'utf8')),
 );
 const url = 'https://mendgate.test/decide#1.AbC_-9';
-/** A plan without a change in Git has no diff paragraph, and an incident without a report of changes none for it. */
-const paragraphCount = templates.request.paragraphs.filter((text) => !/^\{(diff|changes)\}$/.test(text)).length;
+/** An incident without a report of changes has no paragraph for it. */
+const paragraphCount = templates.request.paragraphs.filter((text) => text !== '{changes}').length;
 
 const buildContext = (
   overrides: { plan?: object; alert?: string; name?: string; templates?: EmailTemplates } = {},
 ): ApprovalEmailContext => ({
   templates: overrides.templates ?? templates,
   user: { name: overrides.name ?? 'Ada' },
-  incident: { id: '01KTEST', title: overrides.alert ?? 'KubePodCrashLooping', cluster: 'demo' },
-  approvalRequest: { code: 'bcdfg', expiresAt: '2026-03-01T12:00:00.000Z' },
-  proposal: {
+  incident: { id: '01KTEST', title: overrides.alert ?? 'KubePodCrashLooping' },
+  approvalRequest: {
+    code: 'bcdfg',
+    expiresAt: '2026-03-01T12:00:00.000Z',
+    severity: 'critical',
     cluster: 'prod-eu',
     plan: {
       title: 'Raise the memory limit of cart to 256Mi',
-      steps: [{ title: 'Patch Deployment cart', effect: 'reversible', idempotent: true }],
+      steps: [{ type: 'kubernetes.patch', title: 'Patch Deployment cart', effect: 'reversible', idempotent: true }],
       rootCause: 'OOMKilled: memory limit too low',
       sources: { memoryLimit: 'history' } as object,
       evidence: [
@@ -38,8 +40,11 @@ const buildContext = (
       target: { kind: 'Deployment', namespace: 'shop', name: 'cart', container: 'app' },
       action: { id: 'workload.set-resources', params: {}, risk: 'medium' },
       confidence: 0.93,
+      diff: '-  memory: 128Mi\n+  memory: 256Mi\n',
+      blastRadius: { workloads: 1, replicas: 2, services: [] as string[] },
+      verification: { type: 'kubernetes' },
       ...overrides.plan,
-    } as ApprovalEmailContext['proposal']['plan'],
+    } as ApprovalEmailContext['approvalRequest']['plan'],
   },
 });
 
@@ -72,15 +77,17 @@ describe('request email', () => {
 
   test.each([
     'Hello Ada,',
-    'Deployment cart (app)',
-    'prod-eu/shop',
+    'Target: Deployment shop/cart, container app',
+    'Cluster: prod-eu',
     'OOMKilled: memory limit too low',
     'KubePodCrashLooping',
     'pod/cart-1: lastState OOMKilled, exit 137',
     'deployment/cart: memory limit 128Mi',
     'Raise the memory limit of cart to 256Mi',
     'medium',
-    '93 %',
+    '93%',
+    'Severity: critical',
+    '+  memory: 256Mi',
     '2026-03-01 12:00 UTC',
     'Opening the link does not approve the plan',
     'bcdfg',
@@ -102,7 +109,7 @@ describe('request email', () => {
   });
 
   test('says where the values come from', () => {
-    expect(email.text).toContain("Values: from this resource's own history.");
+    expect(email.text).toContain("Values: from this resource's own history");
   });
 
   test('shows six lines of evidence and counts the rest', () => {
@@ -173,7 +180,7 @@ describe('untrusted text', () => {
         );
         expect(text.split('\n\n')).toHaveLength(paragraphCount);
         expect(html.split('<a ').length).toBe(2);
-        expect(html.match(/<p>/g)).toHaveLength(paragraphCount - 1);
+        expect(html.match(/<p>/g)).toHaveLength(paragraphCount - 2);
         expect(text.length + html.length + subject.length).toBeLessThan(64 * 1024);
         expect([text, html, subject].every((body) => body.isWellFormed())).toBe(true);
       }),

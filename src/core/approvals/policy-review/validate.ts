@@ -80,15 +80,22 @@ export function assertValidPolicy(policy: Policy): void {
 /**
  * Checks the quorums that a change raises. Otherwise the default quorum would keep a single owner from saving anything.
  *
- * @throws MendgateError `InvalidInput` if plans would need more approvals than there are users who can give one.
+ * @throws MendgateError `InvalidInput` if plans would need more approvals than there are users who can give one, or
+ * if single-approver mode is turned on while there are several.
  */
 export async function assertReachableQuorum(
   store: Store,
   tenant: string,
-  { approvals }: WorkflowSettings,
+  { approvals, singleApprover }: WorkflowSettings,
   previous: WorkflowSettings | undefined,
 ): Promise<void> {
   const approvers = await listApprovers(store, tenant);
+  if (singleApprover && !previous?.singleApprover && approvers.length > 1)
+    throw new MendgateError(
+      'InvalidInput',
+      `singleApprover: ${approvers.length} users have the approver or owner role`,
+      'Single-approver mode applies only while there is one. Find the others with `mendgate access users list`.',
+    );
   // Users who are limited to different projects cannot approve the same plan.
   const countIn = (project: string) => approvers.filter((user) => canAccessProject(user, project)).length;
   const projects = new Set(approvers.flatMap((user) => user.projects ?? []));

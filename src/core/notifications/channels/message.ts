@@ -1,16 +1,18 @@
+import type { ApprovalDetails } from '../../../contracts/api/approvals.ts';
 import { formatLocation } from '../../../contracts/aws/resources.ts';
 import { summarizeChanges } from '../../../contracts/changes/report.ts';
 import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
-import { describeSteps, type Plan } from '../../../contracts/remediation/plan.ts';
-import type { ApprovalRequest, Proposal } from '../../../contracts/remediation/remediation.ts';
+import { describePlan } from '../../../contracts/remediation/description.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
+import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer, getKeepChoice, skipChoice } from '../../../contracts/remediation/remediation.ts';
 import { describeTiming, formatSchedule } from '../../../contracts/remediation/timing.ts';
-import { describeSources } from '../../../contracts/remediation/value-source.ts';
-import { listApprovers, listPlanApprovers } from '../../approvals/approvers.ts';
-import { formatApprovalName, isOpen, requireProposal } from '../../approvals/requests.ts';
+import { listApprovers, selectPlanApprovers } from '../../approvals/approvers.ts';
+import { isOpen, requireProposal } from '../../approvals/requests.ts';
+import { loadApprovalDetails } from '../../approvals/views.ts';
 import { redactText } from '../../common/redaction.ts';
 import { loadIncidentChanges } from '../../incidents/changes.ts';
 import type { Ports, Store } from '../../ports.ts';
@@ -105,7 +107,7 @@ export async function buildMessage(
   const report = isFollowUp && !request ? undefined : await loadIncidentChanges(ports.store, snapshot.incident);
   const changes = { [changesLabel]: report && summarizeChanges(report) };
   if (request !== undefined) {
-    const facts = { Details: text, Alert: title, ...context, ...changes };
+    const facts = { Details: text, Alert: title, ...changes };
     return { ...common, ...(await describeRequest(ports.store, request, facts)) };
   }
 
@@ -144,8 +146,9 @@ async function describeAnswer(
 }
 
 function formatChange({ confirmation }: ApprovalRequest, plan: Plan): string {
-  const steps = describeSteps(plan).map(sanitizeLine).join('\n');
-  return redactText(sanitizeText(confirmation?.command ?? `${steps}\n\n${plan.diff}`)).trim();
+  const { steps, changes } = describePlan({ plan, confirmation });
+  const list = confirmation?.command === undefined ? steps.map(sanitizeLine).join('\n') : '';
+  return redactText(sanitizeText([list, ...changes.map(({ text }) => text)].join('\n\n'))).trim();
 }
 
 /** Lists the decisions that chat offers. A plan that is incomplete or does not fit in a message cannot be approved. */
@@ -164,40 +167,38 @@ export function listChoices(request: ApprovalRequest, plan: Plan): NonNullable<C
 }
 
 async function describeRequest(store: Store, request: ApprovalRequest, context: Facts) {
-  const proposal = (await requireProposal(store, request)).value;
-  const { plan, policy, dryRun, edit } = proposal;
-  const { status, planHash, confirmation } = request;
+  const details = await loadApprovalDetails(store, request);
+  const { name, plan, dryRun, edit, status, planHash, confirmation } = details;
+  const description = describePlan(details);
   const change = formatChange(request, plan);
   const facts = toFacts({
-    Warning: policy?.warning,
+    ...Object.fromEntries(description.notices.map(({ title, text }) => [title, text])),
     Question: status === 'info_needed' ? request.question : confirmation?.message,
+    ...Object.fromEntries(description.facts.map(({ label, text }) => [label, text])),
     ...context,
-    Cause: plan.rootCause,
-    'Proposed by': plan.origin === 'rules' ? undefined : plan.origin,
-    'Asked for by': proposal.askedBy?.join(', '),
     'Edited by': edit?.by,
-    Values: describeSources(plan.sources),
     Risk: plan.action.risk,
-    Rollback: plan.rollback ?? 'None. This change cannot be rolled back automatically.',
-    'Dry run': dryRun && [dryRun.ok ? 'Passed.' : 'Failed.', ...dryRun.warnings, ...dryRun.limitations].join(' '),
-    ...(await describeVotes(store, request, proposal)),
+    Rollback: plan.rollback,
+    'Dry run': dryRun ? [dryRun.ok ? 'Passed.' : 'Failed.', ...dryRun.warnings, ...dryRun.limitations].join(' ') : '',
+    ...(await describeVotes(store, request, details)),
     Note: change.length > maxChangeLength ? 'The change is too long to show. Review it in Mendgate.' : undefined,
   });
   return {
     title: sanitize(`${requestHeadings[status]}: ${plan.title}`),
     facts,
     change: truncateText(change, maxChangeLength),
-    approval: { name: formatApprovalName(request), planHash, status, choices: listChoices(request, plan) },
+    approval: { name, planHash, status, choices: listChoices(request, plan) },
   };
 }
 
-async function describeVotes(store: Store, request: ApprovalRequest, proposal: Proposal): Promise<Facts> {
-  const { tenant, incident, approvals, requiredApprovals, confirmation } = request;
+async function describeVotes(store: Store, request: ApprovalRequest, details: ApprovalDetails): Promise<Facts> {
+  const { tenant, incident, approvals, requiredApprovals, confirmation, singleApprover } = details;
   const approvers = await listApprovers(store, tenant);
   const getName = (id: string) => approvers.find((user) => user.id === id)?.name ?? id;
   const approved = { [request.skipsStep ? 'Skip approved by' : 'Approved by']: approvals.map(getName).join(', ') };
   if (isOpen(request)) {
-    const others = (await listPlanApprovers(store, proposal))
+    const eligible = await selectPlanApprovers(store, approvers, (await requireProposal(store, request)).value);
+    const others = (singleApprover ? approvers : eligible)
       .filter((user) => !approvals.includes(user.id))
       .map(({ name }) => name);
     const fallback = confirmation?.expired.label ?? 'Nothing runs and the incident is escalated';

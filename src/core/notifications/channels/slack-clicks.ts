@@ -3,6 +3,7 @@ import { describeCredential } from '../../../contracts/auth/principal.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import { type SlackAccount, type SlackApp, SlackClick, type SlackReply } from '../../../contracts/channels/slack.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import { describePlan } from '../../../contracts/remediation/description.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { assertDecidable } from '../../approvals/decisions.ts';
@@ -85,11 +86,11 @@ async function askToConfirm({ store, clock }: ClickPorts, user: User, vote: Vote
     throw new MendgateError('Forbidden', 'the request is outside your projects', 'Ask an owner for access.');
   const { value: proposal } = await requireProposal(store, approvalRequest);
   assertDecidable({ approvalRequest, proposal, planHash: vote.planHash, now: clock.now() });
-  const { plan, cluster } = proposal;
+  const { plan } = proposal;
   const choice = listChoices(approvalRequest, plan).find(({ verdict }) => verdict === vote.verdict);
   if (choice === undefined)
     throw new MendgateError('Unprocessable', 'this plan cannot be approved from Slack', 'Review it in the console.');
-  const target = [cluster, plan.target.namespace, plan.target.name].filter(Boolean).join('/');
+  const target = [describePlan(proposal).location, plan.target.namespace, plan.target.name].filter(Boolean).join('/');
   return {
     text: sanitize(`Confirm as ${user.name} (${target}, ${plan.action.risk} risk): ${plan.title}`),
     confirm: { label: choice.label, code },

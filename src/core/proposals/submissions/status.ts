@@ -1,13 +1,16 @@
 import type { ProposalProgress, SubmissionStatus } from '../../../contracts/api/submissions.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
-import { deriveApprovalId, formatApprovalName } from '../../approvals/requests.ts';
+import { assessQuorum, getOnlyApprover, loadRoster, type Roster } from '../../approvals/quorum.ts';
+import { deriveApprovalId, formatApprovalName, isOpen } from '../../approvals/requests.ts';
 import { loadRemediationContext } from '../../incidents/remediation.ts';
 import { requireIncident } from '../../incidents/transitions.ts';
-import type { Store } from '../../ports.ts';
+import type { Ports, Store } from '../../ports.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';
 import { schemas } from '../../store/schemas.ts';
+
+type StatusPorts = Pick<Ports, 'store' | 'settings'>;
 
 const describeNewProposal = ({ id, remediation, plan }: Proposal): ProposalProgress => ({
   id,
@@ -20,14 +23,34 @@ const describeNewProposal = ({ id, remediation, plan }: Proposal): ProposalProgr
   approvedBy: [],
 });
 
-/** Describes a submission without reading it back: a failed read would make the caller submit it again. */
-export const describeNewSubmission = ({ id, project }: Incident, proposals: readonly Proposal[]): SubmissionStatus => ({
-  incident: id,
-  project,
-  done: false,
-  succeeded: false,
-  proposals: proposals.map(describeNewProposal),
-});
+/** Says who can approve a plan whose request has yet to open. */
+async function forecastQuorum({ store, settings }: StatusPorts, roster: Roster, proposal: Proposal) {
+  const { approvals } = (await settings.read(proposal.tenant, 'workflow')).value;
+  const terms = {
+    requiredApprovals: approvals?.[proposal.plan.action.risk] ?? 1,
+    openedAt: proposal.createdAt,
+    onlyApprover: getOnlyApprover(roster.approvers),
+  };
+  return assessQuorum(store, roster, terms, proposal);
+}
+
+/** Describes a submission that has just been stored. It never fails, because the caller would then submit it again. */
+export async function describeNewSubmission(
+  ports: StatusPorts,
+  { id, tenant, project }: Incident,
+  proposals: readonly Proposal[],
+): Promise<SubmissionStatus> {
+  const quorums = await loadRoster(ports.store, tenant)
+    .then((roster) => Promise.all(proposals.map((proposal) => forecastQuorum(ports, roster, proposal))))
+    .catch(() => []);
+  return {
+    incident: id,
+    project,
+    done: false,
+    succeeded: false,
+    proposals: proposals.map((proposal, index) => ({ ...describeNewProposal(proposal), ...quorums[index] })),
+  };
+}
 
 /**
  * Reads the progress of an incident's current plans.
@@ -36,6 +59,7 @@ export const describeNewSubmission = ({ id, project }: Incident, proposals: read
  */
 export async function loadSubmissionStatus(store: Store, tenant: string, incident: string): Promise<SubmissionStatus> {
   const { project, status, closedAs, remediations } = (await requireIncident(store, { tenant, incident })).value;
+  const roster = await loadRoster(store, tenant);
   const proposals = await Promise.all(
     remediations.map(async (id): Promise<ProposalProgress> => {
       const { remediation, proposal } = await loadRemediationContext(store, { tenant, incident, remediation: id });
@@ -47,6 +71,7 @@ export async function loadSubmissionStatus(store: Store, tenant: string, inciden
         reason: remediation.value.reason,
         ...(request && { approvalRequest: formatApprovalName(request), approvedBy: request.approvals }),
         ...(request?.status === 'info_needed' && { question: request.question }),
+        ...(request && isOpen(request) && (await assessQuorum(store, roster, request, proposal.value))),
       };
     }),
   );

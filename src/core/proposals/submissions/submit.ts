@@ -64,7 +64,7 @@ export async function submitProposals(
   const incident = { ...draft, title: buildTitle(body, proposals), remediations };
   const opening = buildOpening({ at: now, actor: { kind: 'user', id: caller.id } }, incident, proposals);
   await commit(store, { tenant, incident: incident.id }, async () => ({ output: null, ...opening }));
-  return describeNewSubmission(incident, proposals);
+  return describeNewSubmission(ports, incident, proposals);
 }
 
 const cleanText = (text: string, maxLength: number): string => redactText(normalizeLine(text, maxLength));

@@ -1,0 +1,82 @@
+import Alert from '@cloudscape-design/components/alert';
+import Box from '@cloudscape-design/components/box';
+import SpaceBetween from '@cloudscape-design/components/space-between';
+import { Fragment, type ReactNode } from 'react';
+import { describePlan, type PlanContext, type PlanDescription } from '../../src/contracts/remediation/description.ts';
+import type { Plan } from '../../src/contracts/remediation/plan.ts';
+import { Diff } from '../components/diff.tsx';
+import { RiskLabel } from '../components/labels.tsx';
+import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
+
+/** Shows what an approver must know about a plan: where it runs, its warnings and what it changes. */
+export function PlanSummary({ context, title }: { context: PlanContext; title?: ReactNode }): ReactNode {
+  const description = describePlan(context);
+  return (
+    <SpaceBetween size="s">
+      <PlanFacts plan={context.plan} description={description} title={title} />
+      <PlanChanges description={description} diffLabel="Proposed change" />
+    </SpaceBetween>
+  );
+}
+
+interface PlanFactsProps {
+  plan: Plan;
+  description: PlanDescription;
+  title: ReactNode;
+}
+
+/** Shows a plan's title, risk, facts and notices. */
+export function PlanFacts({ plan, description: { facts, notices, confidence }, title }: PlanFactsProps): ReactNode {
+  return (
+    <SpaceBetween size="s">
+      <div className="mg-plan-title">
+        {title}
+        <RiskLabel risk={plan.action.risk} />
+        {confidence && <Box color="text-body-secondary">{confidence}</Box>}
+      </div>
+      <dl className="mg-facts">
+        {facts.map(({ label, text }) => (
+          <Fragment key={label}>
+            <dt>{label}</dt>
+            <dd>
+              <InlineText text={text} maxLength={2000} />
+            </dd>
+          </Fragment>
+        ))}
+      </dl>
+      {notices.map(({ level, title: header, text }) => (
+        <Alert key={header} type={level} header={header}>
+          <InlineText text={text} maxLength={4000} />
+        </Alert>
+      ))}
+    </SpaceBetween>
+  );
+}
+
+/** Shows a plan's diff or commands, and its steps if they say more. */
+export function PlanChanges({
+  description,
+  diffLabel,
+}: {
+  description: PlanDescription;
+  diffLabel: string;
+}): ReactNode {
+  const { steps, changes } = description;
+  const showsSteps = changes.every(({ isDiff }) => isDiff) && steps.length > changes.length;
+  if (!showsSteps && changes.length === 0) return null;
+  return (
+    <div className="mg-changes">
+      {showsSteps && <TextBlock text={steps.join('\n')} label="Steps" />}
+      {changes.map(({ label, text, isDiff }) =>
+        isDiff ? (
+          <Diff key={label} diff={text} label={diffLabel} />
+        ) : (
+          <div key={label}>
+            <Box variant="awsui-key-label">{label}</Box>
+            <TextBlock text={text} label={label} />
+          </div>
+        ),
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,136 @@
+import type { Severity } from '../alerts/alert.ts';
+import { formatAwsLocation, formatResource } from '../common/resource.ts';
+import { type DryRunResult, describeSteps, needsManualCommit, type Plan } from './plan.ts';
+import type { PolicyDecision } from './policy.ts';
+import type { Confirmation } from './remediation.ts';
+import { isIrreversible, type PlanStep } from './step.ts';
+import { describeSources } from './value-source.ts';
+
+/** A plan with what is known about it. `ApprovalDetails` has every field, and a `Proposal` has some. */
+export interface PlanContext {
+  plan: Plan;
+  cluster?: string | undefined;
+  severity?: Severity | undefined;
+  dryRun?: DryRunResult | null | undefined;
+  policy?: PolicyDecision | null | undefined;
+  confirmation?: Confirmation | undefined;
+  submittedBy?: string | undefined;
+  askedBy?: string[] | undefined;
+  singleApprover?: string | undefined;
+  blocker?: string | undefined;
+}
+
+/** Something that an approver must read before deciding. */
+export interface Notice {
+  level: 'error' | 'warning' | 'info';
+  title: string;
+  text: string;
+}
+
+/** A block of preformatted text that shows what a plan does. */
+export interface Change {
+  label: string;
+  text: string;
+  isDiff?: boolean;
+}
+
+type FactLabel = 'Cluster' | 'Account' | 'Host' | 'Severity' | 'Target' | 'Cause' | 'Origin' | 'Values' | 'Impact';
+
+/** What every place that offers an approval shows. All of its text is untrusted. */
+export interface PlanDescription {
+  /** The cluster or AWS account and the hosts, in one line. Empty if none is known. */
+  location: string;
+  /** In the order in which they are shown. */
+  facts: { label: FactLabel; text: string }[];
+  /** Absent if the number says nothing: every runbook starts with the same one. */
+  confidence: string | undefined;
+  /** Most urgent first. */
+  notices: Notice[];
+  /** The numbered steps, or the values that the plan still needs. */
+  steps: string[];
+  changes: Change[];
+}
+
+/** Describes a plan for an approver. The console, email, chat and the CLI only lay this out. */
+export function describePlan(context: PlanContext): PlanDescription {
+  const { plan, severity } = context;
+  const { target } = plan;
+  const account = formatAwsLocation(target);
+  const cluster = account === undefined || plan.steps.some(isInCluster) ? context.cluster : undefined;
+  const hosts = [...new Set(plan.steps.flatMap((step) => getHost(step) ?? []))].join(', ');
+  const container = target.container === undefined ? '' : `, container ${target.container}`;
+  const facts: [FactLabel, string | undefined][] = [
+    ['Cluster', cluster],
+    ['Account', account],
+    ['Host', hosts],
+    ['Severity', severity],
+    ['Target', target.kind === 'Runbook' ? undefined : `${formatResource(target)}${container}`],
+    ['Cause', plan.rootCause],
+    ['Origin', describeOrigin(context)],
+    ['Values', describeSources(plan.sources)],
+    ['Impact', describeImpact(plan)],
+  ];
+  return {
+    location: [cluster, account, hosts].filter(Boolean).join(', '),
+    facts: facts.flatMap(([label, text]) => (text ? { label, text } : [])),
+    confidence: plan.runbook || plan.inputs ? undefined : `${Math.round(plan.confidence * 100)}% confidence`,
+    notices: listNotices(context),
+    steps: describeSteps(plan),
+    changes: listChanges(context),
+  };
+}
+
+/** Returns where a step outside Kubernetes and AWS runs, such as `root@db-1:22`. */
+export function getHost(step: PlanStep, direction: 'forward' | 'rollback' = 'forward'): string | undefined {
+  if (step.type === 'docker.change') return "the Mendgate server's Docker Engine";
+  if (step.type !== 'runbook.step') return undefined;
+  return (direction === 'forward' ? step.connection : step.rollbackConnection)?.address;
+}
+
+const isInCluster = ({ type }: PlanStep): boolean => type.startsWith('kubernetes.') || type === 'git.change';
+
+function describeOrigin({ plan, submittedBy, askedBy }: PlanContext): string | undefined {
+  if (submittedBy !== undefined) return `submitted by ${submittedBy}`;
+  if (askedBy !== undefined) return `LLM-generated, asked for by ${askedBy.join(', ')}`;
+  return { rules: undefined, llm: 'LLM-generated', external: 'submitted through the API' }[plan.origin ?? 'rules'];
+}
+
+function describeImpact({ blastRadius: { workloads, replicas, services }, steps, runbook }: Plan): string {
+  // Other plans count connections or instances in these fields.
+  const counts = runbook === undefined && steps.some(isInCluster) ? { workload: workloads, replica: replicas } : {};
+  return [
+    ...Object.entries(counts).flatMap(([noun, count]) => (count > 0 ? `${count} ${noun}${count > 1 ? 's' : ''}` : [])),
+    ...(services.length > 0 ? [`service ${services.join(', ')}`] : []),
+  ].join(', ');
+}
+
+/** Whether anything checks the result of a plan. Only a runbook can be without checks. */
+export const hasVerification = ({ verification, steps }: Plan): boolean =>
+  verification.type !== 'runbook' ||
+  verification.checks.length > 0 ||
+  Boolean(verification.probes?.length) ||
+  steps.some(({ type }) => type.startsWith('kubernetes.'));
+
+function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanContext): Notice[] {
+  const irreversible = plan.steps.filter(isIrreversible).map(({ title }) => title);
+  const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(({ effect }) => effect === 'reversible');
+  const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
+  const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
+    ['error', 'Approval is blocked', blocker],
+    ['warning', 'Before you approve', policy?.warning],
+    ['warning', 'Cannot be rolled back', irreversible.join('; ')],
+    ['warning', 'No verified rollback', isRollbackInDoubt && dryRun.rollback.message],
+    ['warning', 'No verification', isUnverified && 'The runbook has no checks, so check the result yourself.'],
+    ['info', 'Single-approver mode', singleApprover && `${singleApprover} approves alone, without a second review.`],
+  ];
+  return notices.flatMap(([level, title, text]) => (text ? { level, title, text } : []));
+}
+
+function listChanges({ plan, confirmation }: PlanContext): Change[] {
+  if (confirmation?.command !== undefined) return [{ label: 'Command', text: confirmation.command }];
+  return [
+    { label: 'Diff', text: plan.diff, isDiff: true },
+    { label: 'Commands', text: plan.runbook ? plan.preview : '' },
+    { label: 'Patch to commit', text: !plan.runbook && needsManualCommit(plan) ? plan.preview : '' },
+  ].filter(({ text }) => text !== '');
+}
