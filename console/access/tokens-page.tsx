@@ -1,8 +1,3 @@
-import Button from '@cloudscape-design/components/button';
-import Checkbox from '@cloudscape-design/components/checkbox';
-import FormField from '@cloudscape-design/components/form-field';
-import Header from '@cloudscape-design/components/header';
-import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import type { TokenView } from '../../src/contracts/api/auth.ts';
 import { describeCredential } from '../../src/contracts/auth/principal.ts';
@@ -11,10 +6,9 @@ import { toCallerCredential } from '../../src/contracts/auth/token.ts';
 import { api } from '../api/client.ts';
 import { useFullList } from '../api/full-list.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
-import { FilteredTable } from '../components/filtered-table.tsx';
-import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { confirm, type Field, FormDialog, type FormValues, splitChoices } from '../components/form-dialog.tsx';
+import { ResourceTable } from '../components/resource-table.tsx';
 import { type NewSecret, SecretAlert } from '../components/secret-alert.tsx';
-import { QueryContent } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { parseProjects, projectsField } from './projects-field.ts';
 
@@ -23,106 +17,68 @@ const describe = (token: TokenView): string => describeCredential(toCallerCreden
 /** Lists service tokens, CLI logins and sessions. Only owners see those of other users. */
 export function TokensPage(): ReactNode {
   const me = useCurrentUser();
-  const tokens = useFullList('list-tokens');
-  const [dialog, open] = useState<'create' | TokenView>();
   const [secret, setSecret] = useState<NewSecret>();
-  const close = () => {
-    open(undefined);
-    void tokens.refetch();
-  };
-  const renderAction = (token: TokenView) => {
-    if (token.id === me.credential?.id) return 'This session';
-    if (token.origin === 'start') return '-';
-    return (
-      <Button variant="inline-link" ariaLabel={`Revoke ${describe(token)}`} onClick={() => open(token)}>
-        Revoke
-      </Button>
-    );
+  const isCurrent = ({ id }: TokenView) => id === me.credential?.id;
+  const create = async ({ name = '', days, projects, scopes }: FormValues) => {
+    const body = {
+      name,
+      scopes: splitChoices(scopes) as TokenScope[],
+      days: Number(days),
+      projects: parseProjects(projects),
+    };
+    const { token } = await api.call('create-token', { body });
+    const note = 'Set it as MENDGATE_TOKEN, or send it as a bearer token.';
+    setSecret({ title: `Service token ${name}`, note, values: { Token: token } });
   };
   return (
-    <SpaceBetween size="l">
-      <Header
-        variant="h1"
-        description="Service tokens, CLI logins and browser sessions. Service tokens cannot vote."
-        actions={
-          canApprove(me) && (
-            <Button variant="primary" onClick={() => open('create')}>
-              Create token
-            </Button>
-          )
-        }
-      >
-        Tokens
-      </Header>
-      {secret && !dialog && <SecretAlert secret={secret} onDismiss={() => setSecret(undefined)} />}
-      <QueryContent query={tokens} label="Tokens">
-        {(items) => (
-          <FilteredTable
-            label="tokens"
-            items={items}
-            columns={{
-              ID: (token) => token.id.slice(0, 12),
-              Credential: describe,
-              User: (token) => token.user,
-              Scopes: (token) => token.scopes?.join(', ') ?? '-',
-              Projects: (token) => token.projects?.join(', ') ?? '-',
-              Expires: (token) => (token.expiresAt ? <Time at={token.expiresAt} /> : 'At the next start'),
-              Actions: renderAction,
-            }}
-          />
-        )}
-      </QueryContent>
-      {dialog === 'create' ? (
-        <CreateDialog onCreated={setSecret} onClose={close} />
-      ) : (
-        dialog && <RevokeDialog token={dialog} onClose={close} />
-      )}
-    </SpaceBetween>
+    <ResourceTable
+      variant="h1"
+      title="Tokens"
+      description="Service tokens, CLI logins and browser sessions. Service tokens cannot vote."
+      empty="No tokens"
+      notice={secret && <SecretAlert secret={secret} onDismiss={() => setSecret(undefined)} />}
+      query={useFullList('list-tokens')}
+      getName={describe}
+      columns={{
+        Credential: (token) => describe(token) + (isCurrent(token) ? ' (this session)' : ''),
+        ID: (token) => token.id.slice(0, 12),
+        User: (token) => token.user,
+        Scopes: (token) => token.scopes?.join(', ') ?? '-',
+        Projects: (token) => token.projects?.join(', ') ?? '-',
+        Expires: (token) => (token.expiresAt ? <Time at={token.expiresAt} /> : 'At the next start'),
+      }}
+      create={{
+        'Create token':
+          canApprove(me) &&
+          ((onClose) => <FormDialog title="Create token" fields={fields} submit={create} onClose={onClose} />),
+      }}
+      edit={(token) => ({
+        Revoke:
+          !isCurrent(token) &&
+          token.origin !== 'start' &&
+          confirm('Revoke token', `The ${describe(token)} of ${token.user} stops working immediately.`, () =>
+            api.call('revoke-token', { params: { token: token.id } }),
+          ),
+      })}
+    />
   );
 }
 
 const fields: Field[] = [
   { name: 'name', label: 'Name', description: 'Shown in the audit log.', required: true },
+  {
+    name: 'scopes',
+    label: 'Scopes',
+    description: 'A token can never do more than you can.',
+    initial: 'read',
+    multiple: true,
+    choices: TokenScope.options.map((value) => ({
+      value,
+      label: value,
+      description: scopeDescriptions[value],
+      disabled: value === 'read',
+    })),
+  },
   { name: 'days', label: 'Days until it expires', options: ['1', '7', '30', '90', '365'], initial: '90' },
   projectsField,
 ];
-
-function CreateDialog({ onCreated, onClose }: { onCreated(secret: NewSecret): void; onClose(): void }): ReactNode {
-  const [scopes, setScopes] = useState<TokenScope[]>(['read']);
-  const submit = async ({ name = '', days, projects }: FormValues) => {
-    const body = { name, scopes, days: Number(days), projects: parseProjects(projects) };
-    const { token } = await api.call('create-token', { body });
-    const note = 'Set it as MENDGATE_TOKEN, or send it as a bearer token.';
-    onCreated({ title: `Service token ${name}`, note, values: { Token: token } });
-  };
-  return (
-    <FormDialog title="Create token" fields={fields} submit={submit} onClose={onClose}>
-      <FormField label="Scopes" description="A token can never do more than you can.">
-        {TokenScope.options.map((scope) => (
-          <Checkbox
-            key={scope}
-            checked={scopes.includes(scope)}
-            disabled={scope === 'read'}
-            description={scopeDescriptions[scope]}
-            onChange={({ detail }) =>
-              setScopes(detail.checked ? [...scopes, scope] : scopes.filter((other) => other !== scope))
-            }
-          >
-            {scope}
-          </Checkbox>
-        ))}
-      </FormField>
-    </FormDialog>
-  );
-}
-
-function RevokeDialog({ token, onClose }: { token: TokenView; onClose(): void }): ReactNode {
-  const submit = () => api.call('revoke-token', { params: { token: token.id } });
-  return (
-    <FormDialog title="Revoke token" fields={[]} submit={submit} onClose={onClose}>
-      <span>
-        The {describe(token)} of {token.user} stops working immediately.
-      </span>
-    </FormDialog>
-  );
-}

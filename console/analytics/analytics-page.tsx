@@ -7,17 +7,19 @@ import Tabs from '@cloudscape-design/components/tabs';
 import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useLocation, useParams, useSearchParams } from 'wouter';
+import type { MetricsReport } from '../../src/contracts/api/analytics.ts';
 import { Dataset } from '../../src/contracts/learning/episode.ts';
-import { datasetNotices } from '../../src/contracts/learning/format.ts';
-import { useRefreshReports } from '../api/analytics.ts';
+import { datasetNotices, listLearningMetrics, listOutcomeMetrics } from '../../src/contracts/learning/format.ts';
+import { useRefreshReports, useReport } from '../api/analytics.ts';
 import { api } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { canApprove, useCurrentUser, useSiteConfig } from '../app/session.ts';
-import { AutonomyTab } from './autonomy-tab.tsx';
-import { EpisodesTab } from './episodes-tab.tsx';
-import { OverviewTab } from './overview-tab.tsx';
-import { PatternsTab } from './patterns-tab.tsx';
-import { StrategiesTab } from './strategies-tab.tsx';
+import { EmptyState, QueryContent } from '../components/section.tsx';
+import { Autonomy } from './autonomy.tsx';
+import { CalibrationChart, CostChart, KeyMetrics, OutcomeChart, RecoveryChart, TrendChart } from './charts.tsx';
+import { Episodes } from './episodes.tsx';
+import { Patterns, RecurringCauses } from './patterns.tsx';
+import { Strategies } from './strategies.tsx';
 
 const periods = ['7', '30', '90'].map((id) => ({ id, text: `${id} days` }));
 const datasets = [
@@ -35,19 +37,27 @@ export function AnalyticsPage(): ReactNode {
   const [search] = useSearchParams();
   const dataset = Dataset.safeParse(search.get('dataset')).data ?? (demo ? 'demo' : 'live');
   const days = periods.find(({ id }) => id === search.get('days'))?.id ?? '30';
+  const period = { dataset, days };
   const tabs = [
-    { id: 'overview', label: 'Overview', content: <OverviewTab dataset={dataset} days={days} /> },
-    { id: 'patterns', label: 'Patterns', content: <PatternsTab dataset={dataset} days={days} /> },
-    { id: 'strategies', label: 'Strategies', content: <StrategiesTab dataset={dataset} /> },
-    { id: 'episodes', label: 'Episodes', content: <EpisodesTab dataset={dataset} /> },
-    { id: 'autonomy', label: 'Autonomy', content: <AutonomyTab dataset={dataset} /> },
+    { id: 'overview', label: 'Overview', content: <Overview {...period} /> },
+    {
+      id: 'fixes',
+      label: 'Fixes',
+      content: (
+        <div className="mg-stack">
+          <Strategies dataset={dataset} />
+          <Autonomy dataset={dataset} />
+        </div>
+      ),
+    },
+    { id: 'details', label: 'Details', content: <Details {...period} /> },
   ];
   const activeTab = tabs.find(({ id }) => id === tab)?.id ?? 'overview';
   const show = (changes: Record<string, string>, nextTab = activeTab) =>
     navigate(`/analytics/${nextTab}?${new URLSearchParams({ dataset, days, ...changes })}`);
   const actions = (
     <SpaceBetween direction="horizontal" size="s">
-      {['overview', 'patterns'].includes(activeTab) && (
+      {activeTab !== 'fixes' && (
         <SegmentedControl
           label="Period"
           options={periods}
@@ -84,6 +94,59 @@ export function AnalyticsPage(): ReactNode {
     </SpaceBetween>
   );
 }
+
+interface Period {
+  dataset: Dataset;
+  days: string;
+}
+
+function Metrics({ dataset, days, children }: Period & { children(report: MetricsReport): ReactNode }): ReactNode {
+  return (
+    <QueryContent query={useReport('get-learning-metrics', { query: { dataset, days } })} label="Metrics" lines={8}>
+      {(report) =>
+        report.episodes === 0 ? (
+          <EmptyState title="No fixes in this period">Results appear after a plan has run or was rejected.</EmptyState>
+        ) : (
+          <div className="mg-stack">{children(report)}</div>
+        )
+      }
+    </QueryContent>
+  );
+}
+
+const Overview = (period: Period): ReactNode => (
+  <Metrics {...period}>
+    {(report) => (
+      <>
+        <KeyMetrics metrics={listOutcomeMetrics(report)} />
+        <RecurringCauses {...period} />
+        <div className="mg-charts">
+          <OutcomeChart report={report} />
+          <RecoveryChart report={report} />
+        </div>
+      </>
+    )}
+  </Metrics>
+);
+
+const Details = (period: Period): ReactNode => (
+  <div className="mg-stack">
+    <Metrics {...period}>
+      {(report) => (
+        <>
+          <KeyMetrics metrics={listLearningMetrics(report)} />
+          <div className="mg-charts">
+            <TrendChart report={report} />
+            <CalibrationChart report={report} />
+            <CostChart days={period.days} />
+          </div>
+          <Patterns {...period} />
+        </>
+      )}
+    </Metrics>
+    <Episodes dataset={period.dataset} />
+  </div>
+);
 
 function LoadSampleButton({ onLoaded }: { onLoaded(): void }): ReactNode {
   const refresh = useRefreshReports();

@@ -124,11 +124,11 @@ export const useBacklog = () =>
     refetchInterval: 30_000,
   });
 
-/** Queries a configuration document and its ETag. */
+/** Queries a configuration document and its version. */
 export const useSetting = (name: string) =>
   useQuery({
     queryKey: queryKeys.setting(name),
-    queryFn: ({ signal }) => api.callWithEtag('get-setting', { params: { name }, signal }),
+    queryFn: ({ signal }) => api.call('get-setting', { params: { name }, signal }),
     // Do not replace the document while it is being edited.
     refetchOnWindowFocus: false,
   });

@@ -1,38 +1,78 @@
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { isOwner, useCurrentUser } from './session.ts';
 
-/** A page in the navigation and the command palette. */
+/** A page in the navigation, the settings or the command palette. */
 export interface PageLink {
-  group: string;
   href: string;
   name: string;
+  /** The navigation item that it belongs to. Navigation items have none. */
+  parent?: PageLink;
+  /** Its heading on the Settings page. */
+  group?: string;
+  description?: string;
   /** Opens the page when pressed after `g`. */
   key?: string;
   /** `tenant` pages show data that spans projects. */
   access?: 'owner' | 'tenant';
   /** Stays visible on a narrow screen while the menu is closed. */
   isPinned?: boolean;
+  /** A separate document, which the router cannot open. */
+  isExternal?: boolean;
 }
 
+const incidents: PageLink = { href: '/incidents', name: 'Incidents', key: 'i', isPinned: true };
+const runbooks: PageLink = { href: '/runbooks', name: 'Runbooks', key: 'r', isPinned: true };
+const settings: PageLink = { href: '/settings', name: 'Settings' };
+
+const listSettings = (group: string, rows: [id: string, name: string, description: string, PageLink['access']?][]) =>
+  rows.map(([id, name, description, access]): PageLink => {
+    return { href: `/settings/${id}`, name, description, group, parent: settings, ...(access && { access }) };
+  });
+
 const pages: readonly PageLink[] = [
-  { group: 'Respond', href: '/incidents', name: 'Incidents', key: 'i', isPinned: true },
-  { group: 'Respond', href: '/approvals', name: 'Approvals', key: 'a', isPinned: true },
-  { group: 'Respond', href: '/services', name: 'Services', key: 's', access: 'tenant' },
-  { group: 'Respond', href: '/silences', name: 'Silences', access: 'tenant' },
-  { group: 'Automate', href: '/runbooks', name: 'Runbooks', key: 'r', isPinned: true },
-  { group: 'Automate', href: '/executions', name: 'Executions', key: 'e' },
-  { group: 'Automate', href: '/knowledge', name: 'Knowledge', key: 'k' },
-  { group: 'Analyze', href: '/analytics', name: 'Analytics', access: 'tenant' },
-  { group: 'Analyze', href: '/llm-usage', name: 'LLM usage', access: 'tenant' },
-  { group: 'Integrate', href: '/clusters', name: 'Clusters' },
-  { group: 'Integrate', href: '/webhooks', name: 'Webhooks', access: 'owner' },
-  { group: 'Integrate', href: '/dead-letters', name: 'Dead letters', access: 'tenant' },
-  { group: 'Integrate', href: '/channels', name: 'Channels' },
-  { group: 'Integrate', href: '/connections', name: 'Connections' },
-  { group: 'Manage', href: '/projects', name: 'Projects' },
-  { group: 'Manage', href: '/users', name: 'Users', access: 'owner' },
-  { group: 'Manage', href: '/tokens', name: 'Tokens' },
-  { group: 'Manage', href: '/settings', name: 'Settings' },
+  incidents,
+  { href: '/approvals', name: 'Approvals', key: 'a', isPinned: true },
+  runbooks,
+  { href: '/services', name: 'Services', key: 's', access: 'tenant' },
+  { href: '/knowledge', name: 'Knowledge', key: 'k' },
+  { href: '/analytics', name: 'Analytics', access: 'tenant' },
+  settings,
+  { href: '/silences', name: 'Silences', parent: incidents, access: 'tenant' },
+  { href: '/executions', name: 'Executions', parent: runbooks, key: 'e' },
+  ...listSettings('Approval', [
+    ['mode', 'Operating mode', 'Whether fixes need approval, by namespace.'],
+    ['approvers', 'Approvers', 'Who approves a plan, and how many must.'],
+    ['freezes', 'Change freezes', 'Periods in which no fix starts.'],
+  ]),
+  ...listSettings('Alerts and notifications', [
+    ['webhooks', 'Alert webhooks', 'Where your monitoring sends alerts.', 'owner'],
+    ['dead-letters', 'Dead letters', 'Alerts that could not be parsed.', 'tenant'],
+    ['channels', 'Channels', 'Slack, Teams, PagerDuty and outgoing webhooks.'],
+  ]),
+  ...listSettings('Your systems', [
+    ['clusters', 'Clusters', 'The Kubernetes clusters that Mendgate can reach.'],
+    ['evidence-sources', 'Evidence sources', 'Metrics and stored logs for investigations.', 'owner'],
+    ['connections', 'Connections', 'Hosts, databases and APIs for runbooks.'],
+    ['repositories', 'Git repositories', 'Where fixes become pull requests.', 'owner'],
+  ]),
+  ...listSettings('Access', [
+    ['users', 'Users', 'Roles and sign-in.', 'owner'],
+    ['tokens', 'Tokens', 'Service tokens, CLI logins and sessions.'],
+    ['projects', 'Projects', 'Separate teams and tenants.'],
+  ]),
+  ...listSettings('Language model', [
+    ['llm', 'LLM', 'The provider, its budget and what it is sent.'],
+    ['llm-usage', 'LLM usage', 'Tokens and cost.', 'tenant'],
+  ]),
+  ...listSettings('Advanced', [['advanced', 'All settings (JSON)', 'Policy, guardrails, timeouts and the rest.']]),
+  {
+    href: '/docs',
+    name: 'API',
+    description: 'The HTTP API reference.',
+    group: 'Advanced',
+    parent: settings,
+    isExternal: true,
+  },
 ];
 
 /** Returns the pages that the signed-in user can open. */
@@ -42,6 +82,6 @@ export function usePages(): PageLink[] {
   return pages.filter(({ access }) => access === undefined || granted[access]);
 }
 
-/** Returns the page that a URL path belongs to. */
+/** Returns the most specific page that a URL path belongs to. */
 export const findPage = (path: string): PageLink | undefined =>
-  pages.find(({ href }) => href === `/${path.split('/')[1] || 'incidents'}`);
+  path === '/' ? incidents : pages.findLast(({ href }) => `${path}/`.startsWith(`${href}/`));

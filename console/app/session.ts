@@ -77,6 +77,7 @@ export function useSignOut(site: SiteConfig | undefined): () => Promise<void> {
 }
 
 /** Whether the user can approve or reject plans. The server enforces this independently. */
-export const canApprove = (me: CurrentUser): boolean => me.roles.includes('approver') || me.roles.includes('owner');
+export const canApprove = (me: Pick<CurrentUser, 'roles'>): boolean =>
+  me.roles.includes('approver') || me.roles.includes('owner');
 /** Whether the user has the owner role. */
 export const isOwner = (me: CurrentUser): boolean => me.roles.includes('owner');

@@ -1,10 +1,9 @@
 import Alert from '@cloudscape-design/components/alert';
-import Badge from '@cloudscape-design/components/badge';
 import Button from '@cloudscape-design/components/button';
 import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import {
   type ChannelHealth,
@@ -14,118 +13,61 @@ import {
 } from '../../src/contracts/channels/channel.ts';
 import { api } from '../api/client.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
-import { FormDialog } from '../components/form-dialog.tsx';
+import { confirm, FormDialog } from '../components/form-dialog.tsx';
+import { ResourceTable } from '../components/resource-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
-import { EmptyState, ErrorAlert, QueryContent, Section } from '../components/section.tsx';
+import { QueryContent, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { ChannelDialog } from './channel-dialog.tsx';
 
 /** Lets owners manage and test channels, and approvers link their Slack account. */
-export function ChannelsPage(): ReactNode {
-  const canEdit = isOwner(useCurrentUser());
-  const [isAdding, setAdding] = useState(false);
-  const channels = useQuery({
+export const ChannelsPage = (): ReactNode => (
+  <div className="mg-stack">
+    {isOwner(useCurrentUser()) ? <Channels /> : <Header variant="h1">Channels</Header>}
+    <SlackAccountSection />
+  </div>
+);
+
+function Channels(): ReactNode {
+  const query = useQuery({
     queryKey: ['channels'],
     queryFn: async ({ signal }) => (await api.call('list-channels', { signal })).items,
-    enabled: canEdit,
     refetchInterval: 15_000,
   });
-  const refresh = () => void channels.refetch();
-  const close = () => {
-    setAdding(false);
-    refresh();
-  };
-  const add = (
-    <Button variant="primary" onClick={() => setAdding(true)}>
-      Add channel
-    </Button>
-  );
   return (
-    <SpaceBetween size="l">
-      <Header
-        variant="h1"
-        description="Notifications to Slack, Teams, PagerDuty and webhooks."
-        actions={canEdit && add}
-      >
-        Channels
-      </Header>
-      {canEdit && (
-        <Section title="Destinations">
-          <QueryContent query={channels} label="Channels">
-            {(items) =>
-              items.length === 0 ? (
-                <EmptyState title="No channels">
-                  Add one so that your team sees approval requests without opening the console.
-                </EmptyState>
-              ) : (
-                <ul className="mg-evidence">
-                  {items.map((item) => (
-                    <ChannelItem key={item.name} channel={item} refresh={refresh} />
-                  ))}
-                </ul>
-              )
-            }
-          </QueryContent>
-        </Section>
-      )}
-      <SlackAccountSection />
-      {isAdding && <ChannelDialog existing={channels.data ?? []} onClose={close} />}
-    </SpaceBetween>
-  );
-}
-
-function ChannelItem({ channel, refresh }: { channel: ChannelStatus; refresh(): void }): ReactNode {
-  const { name, spec } = channel;
-  const [dialog, open] = useState<'edit' | 'remove'>();
-  const test = useMutation({
-    mutationFn: () => api.call('test-channel', { params: { channel: name } }),
-    onSuccess: refresh,
-  });
-  const close = () => {
-    open(undefined);
-    refresh();
-  };
-  const actions = (
-    <SpaceBetween direction="horizontal" size="xs">
-      <Button ariaLabel={`Send test to ${name}`} loading={test.isPending} onClick={() => test.mutate()}>
-        Send test
-      </Button>
-      <Button ariaLabel={`Edit ${name}`} onClick={() => open('edit')}>
-        Edit
-      </Button>
-      <Button ariaLabel={`Remove ${name}`} onClick={() => open('remove')}>
-        Remove
-      </Button>
-    </SpaceBetween>
-  );
-  return (
-    <li>
-      <Header variant="h3" actions={actions}>
-        {name}
-      </Header>
-      <span>
-        <Badge>{spec.type}</Badge> <InlineText text={`${formatDestination(spec)} · ${formatRouting(spec)}`} />
-      </span>
-      <div role="status">
-        <Health {...channel.health} />
-      </div>
-      <Undelivered {...channel} />
-      {test.error && <ErrorAlert header="The test could not run" error={test.error} />}
-      {dialog === 'edit' && <ChannelDialog current={channel} existing={[]} onClose={close} />}
-      {dialog === 'remove' && (
-        <FormDialog
-          title="Remove channel"
-          fields={[]}
-          submit={() => api.call('delete-channel', { params: { channel: name } })}
-          onClose={close}
-        >
-          <span>
-            Nothing more is sent to {name}. The credential {spec.credential} is kept.
-          </span>
-        </FormDialog>
-      )}
-    </li>
+    <ResourceTable
+      variant="h1"
+      title="Channels"
+      description="Notifications to Slack, Teams, PagerDuty and webhooks. A test sends a message."
+      empty="No channels"
+      hint="Add one so that your team sees approval requests without opening the console."
+      query={query}
+      getName={({ name }) => name}
+      columns={{
+        Name: ({ name }) => name,
+        Type: ({ spec }) => spec.type,
+        Destination: ({ spec }) => formatDestination(spec),
+        Receives: ({ spec }) => formatRouting(spec),
+        Status: (channel) => (
+          <div role="status">
+            <Health {...channel.health} />
+            <Undelivered {...channel} />
+          </div>
+        ),
+      }}
+      create={{ 'Add channel': (onClose) => <ChannelDialog existing={query.data ?? []} onClose={onClose} /> }}
+      // The Status column shows the result.
+      test={(channel) => api.call('test-channel', { params: { channel } }).then(() => [])}
+      edit={(item) => ({
+        Edit: (onClose) => <ChannelDialog current={item} existing={[]} onClose={onClose} />,
+        Remove: confirm(
+          'Remove channel',
+          `Nothing more is sent to ${item.name}. The credential ${item.spec.credential} is kept.`,
+          () => api.call('delete-channel', { params: { channel: item.name } }),
+        ),
+      })}
+    />
   );
 }
 

@@ -23,11 +23,11 @@ export function CommandDialogs({ dialog, onChange }: Props): ReactNode {
   const create = { name: 'Create incident', detail: 'Action', keys: 'n', run: () => onChange('create-incident') };
   const commands: Command[] = [
     ...(canApprove(useCurrentUser()) ? [create] : []),
-    ...usePages().map(({ name, group, key, href }) => ({
+    ...usePages().map(({ name, parent, key, href, isExternal }) => ({
       name,
-      detail: group,
+      detail: parent?.name ?? 'Page',
       keys: key && `g ${key}`,
-      run: () => navigate(href),
+      run: () => (isExternal ? location.assign(href) : navigate(href)),
     })),
     { name: 'Keyboard shortcuts', detail: 'Help', keys: '?', run: () => onChange('help') },
   ];

@@ -1,16 +1,27 @@
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
+import Checkbox from '@cloudscape-design/components/checkbox';
 import FormField from '@cloudscape-design/components/form-field';
 import Input from '@cloudscape-design/components/input';
 import Modal from '@cloudscape-design/components/modal';
+import RadioGroup from '@cloudscape-design/components/radio-group';
 import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { ErrorAlert } from './section.tsx';
+import { InlineText } from './untrusted-text.tsx';
 
-/** A text field, or a select if it has `options`. */
+/** A radio button or checkbox. */
+export interface Choice {
+  value: string;
+  label: string;
+  description?: string;
+  disabled?: boolean;
+}
+
+/** A text field, a select if it has `options`, or radio buttons if it has `choices`. */
 export interface Field {
   name: string;
   label: string;
@@ -22,6 +33,10 @@ export interface Field {
   code?: boolean;
   /** Turns off autofill and spell checking, and hides a single-line value. */
   secret?: boolean;
+  type?: 'number' | 'datetime-local';
+  choices?: readonly Choice[];
+  /** Shows the choices as checkboxes. The value is a comma-separated list. */
+  multiple?: boolean;
   options?: readonly string[];
   /** The label of an extra option that leaves the select blank. */
   blankOption?: string;
@@ -38,6 +53,8 @@ interface FormDialogProps {
   /** A function lets the fields depend on what has been entered. */
   fields: readonly Field[] | ((edits: FormValues) => readonly Field[]);
   children?: ReactNode;
+  /** Shows the effect of valid input below the fields. */
+  preview?: ((values: FormValues) => ReactNode) | undefined;
   /** Disables the submit button, for input among the children. */
   disabled?: boolean;
   submit(values: FormValues): Promise<unknown>;
@@ -45,15 +62,14 @@ interface FormDialogProps {
 }
 
 /** A modal form. If the request fails, it stays open and shows the error. */
-export function FormDialog({ title, fields: source, children, disabled, submit, onClose }: FormDialogProps): ReactNode {
+export function FormDialog(props: FormDialogProps): ReactNode {
+  const { title, fields: source, children, preview, disabled, submit, onClose } = props;
   const [edits, setEdits] = useState<FormValues>({});
   const fields = typeof source === 'function' ? source(edits) : source;
   const getValue = ({ name, initial }: Field) => edits[name] ?? initial ?? '';
   const filled = fields.filter((field) => getValue(field).trim() !== '');
-  const mutation = useMutation({
-    mutationFn: () => submit(Object.fromEntries(filled.map((field) => [field.name, getValue(field).trim()]))),
-    onSuccess: onClose,
-  });
+  const values = Object.fromEntries(filled.map((field) => [field.name, getValue(field).trim()]));
+  const mutation = useMutation({ mutationFn: () => submit(values), onSuccess: onClose });
   const isInvalid = fields.some((field) =>
     filled.includes(field) ? field.validate?.(getValue(field)) : field.required,
   );
@@ -88,7 +104,7 @@ export function FormDialog({ title, fields: source, children, disabled, submit, 
             key={field.name}
             label={field.label}
             description={field.description}
-            constraintText={field.required && 'Required'}
+            constraintText={field.required && !field.choices && 'Required'}
             errorText={filled.includes(field) && field.validate?.(getValue(field))}
           >
             <Control
@@ -98,11 +114,22 @@ export function FormDialog({ title, fields: source, children, disabled, submit, 
             />
           </FormField>
         ))}
+        {!isInvalid && preview?.(values)}
         {mutation.error && <ErrorAlert header="The request failed" error={mutation.error} />}
       </SpaceBetween>
     </Modal>
   );
 }
+
+/** Returns the checked values of a field with `multiple`. */
+export const splitChoices = (value = ''): string[] => value.split(',').filter(Boolean);
+
+/** Returns a function that renders a confirmation. */
+export const confirm = (title: string, text: string, submit: () => Promise<unknown>) => (onClose: () => void) => (
+  <FormDialog title={title} fields={[]} submit={submit} onClose={onClose}>
+    <InlineText text={text} maxLength={1000} />
+  </FormDialog>
+);
 
 /** The input that suits a field. */
 export function Control({
@@ -115,6 +142,25 @@ export function Control({
   onChange(value: string): void;
 }): ReactNode {
   const blank = field.blankOption === undefined ? undefined : { value: '', label: field.blankOption };
+  const { choices } = field;
+  if (choices && !field.multiple)
+    return <RadioGroup items={choices} value={value} onChange={({ detail }) => onChange(detail.value)} />;
+  if (choices) {
+    const checked = splitChoices(value);
+    const toggle = (toggled: string) =>
+      choices.map((choice) => choice.value).filter((other) => checked.includes(other) !== (other === toggled));
+    return choices.map(({ value: id, label, ...rest }) => (
+      <Checkbox
+        key={id}
+        {...rest}
+        controlId={`${field.name}-${id}`}
+        checked={checked.includes(id)}
+        onChange={() => onChange(toggle(id).join())}
+      >
+        {label}
+      </Checkbox>
+    ));
+  }
   if (field.options)
     return (
       <Select
@@ -135,6 +181,7 @@ export function Control({
     <Input
       {...privacy}
       type={field.secret ? 'password' : 'text'}
+      nativeInputAttributes={field.type ? { type: field.type } : {}}
       value={value}
       onChange={({ detail }) => onChange(detail.value)}
     />

@@ -43,7 +43,8 @@ export function Section({ title, info, description, actions, children }: Section
   );
 }
 
-interface QueryState<T> {
+/** The part of a query that rendering needs. */
+export interface QueryState<T> {
   data: T | undefined;
   error: Error | null;
   refetch(): unknown;

@@ -1,10 +1,5 @@
-import Badge from '@cloudscape-design/components/badge';
-import Button from '@cloudscape-design/components/button';
-import Header from '@cloudscape-design/components/header';
-import SpaceBetween from '@cloudscape-design/components/space-between';
-import StatusIndicator from '@cloudscape-design/components/status-indicator';
-import { useMutation, useQuery } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { useQuery } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
 import { formatIssues } from '../../src/contracts/common/errors.ts';
 import {
   ConnectRepositoryRequest,
@@ -16,100 +11,52 @@ import {
 } from '../../src/contracts/gitops/repository.ts';
 import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
-import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
-import { EmptyState, ErrorAlert, QueryContent, Section } from '../components/section.tsx';
+import { confirm, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { ResourceTable } from '../components/resource-table.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 
-/** The open dialog. Without a repository, it adds one. */
-type Dialog = { repository?: Repository } | { removed: Repository };
-
-/** Manages and tests the Git repositories in which Mendgate opens pull requests. It is for owners. */
-export function RepositoriesSection(): ReactNode {
-  const [dialog, open] = useState<Dialog>();
+/** Lets owners manage and test the Git repositories in which Mendgate opens pull requests. */
+export function RepositoriesPage(): ReactNode {
   const query = useQuery({
     queryKey: queryKeys.repositories,
     queryFn: async ({ signal }) => (await api.call('list-repositories', { signal })).items,
   });
-  const close = () => {
-    open(undefined);
-    void query.refetch();
-  };
-  return (
-    <Section title="Git repositories" actions={<Button onClick={() => open({})}>Add repository</Button>}>
-      <QueryContent query={query} label="Git repositories">
-        {(items) =>
-          items.length === 0 ? (
-            <EmptyState title="No repositories">
-              Add one to fix Argo CD and Flux workloads through pull requests.
-            </EmptyState>
-          ) : (
-            <ul className="mg-evidence">
-              {/* The key discards a test result when the repository changes. */}
-              {items.map((item) => (
-                <RepositoryItem key={JSON.stringify(item)} repository={item} open={open} />
-              ))}
-            </ul>
-          )
-        }
-      </QueryContent>
-      {dialog && !('removed' in dialog) && (
-        <RepositoryDialog current={dialog.repository} existing={query.data ?? []} onClose={close} />
-      )}
-      {dialog && 'removed' in dialog && (
-        <FormDialog
-          title="Remove repository"
-          fields={[]}
-          submit={() => api.call('disconnect-repository', { params: { repository: dialog.removed.id } })}
-          onClose={close}
-        >
-          <span>
-            Mendgate will no longer open or follow pull requests in {dialog.removed.url}. Revoke its token at the
-            provider too.
-          </span>
-        </FormDialog>
-      )}
-    </Section>
-  );
-}
-
-function RepositoryItem({ repository, open }: { repository: Repository; open(dialog: Dialog): void }): ReactNode {
-  const { id, provider, url, mappings } = repository;
-  const test = useMutation({ mutationFn: () => api.call('test-repository', { params: { repository: id } }) });
-  const actions = (
-    <SpaceBetween direction="horizontal" size="xs">
-      <Button ariaLabel={`Test repository ${id}`} loading={test.isPending} onClick={() => test.mutate()}>
-        Test
-      </Button>
-      <Button ariaLabel={`Edit repository ${id}`} onClick={() => open({ repository })}>
-        Edit
-      </Button>
-      <Button ariaLabel={`Remove repository ${id}`} onClick={() => open({ removed: repository })}>
-        Remove
-      </Button>
-    </SpaceBetween>
+  const edit = (current?: Repository) => (onClose: () => void) => (
+    <RepositoryDialog current={current} existing={query.data ?? []} onClose={onClose} />
   );
   return (
-    <li>
-      <Header variant="h3" actions={actions}>
-        {id}
-      </Header>
-      <span>
-        <Badge>{provider}</Badge> <InlineText text={url} />
-      </span>
-      {mappings.map((mapping) => (
-        <div key={formatMapping(mapping)}>
-          <InlineText text={describeMapping(mapping)} />
-        </div>
-      ))}
-      <div role="status">
-        {test.data && (
-          <StatusIndicator type={test.data.ok ? 'success' : 'error'}>
-            <InlineText text={test.data.message} />
-          </StatusIndicator>
-        )}
-      </div>
-      {test.error && <ErrorAlert header="The test could not run" error={test.error} />}
-    </li>
+    <ResourceTable
+      variant="h1"
+      title="Git repositories"
+      description="A fix for a workload that is defined in one of these becomes a pull request."
+      empty="No repositories"
+      hint="Add one to fix Argo CD and Flux workloads through pull requests."
+      query={query}
+      getName={({ id }) => id}
+      columns={{
+        Name: ({ id }) => id,
+        Provider: ({ provider }) => provider,
+        URL: ({ url }) => url,
+        Mappings: ({ mappings }) =>
+          mappings.length === 0
+            ? '-'
+            : mappings.map((mapping) => (
+                <div key={formatMapping(mapping)}>
+                  <InlineText text={describeMapping(mapping)} />
+                </div>
+              )),
+      }}
+      create={{ 'Add repository': edit() }}
+      test={async (repository) => [await api.call('test-repository', { params: { repository } })]}
+      edit={(item) => ({
+        Edit: edit(item),
+        Remove: confirm(
+          'Remove repository',
+          `Mendgate will no longer open or follow pull requests in ${item.url}. Revoke its token at the provider too.`,
+          () => api.call('disconnect-repository', { params: { repository: item.id } }),
+        ),
+      })}
+    />
   );
 }
 

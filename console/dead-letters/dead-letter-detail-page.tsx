@@ -30,8 +30,8 @@ export function DeadLetterDetailPage(): ReactNode {
     <SpaceBetween size="m">
       <BreadcrumbGroup
         items={[
-          { text: 'Dead letters', href: '/dead-letters' },
-          { text: toDisplayLine(id, 40), href: `/dead-letters/${id}` },
+          { text: 'Dead letters', href: '/settings/dead-letters' },
+          { text: toDisplayLine(id, 40), href: `/settings/dead-letters/${id}` },
         ]}
         onFollow={followLink}
         ariaLabel="Breadcrumbs"

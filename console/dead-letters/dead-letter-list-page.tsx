@@ -49,7 +49,7 @@ const DeadLetterItems = ({ items }: { items: DeadLetterList['items'] }): ReactNo
   <ul className="mg-evidence">
     {items.map(({ id, at, reason, source, webhook, replayedAt }) => (
       <li key={id}>
-        <RouterLink href={`/dead-letters/${id}`} fontSize="heading-s">
+        <RouterLink href={`/settings/dead-letters/${id}`} fontSize="heading-s">
           <InlineText text={reason} maxLength={200} />
         </RouterLink>
         <span>

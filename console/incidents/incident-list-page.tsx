@@ -14,6 +14,7 @@ import {
 } from '../api/incident-list.ts';
 import { useApprovalRequests } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
+import { PageButton } from '../app/navigation.tsx';
 import { usePreference } from '../app/preferences.ts';
 import { canApprove, isOwner, useCurrentUser, useSiteConfig } from '../app/session.ts';
 import { useShortcuts } from '../app/use-shortcuts.ts';
@@ -91,6 +92,7 @@ function IncidentList({ list }: { list: IncidentListQuery }): ReactNode {
           actions={
             <SpaceBetween direction="horizontal" size="xs">
               <Button iconName="refresh" ariaLabel="Refresh the list" onClick={refresh} />
+<PageButton href="/silences" />
               <CreateIncidentButton />
             </SpaceBetween>
           }
@@ -208,7 +210,7 @@ function EmptyList({
     <EmptyState title="No incidents">
       An incident opens when your monitoring sends an alert.{' '}
       {isOwner(me) && (
-        <RouterLink href="/webhooks" variant="primary">
+        <RouterLink href="/settings/webhooks" variant="primary">
           Connect an alert source
         </RouterLink>
       )}

@@ -16,20 +16,25 @@ export function SetupChecklist({ hasAlerts, onHide }: { hasAlerts: boolean; onHi
     {
       title: 'Connect a cluster',
       hint: 'Read access is enough to diagnose.',
-      href: '/clusters',
+      href: '/settings/clusters',
       isDone: clusters.length > 0,
     },
-    { title: 'Receive an alert', hint: 'Point your monitoring at a webhook.', href: '/webhooks', isDone: hasAlerts },
+    {
+      title: 'Receive an alert',
+      hint: 'Point your monitoring at a webhook.',
+      href: '/settings/webhooks',
+      isDone: hasAlerts,
+    },
     {
       title: 'Get notified',
       hint: 'Add Slack, Teams or PagerDuty.',
-      href: '/channels',
+      href: '/settings/channels',
       isDone: channels.items.length > 0,
     },
     {
       title: 'Invite your team',
       hint: 'Choose who can approve fixes.',
-      href: '/users',
+      href: '/settings/users',
       isDone: users.items.length > 1,
     },
   ];

@@ -3,9 +3,6 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import Tabs from '@cloudscape-design/components/tabs';
 import type { ReactNode } from 'react';
 import { useLocation, useParams } from 'wouter';
-import { useKnowledgeGraph } from '../api/knowledge.ts';
-import { EmptyState, QueryContent, Section } from '../components/section.tsx';
-import { SolutionList } from './citations.tsx';
 import { DocumentsTab } from './documents-tab.tsx';
 import { SearchTab } from './search-tab.tsx';
 import { UploadTab } from './upload-tab.tsx';
@@ -15,7 +12,6 @@ const tabs = [
   { id: 'documents', label: 'Documents', content: <DocumentsTab /> },
   // Stays mounted, so that the progress of an upload survives a change of tab.
   { id: 'upload', label: 'Upload', content: <UploadTab />, contentRenderStrategy: 'lazy' },
-  { id: 'fixes', label: 'Known fixes', content: <KnownFixesTab /> },
 ] as const;
 
 /** The knowledge base. The active tab is part of the URL. */
@@ -34,25 +30,5 @@ export function KnowledgePage(): ReactNode {
         onChange={({ detail }) => navigate(`/knowledge/${detail.activeTabId}`)}
       />
     </SpaceBetween>
-  );
-}
-
-function KnownFixesTab(): ReactNode {
-  const graph = useKnowledgeGraph();
-  return (
-    <Section
-      title="Known fixes"
-      description="The actions that Mendgate has run for each cause, and how often recovery was verified."
-    >
-      <QueryContent query={graph} label="Known fixes">
-        {({ solutions }) =>
-          solutions.length === 0 ? (
-            <EmptyState title="No fixes yet">A fix appears here after its plan has run.</EmptyState>
-          ) : (
-            <SolutionList solutions={solutions} />
-          )
-        }
-      </QueryContent>
-    </Section>
   );
 }

@@ -5,11 +5,11 @@ import Header from '@cloudscape-design/components/header';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SegmentedControl from '@cloudscape-design/components/segmented-control';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import Table from '@cloudscape-design/components/table';
 import { type ReactNode, useState } from 'react';
 import type { LlmUsageReport } from '../../src/contracts/api/llm.ts';
 import type { LlmTotals } from '../../src/contracts/llm/call.ts';
 import { useLlmUsage } from '../api/llm.ts';
+import { DataTable } from '../components/data-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
 import { formatCost, formatCount, formatPercent, formatUsd, pluralize } from '../view-models/format.ts';
@@ -34,7 +34,7 @@ export function LlmUsagePage(): ReactNode {
         description={
           <>
             Costs are estimated from the prices in the{' '}
-            <RouterLink href="/settings/llm" variant="primary">
+            <RouterLink href="/settings/advanced/llm" variant="primary">
               LLM settings
             </RouterLink>
             . Days are in UTC.
@@ -140,21 +140,18 @@ interface UsageTableProps {
 }
 
 const UsageTable = ({ title, heading, rows }: UsageTableProps): ReactNode => (
-  <Table<UsageTableProps['rows'][number]>
-    header={<Header>{title}</Header>}
-    ariaLabels={{ tableLabel: title }}
+  <DataTable
+    title={title}
+    empty="No calls"
     items={rows}
-    columnDefinitions={[
-      { header: heading, isRowHeader: true, width: 290, cell: ({ name }) => name },
-      { header: 'Calls', cell: ({ calls }) => formatCount(calls) },
-      { header: 'Input tokens', cell: ({ inputTokens }) => formatCount(inputTokens) },
-      { header: 'Output tokens', cell: ({ outputTokens }) => formatCount(outputTokens) },
-      { header: 'Cost', cell: formatCost },
-      {
-        header: 'With only the strong model',
-        cell: ({ baselineCostUsd }) => (baselineCostUsd === 0 ? '–' : formatUsd(baselineCostUsd)),
-      },
-      { header: 'Saved', cell: formatSavings },
-    ]}
+    columns={{
+      [heading]: ({ name }) => name,
+      Calls: ({ calls }) => formatCount(calls),
+      'Input tokens': ({ inputTokens }) => formatCount(inputTokens),
+      'Output tokens': ({ outputTokens }) => formatCount(outputTokens),
+      Cost: formatCost,
+      'With only the strong model': ({ baselineCostUsd }) => (baselineCostUsd === 0 ? '–' : formatUsd(baselineCostUsd)),
+      Saved: formatSavings,
+    }}
   />
 );

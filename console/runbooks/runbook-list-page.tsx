@@ -4,16 +4,17 @@ import Checkbox from '@cloudscape-design/components/checkbox';
 import Container from '@cloudscape-design/components/container';
 import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import Table, { type TableProps } from '@cloudscape-design/components/table';
 import TextFilter from '@cloudscape-design/components/text-filter';
 import { type ReactNode, useState } from 'react';
 import { useLocation } from 'wouter';
 import type { Runbook } from '../../src/contracts/runbooks/runbook.ts';
 import { useRunbooks } from '../api/runbooks.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
+import { PageButton } from '../app/navigation.tsx';
 import { canApprove, useCurrentUser } from '../app/session.ts';
+import { type Columns, Rows } from '../components/data-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
-import { EmptyState, QueryContent } from '../components/section.tsx';
+import { QueryContent } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { RunbookStatus } from './runbook-view.tsx';
@@ -21,27 +22,22 @@ import { RunbookStatus } from './runbook-view.tsx';
 const listTriggers = ({ latestMatch }: Runbook): string =>
   latestMatch === undefined ? 'Run by hand' : ((latestMatch.alerts ?? latestMatch.causes)?.join(', ') ?? 'A condition');
 
-const columns: TableProps.ColumnDefinition<Runbook>[] = [
-  {
-    header: 'Runbook',
-    isRowHeader: true,
-    minWidth: 240,
-    cell: ({ name, title }) => (
-      <>
-        <RouterLink href={`/runbooks/${name}`} variant="primary">
-          <InlineText text={title} />
-        </RouterLink>
-        <Box variant="small" display="block">
-          {name}
-        </Box>
-      </>
-    ),
-  },
-  { header: 'Status', minWidth: 180, cell: (runbook) => <RunbookStatus runbook={runbook} /> },
-  { header: 'Matches', minWidth: 200, cell: (runbook) => <InlineText text={listTriggers(runbook)} maxLength={120} /> },
-  { header: 'Drafted from', cell: ({ origin }) => (origin?.method === 'llm' ? 'LLM' : (origin?.method ?? '-')) },
-  { header: 'Updated', cell: ({ updatedAt }) => <Time at={updatedAt} /> },
-];
+const columns: Columns<Runbook> = {
+  Runbook: ({ name, title }) => (
+    <>
+      <RouterLink href={`/runbooks/${name}`} variant="primary">
+        <InlineText text={title} />
+      </RouterLink>
+      <Box variant="small" display="block">
+        {name}
+      </Box>
+    </>
+  ),
+  Status: (runbook) => <RunbookStatus runbook={runbook} />,
+  Matches: (runbook) => <InlineText text={listTriggers(runbook)} maxLength={120} />,
+  'Drafted from': ({ origin }) => (origin?.method === 'llm' ? 'LLM' : (origin?.method ?? '-')),
+  Updated: ({ updatedAt }) => <Time at={updatedAt} />,
+};
 
 /** Lists runbooks, starting with the drafts that wait for review. */
 export function RunbookListPage(): ReactNode {
@@ -58,7 +54,12 @@ export function RunbookListPage(): ReactNode {
       <Header
         variant="h1"
         description="Only a version that an owner has activated can run."
-        actions={canEdit && <Button onClick={() => navigate('/runbooks/_new')}>Create runbook</Button>}
+        actions={
+          <SpaceBetween direction="horizontal" size="xs">
+            <PageButton href="/executions" />
+            {canEdit && <Button onClick={() => navigate('/runbooks/_new')}>Create runbook</Button>}
+          </SpaceBetween>
+        }
       >
         Runbooks
       </Header>
@@ -75,18 +76,12 @@ export function RunbookListPage(): ReactNode {
           </Checkbox>
           <QueryContent query={query} label="Runbooks">
             {(runbooks) => (
-              <Table
-                variant="embedded"
-                wrapLines
-                trackBy="name"
-                ariaLabels={{ tableLabel: 'Runbooks' }}
+              <Rows
+                title="Runbooks"
                 items={runbooks.filter(isShown).sort((a, b) => b.unreviewed - a.unreviewed)}
-                columnDefinitions={columns}
-                empty={
-                  <EmptyState title="No runbooks found">
-                    Create one, or draft one on the Resolution tab of an incident.
-                  </EmptyState>
-                }
+                columns={columns}
+                empty="No runbooks found"
+                hint="Create one, or draft one from an incident."
               />
             )}
           </QueryContent>

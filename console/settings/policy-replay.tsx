@@ -2,22 +2,20 @@ import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Header from '@cloudscape-design/components/header';
 import Link from '@cloudscape-design/components/link';
-import Pagination from '@cloudscape-design/components/pagination';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
-import Table, { type TableProps } from '@cloudscape-design/components/table';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { type PolicyOutcome, verdictLabels } from '../../src/contracts/api/policy.ts';
 import { describeReplay, type ReplayReport, runReplay } from '../../src/contracts/api/policy-replay.ts';
 import { Policy } from '../../src/contracts/remediation/policy.ts';
 import { api, toApiError } from '../api/client.ts';
+import { type Columns, Rows } from '../components/data-table.tsx';
 import { ErrorAlert } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 
 /** The replay repeats after each edit. The CLI covers longer histories. */
 const maxIncidents = 1000;
-const pageSize = 5;
 
 /** Returns why the server would refuse a policy. Other failures are left for the replay to show. */
 export async function findPolicyError(text: string): Promise<string | undefined> {
@@ -73,46 +71,23 @@ export function PolicyReplay({ report, error, done, isRunning }: ReturnType<type
           <Box color="text-body-secondary">Make a valid change to see its effect.</Box>
         )}
       </div>
-      {report !== undefined && report.changes.length > 0 && <ChangeTable changes={report.changes} />}
+      {report !== undefined && report.changes.length > 0 && (
+        <Rows title="Changed decisions" empty="No changes" items={report.changes} columns={columns} pageSize={5} />
+      )}
     </SpaceBetween>
   );
 }
 
 const formatOutcome = ({ verdict, band }: PolicyOutcome) => `${verdictLabels[verdict]} (${band})`;
 
-const columns: TableProps.ColumnDefinition<ReplayReport['changes'][number]>[] = [
-  {
-    header: 'Plan',
-    // A new tab keeps the draft.
-    cell: ({ incident, title }) => (
-      <Link href={`/incidents/${incident}`} target="_blank">
-        <InlineText text={title} maxLength={200} />
-      </Link>
-    ),
-  },
-  { header: 'Saved policy', cell: ({ before }) => formatOutcome(before) },
-  { header: 'Draft', cell: ({ after }) => formatOutcome(after) },
-  { header: 'Reason', cell: ({ after }) => after.reason },
-];
-
-function ChangeTable({ changes }: Pick<ReplayReport, 'changes'>): ReactNode {
-  const [page, setPage] = useState(1);
-  const pagination = (
-    <Pagination
-      currentPageIndex={page}
-      pagesCount={Math.ceil(changes.length / pageSize)}
-      ariaLabels={{ nextPageLabel: 'Next page', previousPageLabel: 'Previous page' }}
-      onChange={({ detail }) => setPage(detail.currentPageIndex)}
-    />
-  );
-  return (
-    <Table
-      variant="embedded"
-      wrapLines
-      ariaLabels={{ tableLabel: 'Changed decisions' }}
-      columnDefinitions={columns}
-      items={changes.slice((page - 1) * pageSize, page * pageSize)}
-      pagination={changes.length > pageSize && pagination}
-    />
-  );
-}
+const columns: Columns<ReplayReport['changes'][number]> = {
+  // A new tab keeps the draft.
+  Plan: ({ incident, title }) => (
+    <Link href={`/incidents/${incident}`} target="_blank">
+      <InlineText text={title} maxLength={200} />
+    </Link>
+  ),
+  'Saved policy': ({ before }) => formatOutcome(before),
+  Draft: ({ after }) => formatOutcome(after),
+  Reason: ({ after }) => after.reason,
+};

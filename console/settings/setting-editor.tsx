@@ -4,25 +4,23 @@ import Button from '@cloudscape-design/components/button';
 import FormField from '@cloudscape-design/components/form-field';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { json } from '@codemirror/lang-json';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useCallback, useState } from 'react';
 import type * as z from 'zod';
 import type { Setting } from '../../src/contracts/api/settings.ts';
 import type { SettingName } from '../../src/contracts/config/settings.ts';
-import { api, toApiError } from '../api/client.ts';
-import { queryKeys } from '../api/queries.ts';
-import { useNotifications } from '../app/notifications.tsx';
+import { toApiError } from '../api/client.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
 import { CodeEditor, type EditorProblem } from '../components/code-editor.tsx';
 import { ErrorAlert } from '../components/section.tsx';
 import { TextBlock } from '../components/untrusted-text.tsx';
 import { locateProblem, validateSettingDraft } from '../view-models/setting-validation.ts';
 import { findPolicyError, PolicyReplay, usePolicyReplay } from './policy-replay.tsx';
+import { InvalidSettingAlert, useSaveSetting } from './save-setting.tsx';
 
 interface EditorProps {
   name: SettingName;
   setting: z.infer<typeof Setting>;
-  etag: string;
 }
 
 /** Shows a document, and lets owners edit it. */
@@ -36,11 +34,7 @@ export function SettingEditor(props: EditorProps): ReactNode {
         {setting.version === 0 ? 'Default' : `Version ${setting.version}`} · sha256{' '}
         <span className="mg-code">{setting.sha256.slice(0, 16)}…</span>
       </Box>
-      {'problem' in setting && (
-        <Alert type="error" header="Work that needs this setting fails until it is corrected">
-          {setting.problem}
-        </Alert>
-      )}
+      {'problem' in setting && <InvalidSettingAlert problem={setting.problem} />}
       {isEditing ? (
         <DraftEditor {...props} onClose={() => setEditing(false)} />
       ) : (
@@ -76,26 +70,12 @@ function useDraft(name: SettingName, initial: string) {
   return { text, setText, validate, isValid, error: check.data };
 }
 
-/** Saves with `If-Match` to detect concurrent edits. */
-function useSaveSetting(name: SettingName, etag: string, onSaved: () => void) {
-  const client = useQueryClient();
-  const { notify } = useNotifications();
-  return useMutation({
-    mutationFn: (text: string) => api.call('put-setting', { params: { name }, ifMatch: etag, body: JSON.parse(text) }),
-    onSuccess: ({ version }) => {
-      onSaved();
-      notify({ type: 'success', header: `Saved: ${name}, version ${version}` });
-    },
-    onSettled: () => client.invalidateQueries({ queryKey: queryKeys.setting(name) }),
-  });
-}
-
-function DraftEditor({ name, setting, etag, onClose }: EditorProps & { onClose(): void }): ReactNode {
-  const [base] = useState({ text: JSON.stringify(setting.document, null, 2), etag });
+function DraftEditor({ name, setting, onClose }: EditorProps & { onClose(): void }): ReactNode {
+  const [base] = useState({ text: JSON.stringify(setting.document, null, 2), version: setting.version });
   const { text, setText, validate, isValid, error } = useDraft(name, base.text);
-  const save = useSaveSetting(name, base.etag, onClose);
+  const save = useSaveSetting(name, base.version);
   const replay = usePolicyReplay(text, name === 'policy' && isValid && text !== base.text);
-  const isStale = base.etag !== etag;
+  const isStale = !save.isPending && base.version !== setting.version;
   return (
     <SpaceBetween size="s">
       <FormField description="JSON. Problems are marked as you type." errorText={error} stretch>
@@ -121,7 +101,7 @@ function DraftEditor({ name, setting, etag, onClose }: EditorProps & { onClose()
           variant="primary"
           disabled={!isValid || isStale || replay.isRunning}
           loading={save.isPending}
-          onClick={() => save.mutate(text)}
+          onClick={() => save.mutate(JSON.parse(text), { onSuccess: onClose })}
         >
           Save as a new version
         </Button>

@@ -1,5 +1,5 @@
 import { sanitizeLine } from '../../src/contracts/common/text.ts';
-import { type Instant, toMillis } from '../../src/contracts/common/time.ts';
+import { formatDuration, type Instant, toMillis } from '../../src/contracts/common/time.ts';
 import type { LlmCharge } from '../../src/contracts/llm/call.ts';
 import type { Target } from '../../src/contracts/remediation/plan.ts';
 
@@ -28,11 +28,12 @@ const timeUnits: readonly [unit: Intl.RelativeTimeFormatUnit, seconds: number][]
   ['second', 1],
 ];
 
-/** Formats a time relative to `now`, rounded down to the largest unit: `3 minutes ago`, `in 2 hours`. */
+/** Formats a time relative to `now`: `3 minutes ago`. Deadlines within a day keep their minutes: `in 3 h 59 min`. */
 export function formatRelativeTime(at: Instant, now: number): string {
   const seconds = (toMillis(at) - now) / 1000;
   const magnitude = Math.abs(seconds);
   if (magnitude < 1) return 'now';
+  if (seconds >= 3600 && seconds < 86_400) return `in ${formatDuration(seconds)}`;
   const [unit, length] = timeUnits.find(([, unitSeconds]) => magnitude >= unitSeconds) ?? ['second', 1];
   return relativeTimeFormat.format(Math.sign(seconds) * Math.floor(magnitude / length), unit);
 }
@@ -48,7 +49,7 @@ export function formatAge(at: Instant, now: number): string {
 /** Formats an instant in UTC, for example `2026-11-30 00:14:25 UTC`. */
 export const formatTimestamp = (at: Instant): string => `${at.slice(0, 10)} ${at.slice(11, 19)} UTC`;
 
-export { formatDuration } from '../../src/contracts/common/time.ts';
+export { formatDuration };
 
 const usdFormat = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD' });
 const smallUsdFormat = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD', maximumSignificantDigits: 3 });

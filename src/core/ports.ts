@@ -903,6 +903,8 @@ export interface FailedCompletion {
 export interface Llm {
   /** The model of each tier. Undefined if no LLM is configured. */
   readonly models: Readonly<Record<LlmTier, string>> | undefined;
+  /** The API that serves the models, such as `bedrock`. */
+  readonly provider?: string;
   /** Whether the models run on the user's own server, where one without a price is assumed to be free. */
   readonly isSelfHosted?: boolean;
   /** Sends a request and retries transient errors. */

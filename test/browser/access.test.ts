@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { createTempDir, expectCliError, mendgate, repoPath } from '../cli/run-cli.ts';
 import { startOidcProvider } from '../server/support/oidc-provider.ts';
-import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
-import { startDemoServer } from './demo-server.ts';
+import { findAccessibilityViolations, getScreenshotDir, setUpBrowser, submitDialog } from './browser.ts';
+import { openSettings, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
 
@@ -32,13 +32,6 @@ test('a new owner logs in through single sign-on, then manages users, tokens and
   const server = await startDemoServer({}, `${options} ${email}`.split(' '));
   const { page } = await browser.open();
   const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
-  const visit = (name: string) => page.getByRole('link', { name, exact: true }).click();
-  const submit = async (name: string, values: Record<string, string> = {}) => {
-    const dialog = page.getByRole('dialog', { name });
-    for (const [label, value] of Object.entries(values)) await dialog.getByRole('textbox', { name: label }).fill(value);
-    await dialog.getByRole('button', { name }).click();
-    await dialog.waitFor({ state: 'hidden' });
-  };
   const inspect = async (name: string, text: string) => {
     await page.getByText(text).first().waitFor();
     await page.screenshot({ path: join(getScreenshotDir(), `access-${name}.png`), animations: 'disabled' });
@@ -63,29 +56,28 @@ test('a new owner logs in through single sign-on, then manages users, tokens and
   expect((await mendgate('--data', data, 'access', 'logout')).code).toBe(0);
   expectCliError(await mendgate('--server', server.address, '--token', token, 'access', 'whoami'), 2, /invalid token/);
 
-  await visit('Users');
+  await openSettings(page, 'Users');
   await click('Add user');
-  await submit('Add user', { 'User ID': 'amy', Name: 'Amy' });
-  await click('Actions for amy');
-  await page.getByRole('menuitem', { name: 'Edit user' }).click();
-  await submit('Edit user', { Email: 'amy@example.com' });
+  await submitDialog(page, 'Add user', { 'User ID': 'amy', Name: 'Amy' });
+  await click('Edit amy');
+  await submitDialog(page, 'Edit user', { Email: 'amy@example.com' });
   await inspect('users', 'amy@example.com');
 
-  await visit('Tokens');
+  await openSettings(page, 'Tokens');
   await click('Create token');
   await page.getByRole('checkbox', { name: 'propose' }).check();
-  await submit('Create token', { Name: 'ci' });
+  await submitDialog(page, 'Create token', { Name: 'ci' });
   await inspect('tokens', 'read, propose');
   await click('Revoke service token "ci"');
-  await submit('Revoke token');
+  await submitDialog(page, 'Revoke token');
   await page.getByText('read, propose').waitFor({ state: 'hidden' });
 
-  await visit('Webhooks');
+  await openSettings(page, 'Alert webhooks');
   await click('Add webhook');
-  await submit('Add webhook', { 'Webhook ID': 'prod' });
-  await click('Send test to prod');
-  await submit('Send test');
+  await submitDialog(page, 'Add webhook', { 'Webhook ID': 'prod' });
+  await click('Test prod');
+  await submitDialog(page, 'Send test');
   await inspect('webhooks', '1 test alert queued');
-  await visit('View incidents');
+  await page.getByRole('link', { name: 'View incidents' }).click();
   await page.getByText('Test alert for webhook prod').waitFor();
 });

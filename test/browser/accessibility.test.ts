@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
-import { findAccessibilityViolations, setUpBrowser } from './browser.ts';
+import { allowPageErrors, failedRequest, findAccessibilityViolations, setUpBrowser } from './browser.ts';
 import { type DemoServer, signInToConsole, startDemoServer } from './demo-server.ts';
 import { startDemoServerWithLlm } from './scripted-model.ts';
 
@@ -35,8 +35,8 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
         await page.getByText('Action items').waitFor();
       },
     },
-    { name: 'analytics', path: '/analytics?dataset=sample', ready: /MTTR by phase/ },
-    { name: 'llm-usage', path: '/llm-usage', ready: /By model tier/ },
+    { name: 'analytics', path: '/analytics?dataset=sample', ready: /Best fix/ },
+    { name: 'llm-usage', path: '/settings/llm-usage', ready: /By model tier/ },
     { name: 'search', path: '/knowledge/search?q=OOMKilled', ready: /best match first/ },
     {
       name: 'document',
@@ -58,7 +58,7 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
           .first()
           .click(),
     },
-    { name: 'known-fixes', path: '/knowledge/fixes', ready: /No fixes yet/ },
+    { name: 'fixes', path: '/analytics/fixes?dataset=sample', ready: /By cause/ },
     { name: 'unknown', path: '/incidents/01KNOTHING', ready: /Incident not found/ },
     { name: 'approvals', path: '/approvals', ready: /pending for/ },
     {
@@ -70,24 +70,34 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
         await page.getByRole('dialog').getByText('Plan hash').waitFor();
       },
     },
-    { name: 'runbooks', path: '/runbooks', ready: /Drafted from/ },
+    { name: 'runbooks', path: '/runbooks', ready: /Run by hand|Draft|draft/ },
     { name: 'runbook-editor', path: '/runbooks/_new', ready: /No errors/ },
     { name: 'palette', path: '/approvals', ready: /pending for/, after: (page) => page.keyboard.press('Control+k') },
-    { name: 'clusters', path: '/clusters', ready: /^demo$/ },
-    { name: 'projects', path: '/projects', ready: /No projects/ },
-    { name: 'users', path: '/users', ready: /^Roles?$/ },
-    { name: 'tokens', path: '/tokens', ready: /^Expires$/ },
-    { name: 'webhooks', path: '/webhooks', ready: /alertmanager/ },
-    { name: 'channels', path: '/channels', ready: /No channels/ },
-    { name: 'connections', path: '/connections', ready: /No connections/ },
+    { name: 'clusters', path: '/settings/clusters', ready: /^demo$/ },
+    { name: 'projects', path: '/settings/projects', ready: /No projects/ },
+    { name: 'users', path: '/settings/users', ready: /^owner$/ },
+    { name: 'tokens', path: '/settings/tokens', ready: /this session/ },
+    { name: 'webhooks', path: '/settings/webhooks', ready: /alertmanager/ },
+    { name: 'channels', path: '/settings/channels', ready: /No channels/ },
+    { name: 'connections', path: '/settings/connections', ready: /No connections/ },
     { name: 'silences', path: '/silences', ready: /No suppressed alerts/ },
     { name: 'executions', path: '/executions', ready: /No executions/ },
-    { name: 'dead-letters', path: '/dead-letters', ready: /not replayed/ },
-    { name: 'dead-letter', path: `/dead-letters/${deadLetterId}`, ready: /Replay original/ },
-    { name: 'settings', path: '/settings/policy', ready: /can_auto_apply/ },
+    { name: 'dead-letters', path: '/settings/dead-letters', ready: /not replayed/ },
+    { name: 'dead-letter', path: `/settings/dead-letters/${deadLetterId}`, ready: /Replay original/ },
+    { name: 'settings', path: '/settings', ready: /Git repositories/ },
+    { name: 'mode', path: '/settings/mode', ready: /No exceptions/ },
+    { name: 'approvers', path: '/settings/approvers', ready: /^owner$/ },
+    { name: 'llm-settings', path: '/settings/llm', ready: /^large$/ },
+    {
+      name: 'freeze',
+      path: '/settings/freezes',
+      ready: /No change freezes/,
+      after: (page) => page.getByRole('button', { name: 'Add freeze' }).click(),
+    },
+    { name: 'settings-json', path: '/settings/advanced/policy', ready: /can_auto_apply/ },
     {
       name: 'settings-edit',
-      path: '/settings/guardrails',
+      path: '/settings/advanced/guardrails',
       ready: /memoryFactor/,
       after: async (page) => {
         await page.getByRole('button', { name: 'Edit' }).click();
@@ -98,8 +108,12 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
   ];
 }
 
-async function openScreen(page: Page, server: DemoServer, screen: Screen): Promise<void> {
-  await page.goto(server.address + screen.path);
+async function openScreen(page: Page, screen: Screen): Promise<void> {
+  // The router is several times faster than loading the console again. Leaving the page first discards its state.
+  await page.keyboard.press('Escape');
+  await page.evaluate('history.pushState(null, "", "/none")');
+  await page.getByText('Page not found').waitFor();
+  await page.evaluate(`history.pushState(null, "", ${JSON.stringify(screen.path)})`);
   await page.getByRole('main').getByText(screen.ready).first().waitFor();
   await screen.after?.(page);
   await page.evaluate('document.fonts.ready.then(() => undefined)');
@@ -150,10 +164,12 @@ describe('every screen', () => {
     await server.send('POST', '/api/v1/demo/history', {});
     const screens = listScreens(incident, await createDeadLetter(server));
     const { page } = await browser.open();
+    // One screen is for an unknown incident.
+    allowPageErrors(page, failedRequest(404));
     await signInToConsole(page, server);
     const found: string[] = [];
     for (const screen of screens) {
-      await openScreen(page, server, screen);
+      await openScreen(page, screen);
       found.push(...(await inspectScreen(page, screen.name)));
     }
     expect(found).toEqual([]);

@@ -22,24 +22,22 @@ test('an owner explores sample history, rolls back a strategy, grants autonomy a
   };
   await signInToConsole(page, server);
   await click('link', 'Analytics');
-  await page.getByText('No episodes in this period').waitFor();
+  await page.getByText('No fixes in this period').waitFor();
   await click('button', 'Load sample history');
   await page.getByText('They never happened').waitFor();
   const { successes, failures } = MetricsReport.parse(await server.get('/api/v1/analytics/metrics?dataset=sample'));
   await expectScreen('overview', `${successes} worked, ${failures} failed`);
-  await click('tab', 'Patterns');
-  await expectScreen('patterns', 'between 02:00 and 02:59');
-  await click('tab', 'Episodes');
-  await expectScreen('episodes', 'Sample use of');
+  await page.getByRole('table', { name: 'Recurring causes' }).getByText('between 02:00 and 02:59').waitFor();
+  expect(await page.getByRole('main').innerText()).not.toMatch(/Self-awareness|Episodes|pod\.memory/);
+  await click('tab', 'Details');
+  await page.getByText('Self-awareness').waitFor();
+  await expectScreen('details', 'Sample use of');
 
-  await click('tab', 'Autonomy');
+  await click('tab', 'Fixes');
   await click('button', 'Grant');
   await click('button', 'Grant auto-approval');
   await page.getByRole('dialog').waitFor({ state: 'hidden' });
-  await expectScreen('autonomy', 'granted by');
-
-  await click('tab', 'Strategies');
-  await expectScreen('strategies', 'Median duration');
+  await expectScreen('fixes', 'granted by');
   await click('button', /^Version/);
   await click('button', 'Roll back');
   await click('button', 'Roll back to version');

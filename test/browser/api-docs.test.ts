@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { routes } from '../../src/contracts/api/routes/registry.ts';
 import { buildConsoleHeaders } from '../../src/contracts/deployment/console.ts';
 import { expectNoPageErrors, setUpBrowser, tryOperation } from './browser.ts';
-import { signInToConsole, startDemoServer } from './demo-server.ts';
+import { openSettings, signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
 
@@ -28,7 +28,7 @@ test('opens from the console and sends requests as the signed-in user', async ()
   const view = await browser.open({ colorScheme: 'dark' });
   const { page } = view;
   await signInToConsole(page, server);
-  await page.getByRole('link', { name: 'API', exact: true }).click();
+  await openSettings(page, 'API');
 
   expect(await tryOperation(page, 'get', '/api/v1/me')).toBe(200);
   expect(await tryOperation(page, 'post', '/api/v1/live/tickets')).toBeLessThan(300);

@@ -3,9 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import axe from 'axe-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished } from 'vitest';
 import type { IncidentOverview } from '../../src/contracts/incidents/overview.ts';
 import { launchBrowser } from './launch.ts';
+
+const allowedErrors = new WeakMap<Page, RegExp[]>();
 
 /** Runs axe and returns serious and critical accessibility violations. */
 export async function findAccessibilityViolations(page: Page): Promise<string[]> {
@@ -23,13 +25,23 @@ export async function findAccessibilityViolations(page: Page): Promise<string[]>
 export const getScreenshotDir = (): string =>
   process.env.SCREENSHOTS ?? mkdtempSync(join(tmpdir(), 'mendgate-screens-'));
 
-/** Launches one browser per test file. Each page gets its own context, so cookies are not shared. */
+/**
+ * Launches one browser per test file. Each page gets its own context, so cookies are not shared. A test fails if one of
+ * its pages has an error that it has not passed to {@link allowPageErrors}.
+ */
 export function setUpBrowser(): { open(options?: BrowserContextOptions): Promise<MonitoredPage> } {
   let browser: Browser;
   beforeAll(async () => {
     browser = await launchBrowser();
   });
   afterAll(() => browser.close());
+  const views: MonitoredPage[] = [];
+  // This hook runs before the servers stop, which would cause errors.
+  afterEach(() => {
+    const listUnexpected = ({ page, errors }: MonitoredPage) =>
+      errors.filter((text) => !allowedErrors.get(page)?.some((pattern) => pattern.test(text)));
+    expect(views.splice(0).flatMap(listUnexpected), 'page errors').toEqual([]);
+  });
   return {
     async open(options = {}) {
       const context = await browser.newContext({
@@ -38,6 +50,7 @@ export function setUpBrowser(): { open(options?: BrowserContextOptions): Promise
         ...options,
       });
       const view = monitorPage(await context.newPage());
+      views.push(view);
       onTestFinished(async ({ task }) => {
         // On failure, save a screenshot and print the page's errors.
         if (task.result?.state === 'fail' && !view.page.isClosed()) {
@@ -75,6 +88,8 @@ function monitorPage(page: Page): MonitoredPage {
     if (request.method() !== 'GET')
       writeRequests.push({ method: request.method(), path: new URL(request.url()).pathname });
   });
+  // A page learns from a 401 that nobody is signed in.
+  allowPageErrors(page, failedRequest(401));
   return { page, errors, writeRequests };
 }
 
@@ -88,9 +103,29 @@ export const waitForIncidentState = (page: Page, state: IncidentOverview['state'
 export const blockWebSocket = (page: Page): Promise<void> =>
   page.routeWebSocket(/\/live/, (socket) => void socket.close());
 
-/** Asserts that the page logged no errors other than the expected ones. */
-export function expectNoPageErrors({ errors }: MonitoredPage, ...expected: RegExp[]): void {
+/** Matches what the browser and the console log about a request that failed with a status, or with 0 for no response. */
+export const failedRequest = (status: number): RegExp =>
+  new RegExp(
+    `"event":"request_failed".*"status":${status}\\b|^Failed to load resource: .*${status === 0 ? 'net::ERR_' : `status of ${status}`}`,
+  );
+
+/** Declares the errors that a test causes on purpose. */
+export function allowPageErrors(page: Page, ...patterns: RegExp[]): void {
+  allowedErrors.set(page, [...(allowedErrors.get(page) ?? []), ...patterns]);
+}
+
+/** Asserts that the page has logged no errors so far, other than the expected ones. */
+export function expectNoPageErrors({ page, errors }: MonitoredPage, ...expected: RegExp[]): void {
+  allowPageErrors(page, ...expected);
   expect(errors.filter((text) => !expected.some((pattern) => pattern.test(text)))).toEqual([]);
+}
+
+/** Fills in the open dialog, submits it with the button `name`, and waits until it closes. */
+export async function submitDialog(page: Page, name: string, values: Record<string, string> = {}): Promise<void> {
+  const dialog = page.getByRole('dialog', { name });
+  for (const [label, value] of Object.entries(values)) await dialog.getByLabel(label, { exact: true }).fill(value);
+  await dialog.getByRole('button', { name }).click();
+  await dialog.waitFor({ state: 'hidden' });
 }
 
 /** Runs an operation with "Try it out" on the API docs page and returns the HTTP status shown. */

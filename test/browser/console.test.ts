@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import guardrails from '../../layers/default-config/guardrails.json' with { type: 'json' };
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import { blockWebSocket, expectNoPageErrors, setUpBrowser } from './browser.ts';
-import { signInToConsole, startDemoServer } from './demo-server.ts';
+import { allowPageErrors, blockWebSocket, expectNoPageErrors, failedRequest, setUpBrowser } from './browser.ts';
+import { openSettings, signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
 const rightToLeft = String.fromCharCode(0x202e);
@@ -13,6 +12,7 @@ describe('error handling', () => {
     const approvalRequest = await server.waitForApprovalRequest();
     const { page } = await browser.open();
     await signInToConsole(page, server);
+    allowPageErrors(page, failedRequest(500));
     let broken = true;
     await page.route('**/log?**', (route) =>
       broken
@@ -53,6 +53,7 @@ describe('error handling', () => {
     await signInToConsole(page, server);
     await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
     await page.getByRole('button', { name: 'Approve' }).waitFor();
+    allowPageErrors(page, failedRequest(0));
     await page.route('**/api/**', (route) => route.abort());
     await page.getByText('may be out of date').first().waitFor({ timeout: 120_000 });
     await page.getByRole('heading', { name: 'cart: OOMKilled', level: 1 }).waitFor();
@@ -76,6 +77,7 @@ describe('error handling', () => {
   test('retries a sign-in link after a network error', async () => {
     const server = await startDemoServer();
     const { page } = await browser.open();
+    allowPageErrors(page, failedRequest(0));
     await page.route('**/api/v1/session', (route) => route.abort());
     await page.goto(await server.createSignInLink());
     await page.getByText(/^Sign-in failed/).waitFor();
@@ -145,6 +147,7 @@ describe('error handling', () => {
     await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
     await page.getByRole('button', { name: '1 alternative' }).click();
     await page.getByText(alternative.solution).waitFor();
+    allowPageErrors(page, failedRequest(400));
     await page.getByRole('button', { name: `Plan this instead: ${alternative.title}` }).click();
     await page
       .getByText(/workload.roll-back is not an alternative to this plan. This plan has no alternatives/)
@@ -248,7 +251,7 @@ describe('keyboard access and permissions', () => {
     await page.getByText('Only approvers and owners can approve or reject plans.').waitFor();
     for (const name of ['Approve', 'Reject', 'Stop all execution'])
       expect(await page.getByRole('button', { name }).count()).toBe(0);
-    await page.goto(`${server.address}/settings/policy`);
+    await page.goto(`${server.address}/settings/advanced/policy`);
     await page.getByText('Only owners can edit settings.').waitFor();
   });
 });
@@ -264,7 +267,7 @@ test('the kill switch asks for confirmation, shows on every page and can be turn
     '/incidents',
     `/incidents/${approvalRequest.incident}`,
     '/approvals',
-    '/dead-letters',
+    '/settings/dead-letters',
     '/settings',
   ]) {
     await page.goto(server.address + path);
@@ -277,40 +280,15 @@ test('the kill switch asks for confirmation, shows on every page and can be turn
   expect(await server.get('/api/v1/kill-switch')).toMatchObject({ stopped: false });
 });
 
-test('saving a setting does not overwrite a concurrent update', async () => {
-  const server = await startDemoServer();
-  const { page } = await browser.open();
-  await signInToConsole(page, server);
-  await page.goto(`${server.address}/settings/guardrails`);
-  await page.getByRole('button', { name: 'Edit' }).click();
-  const field = page.getByLabel('Document (JSON)');
-  const document = guardrails;
-  await field.fill(JSON.stringify({ ...document, memoryFactor: 3 }));
-  const concurrentUpdate = await server.send(
-    'PUT',
-    '/api/v1/settings/guardrails',
-    { ...document, memoryFactor: 4 },
-    { 'if-match': '"0"' },
-  );
-  expect(concurrentUpdate.status).toBe(200);
-  await page.getByRole('button', { name: 'Save as a new version' }).click();
-  await page.getByText('A newer version was saved').waitFor();
-  await page.getByRole('button', { name: 'Cancel' }).click();
-  await page.getByRole('button', { name: 'Edit' }).click();
-  await field.fill(JSON.stringify({ ...document, memoryFactor: 5 }));
-  await page.getByRole('button', { name: 'Save as a new version' }).click();
-  await page.getByText('Saved: guardrails, version 2').waitFor();
-  expect(await server.get('/api/v1/settings/guardrails')).toMatchObject({ version: 2, document: { memoryFactor: 5 } });
-});
-
 test('a dead letter can be edited and replayed', async () => {
   const server = await startDemoServer();
   const approvalRequest = await server.waitForApprovalRequest();
   const { page } = await browser.open();
   expect(await server.sendAlert({ version: '4', alerts: 'none' })).toBe(400);
   await signInToConsole(page, server);
-  await page.getByRole('link', { name: 'Dead letters' }).click();
+  await openSettings(page, 'Dead letters');
   await page.getByRole('link', { name: /alerts/ }).click();
+  allowPageErrors(page, failedRequest(400), failedRequest(422));
   await page.getByRole('button', { name: 'Replay original' }).click();
   await page.getByText(/Replay failed/).waitFor();
   await page.getByRole('button', { name: 'Edit and replay' }).click();

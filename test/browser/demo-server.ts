@@ -40,6 +40,12 @@ export async function signInToConsole(page: Page, server: DemoServer, user?: str
   }
 }
 
+/** Opens a page under Settings through the navigation. */
+export async function openSettings(page: Page, name: string): Promise<void> {
+  await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Settings' }).click();
+  await page.getByRole('main').getByRole('link', { name, exact: true }).click();
+}
+
 /** Runs a CLI command against a temporary server that has no cluster and therefore sends no demo alert. */
 async function runSetupCommand(data: string, defaultConfig: string, args: readonly string[]): Promise<void> {
   // With --docker, the demo is not the default.

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
 import {
+  allowPageErrors,
   blockWebSocket,
   expectNoPageErrors,
+  failedRequest,
   type MonitoredPage,
   setUpBrowser,
-  waitForIncidentState,
+waitForIncidentState,
 } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
@@ -79,6 +81,7 @@ test('reconnects and shows missed entries without duplicates', async () => {
 
   // Block both the WebSocket and polling while the decision is made.
   blocked = true;
+  allowPageErrors(page, failedRequest(0));
   await page.route('**/api/**', (route) => route.abort());
   disconnect();
   await connectionIndicator(view, 'Polling').waitFor();

@@ -9,6 +9,7 @@ import { startFakeGateway } from '../functions/fake-gateway.ts';
 import { createTestDeployment, tenant } from '../functions/test-deployment.ts';
 import { dynoxideSkipReason } from '../port-contracts/support/dynoxide.ts';
 import { expectNoPageErrors, setUpBrowser, tryOperation } from './browser.ts';
+import { openSettings } from './demo-server.ts';
 import { startOidcIssuer } from './oidc-issuer.ts';
 
 const browser = setUpBrowser();
@@ -83,7 +84,7 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'OIDC in
     const { page } = await browser.open();
     await page.goto(address);
     await page.getByRole('button', { name: 'Sign in' }).click();
-    await page.getByRole('link', { name: 'API', exact: true }).click();
+    await openSettings(page, 'API');
     expect(await tryOperation(page, 'get', '/api/v1/me')).toBe(200);
     expect(await page.locator('.curl-command').textContent()).not.toContain('Bearer');
   });

@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { ApprovalList } from '../../src/contracts/api/approvals.ts';
 import { expectNoPageErrors, setUpBrowser } from './browser.ts';
-import { signInToConsole, startDemoServer } from './demo-server.ts';
+import { openSettings, signInToConsole, startDemoServer } from './demo-server.ts';
 import { answering, markup, startDemoServerWithLlm } from './scripted-model.ts';
 
 const browser = setUpBrowser();
@@ -49,7 +49,7 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   await call.getByText('Why does it restart?').waitFor();
   expect(await page.content()).not.toContain('hunter2');
 
-  await page.getByRole('link', { name: 'LLM usage' }).click();
+  await openSettings(page, 'LLM usage');
   await page.getByRole('row', { name: 'cheap 1 100 20 $0.0002 $0.002 $0.0018 (90%)' }).waitFor();
   await page.getByRole('link', { name: incident }).click();
 
@@ -57,8 +57,8 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   await page.getByRole('button', { name: 'Approve' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
   await expectLabeledPlainText(page, 'The container ran out of memory.');
-  await page.goto(`${server.address}/knowledge/fixes`);
-  await page.getByText('recovered 1 of 1 time (100%)').waitFor();
+  await page.goto(`${server.address}/analytics/fixes`);
+  await page.getByRole('row', { name: /memory limit too low.*1 of 1 \(100%\)/ }).waitFor();
   expectNoPageErrors(view);
 }, 300_000);
 

@@ -1,6 +1,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
+import {
+  allowPageErrors,
+  failedRequest,
+  findAccessibilityViolations,
+  getScreenshotDir,
+  setUpBrowser,
+} from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -28,6 +34,7 @@ test('the start page counts incidents, announces approval requests and reverts a
   await page.clock.fastForward(30_000);
   await poll(cards).toContain(`${Math.round(json.successRate * 100)}%`);
 
+  allowPageErrors(page, failedRequest(500));
   const failure = Promise.withResolvers<void>();
   await page.route('**/commands', async (route) => {
     await failure.promise;

@@ -1,7 +1,13 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import defaultPolicy from '../../layers/default-config/policy.json' with { type: 'json' };
-import { findAccessibilityViolations, getScreenshotDir, setUpBrowser, waitForIncidentState } from './browser.ts';
+import {
+  allowPageErrors,
+  failedRequest,
+  findAccessibilityViolations,
+  getScreenshotDir,
+  setUpBrowser, waitForIncidentState,
+} from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -74,6 +80,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await page.getByText('Edited by owner', { exact: true }).waitFor();
 
   const { pathname } = new URL(page.url());
+  allowPageErrors(page, failedRequest(0), /WebSocket/);
   const restarted = await server.restart();
   await signInToConsole(page, restarted);
   await page.keyboard.press('Control+k');
@@ -93,8 +100,9 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await confirm('Cancel execution');
 
   await waitForIncidentState(page, 'escalated');
-  await page.goto(`${restarted.address}/settings/policy`);
+  await page.goto(`${restarted.address}/settings/advanced/policy`);
   await button('Edit').click();
+  allowPageErrors(page, failedRequest(400));
   const policy = page.getByLabel('Document (JSON)');
   const draft = JSON.stringify(defaultPolicy, null, 2).replaceAll(/PROPOSE|REVIEW/g, 'ON_CALL_$&');
   // The editor renders only the visible lines, so `fill` would not replace all of them.

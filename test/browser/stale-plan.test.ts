@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import { blockWebSocket, expectNoPageErrors, setUpBrowser } from './browser.ts';
+import { allowPageErrors, blockWebSocket, expectNoPageErrors, failedRequest, setUpBrowser } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -49,6 +49,7 @@ test('disables submission if the plan changes while the dialog is open', async (
   const approvalRequest = await server.waitForApprovalRequest();
   const view = await browser.open();
   const { page } = view;
+  allowPageErrors(page, failedRequest(409), failedRequest(412));
   await blockWebSocket(page);
   await signInToConsole(page, server);
   let changed = false;

@@ -89,6 +89,7 @@ async function seed(server: HttpTestServer) {
     user: 'ada',
     webhook: 'alertmanager',
     channel: 'ops',
+    tier: 'cheap',
     tenant: 'acme',
     repository: await addRepository(server),
   };

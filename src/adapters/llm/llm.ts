@@ -32,6 +32,7 @@ export function createLlm(config: LlmConfig | undefined, { secrets, wait = sleep
   const unsupportedByModel = new Map<string, ReadonlySet<Feature>>();
   return {
     models: config.models,
+    provider: config.provider,
     isSelfHosted: isSelfHosted(config),
     async complete(request) {
       loading ??= providers[config.provider](config);

@@ -8,7 +8,8 @@ import {
   formatRate,
   formatRecord,
   formatSeconds,
-  listKeyMetrics,
+  listLearningMetrics,
+  listOutcomeMetrics,
 } from '../../contracts/learning/format.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';
@@ -42,7 +43,7 @@ export const analyticsCommand = defineCommand({
       print(report) {
         if (report.episodes === 0) return printLine('No episodes in this period.');
         printDatasetNotice(report.dataset);
-        printTable(['METRIC', 'VALUE', 'DETAILS'], listKeyMetrics(report));
+        printTable(['METRIC', 'VALUE', 'DETAILS'], [...listOutcomeMetrics(report), ...listLearningMetrics(report)]);
         printSection(
           ['PHASE', 'MEAN TIME'],
           Phase.options.map((phase) => [phase, formatSeconds(report.phaseSeconds[phase])]),

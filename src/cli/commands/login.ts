@@ -128,7 +128,7 @@ async function logOut({ data }: Session, server: string): Promise<boolean> {
       throw new MendgateError(
         code,
         `the saved login was deleted, but not revoked: ${message}`,
-        `Revoke it at ${server}/tokens.`,
+        `Revoke it at ${server}/settings/tokens.`,
       );
   }
   return true;

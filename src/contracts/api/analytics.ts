@@ -37,7 +37,7 @@ const StrategyQuery = PageQuery.extend({
 });
 
 /** A strategy with its current estimated success rate. */
-export const StrategyView = Strategy.extend({ confidence: z.number(), medianSeconds: Metric });
+export const StrategyView = Strategy.extend({ causeTitle: z.string(), confidence: z.number(), medianSeconds: Metric });
 export type StrategyView = z.infer<typeof StrategyView>;
 nameSchema({ StrategyView }, 'A strategy with its confidence.');
 
@@ -151,6 +151,7 @@ export const PatternReport = z.strictObject({
   library: z.array(
     z.strictObject({
       cause: z.string(),
+      causeTitle: z.string(),
       incidents: z.int(),
       latestIncidents: z.array(z.string()),
       bestFix: StrategyResult.nullable(),

@@ -2,7 +2,8 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { LlmSettings } from '../config/llm.ts';
-import { LlmCall, LlmCounter, LlmTotals } from '../llm/call.ts';
+import { ConnectionTest } from '../connectors/connection.ts';
+import { LlmCall, LlmCounter, LlmTier, LlmTotals } from '../llm/call.ts';
 import { AgentStatus, AgentStep, Observation } from '../llm/investigation.ts';
 import { Question, QuestionList, QuestionRequest } from '../llm/question.ts';
 import { pageSchema } from './common.ts';
@@ -93,6 +94,32 @@ export const llmUsageRoutes = defineRoutes('llm-usage', ['clock', 'store', 'sett
     access: { role: 'viewer', scope: 'read' },
     query: LlmUsageQuery,
     response: LlmUsageReport,
+  },
+});
+
+const LlmModelList = z.strictObject({
+  items: z.array(z.strictObject({ tier: LlmTier, model: z.string(), provider: z.string().optional() })),
+});
+nameSchema({ LlmModelList }, 'The model of each tier. It is empty if no LLM is configured.');
+
+/** Routes for the configured models. On AWS, no function that serves the API may call a model. */
+export const llmModelRoutes = defineRoutes('llm-models', ['clock', 'store', 'settings', 'llm'], {
+  'list-llm-models': {
+    endpoint: 'GET /api/v1/llm/models',
+    summary: 'List the configured models',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    only: 'local',
+    response: LlmModelList,
+  },
+  'test-llm-model': {
+    endpoint: 'POST /api/v1/llm/models/:tier/test',
+    summary: "Send a test prompt to a tier's model. It counts toward the budget",
+    access: { role: 'owner' },
+    only: 'local',
+    maxBodyBytes: 0,
+    idempotency: 'inherent',
+    response: ConnectionTest,
+    errors: ['NotFound'],
   },
 });
 

@@ -32,14 +32,22 @@ function describeTrend(p: number | null): string {
   return `Per week; ${p <= trendSignificanceLevel ? 'significant' : 'could be chance'} (${formatPValue(p)})`;
 }
 
-/** Lists the headline metrics for the CLI and the console. */
-export const listKeyMetrics = (report: MetricsReport): [label: string, value: string, note: string][] => [
+/** A headline number of the CLI and the console. */
+export type KeyMetric = [label: string, value: string, note: string];
+
+/** Lists whether fixes work, how fast, and whether they last. */
+export const listOutcomeMetrics = (report: MetricsReport): KeyMetric[] => [
   [
     'Success rate',
     formatRate(report.successRate),
     `${report.successes} worked, ${report.failures} failed, ${report.unknown} unknown`,
   ],
-  ['MTTR', formatSeconds(report.mttrSeconds), 'Mean time to a verified fix'],
+  ['Time to recovery', formatSeconds(report.mttrSeconds), 'Mean time from the alert to a verified fix (MTTR)'],
+  ['Problems that returned', String(report.recurrences), 'Soon after a fix had worked'],
+];
+
+/** Lists how well Mendgate learns and estimates its own success. */
+export const listLearningMetrics = (report: MetricsReport): KeyMetric[] => [
   [
     'Episodes',
     String(report.episodes),

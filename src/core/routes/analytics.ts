@@ -4,6 +4,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Dataset, Episode } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
+import { getCause } from '../causes/registry.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { draftPostmortem, measureDurations } from '../learning/analytics/postmortem.ts';
 import { getConfidence } from '../learning/estimate.ts';
@@ -74,6 +75,7 @@ const matchesEpisode = (episode: Episode, query: EpisodeQuery): boolean =>
 
 const toView = (strategy: Strategy, now: Instant, settings: LearningSettings): StrategyView => ({
   ...strategy,
+  causeTitle: getCause(strategy.cause)?.title ?? strategy.cause,
   confidence: getConfidence(strategy, now, settings),
   medianSeconds: strategy.durations.length === 0 ? null : median(strategy.durations),
 });

@@ -7,6 +7,7 @@ import { evidenceSourceHandlers, evidenceTestHandlers } from './evidence-sources
 import { generalHandlers } from './general.ts';
 import { knowledgeHandlers } from './knowledge.ts';
 import { linkHandlers } from './links.ts';
+import { llmModelHandlers } from './llm-models.ts';
 import { proposalHandlers } from './proposals.ts';
 import { receiveWebhookHandlers } from './receive-webhook.ts';
 import { repositoryHandlers, repositoryTestHandlers } from './repositories.ts';
@@ -39,6 +40,7 @@ export const routeGroups = [
   clusterHandlers,
   sessionHandlers,
   demoHandlers,
+  llmModelHandlers,
   serviceFixHandlers,
   submissionHandlers,
 ] as const;

@@ -8,7 +8,8 @@ test.each([
   ['2026-03-01T07:58:59.000Z', '1 minute ago'],
   ['2026-03-01T05:30:00.000Z', '2 hours ago'],
   ['2026-02-26T08:00:00.000Z', '3 days ago'],
-  ['2026-03-01T10:30:00.000Z', 'in 2 hours'],
+  ['2026-03-01T08:59:30.000Z', 'in 59 minutes'],
+  ['2026-03-01T11:59:30.000Z', 'in 3 h 59 min'],
 ])('formats %s as %s', (at, expected) => {
   expect(formatRelativeTime(at, now)).toBe(expected);
 });

@@ -16,6 +16,7 @@ const exemptions: Record<string, string[]> = {
     'test-connection',
     'test-cluster',
     'test-evidence-source',
+    'test-llm-model',
     'test-repository',
     'validate-runbook',
     'simulate-policy',

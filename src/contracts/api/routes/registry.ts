@@ -16,7 +16,7 @@ import { investigationRoutes } from '../investigations.ts';
 import { knowledgeRoutes } from '../knowledge.ts';
 import { lifecycleRoutes } from '../lifecycle.ts';
 import { linkRoutes } from '../links.ts';
-import { llmUsageRoutes, questionRoutes } from '../llm.ts';
+import { llmModelRoutes, llmUsageRoutes, questionRoutes } from '../llm.ts';
 import { reflexionRoutes } from '../reflexion.ts';
 import { repositoryRoutes, repositoryTestRoutes } from '../repositories.ts';
 import { reviewRoutes } from '../reviews.ts';
@@ -35,6 +35,7 @@ const groups = [
   currentUserRoutes,
   incidentRoutes,
   llmUsageRoutes,
+  llmModelRoutes,
   webSocketTicketRoutes,
   channelRoutes,
   slackLinkRoutes,

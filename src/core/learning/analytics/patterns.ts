@@ -3,6 +3,7 @@ import type { Comparison, Pattern, PatternReport, StrategyResult } from '../../.
 import { compareByTime, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { Episode } from '../../../contracts/learning/episode.ts';
 import { formatRecord } from '../../../contracts/learning/format.ts';
+import { getCause } from '../../causes/registry.ts';
 import type { Store } from '../../ports.ts';
 import { indexes } from '../../store/keys.ts';
 import { iterateList } from '../../store/read.ts';
@@ -159,5 +160,11 @@ function summarizeCause(cause: string, episodes: readonly Episode[]): PatternRep
   const [bestFix = null] = listResults(episodes)
     .filter(({ successes }) => successes > 0)
     .sort((a, b) => estimate(b) - estimate(a));
-  return { cause, incidents: incidents.length, latestIncidents: incidents.slice(-3).reverse(), bestFix };
+  return {
+    cause,
+    causeTitle: getCause(cause)?.title ?? cause,
+    incidents: incidents.length,
+    latestIncidents: incidents.slice(-3).reverse(),
+    bestFix,
+  };
 }

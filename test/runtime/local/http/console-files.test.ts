@@ -145,7 +145,7 @@ describe('pages and routes', () => {
 
   test('an ID parameter is a single segment of limited length', () => {
     for (const id of ['a/b/c', '', '<script>', 'a b', `${'x'.repeat(201)}`])
-      expect(isConsolePath(`/dead-letters/${id}`) && id !== '', id).toBe(false);
+      expect(isConsolePath(`/settings/dead-letters/${id}`) && id !== '', id).toBe(false);
   });
 
   test('the CSP forbids inline code, eval and framing, and allows only the issuer as another origin', () => {

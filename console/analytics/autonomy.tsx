@@ -6,19 +6,18 @@ import { formatScope, type Strategy } from '../../src/contracts/learning/strateg
 import { useRefreshReports, useReport } from '../api/analytics.ts';
 import { api } from '../api/client.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
+import { DataTable } from '../components/data-table.tsx';
 import { FormDialog } from '../components/form-dialog.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent } from '../components/section.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
-import { ReportTable } from './report-table.tsx';
 
 const indicators = { suggested: 'info', granted: 'success', revoked: 'stopped' } as const;
 const description = (
   <>
-    Mendgate suggests it once a fix has proven reliable, and an owner decides. One bad outcome revokes it. The operating
-    mode and the always-safe list are in the{' '}
-    <RouterLink href="/settings/autonomy" variant="primary">
-      autonomy settings
+    Mendgate suggests it once a fix has proven reliable, and an owner decides. One bad outcome revokes it. See also the{' '}
+    <RouterLink href="/settings/mode" variant="primary">
+      operating mode
     </RouterLink>
     .
   </>
@@ -27,7 +26,7 @@ const description = (
 const isSuggested = ({ autonomy }: Strategy): boolean => autonomy?.status === 'suggested';
 
 /** Lists suggested, granted and revoked auto-approvals. Owners can grant and revoke them. */
-export function AutonomyTab({ dataset }: { dataset: Dataset }): ReactNode {
+export function Autonomy({ dataset }: { dataset: Dataset }): ReactNode {
   const canDecide = isOwner(useCurrentUser());
   const [selected, select] = useState<Strategy>();
   const query = useReport('list-autonomy', { query: { dataset } });
@@ -41,13 +40,13 @@ export function AutonomyTab({ dataset }: { dataset: Dataset }): ReactNode {
     <>
       <QueryContent query={query} label="Autonomy">
         {({ items }) => (
-          <ReportTable<Strategy>
+          <DataTable<Strategy>
             title="Earned auto-approval"
             description={description}
             empty="No fix has earned auto-approval yet"
             items={items}
             columns={{
-              Strategy: ({ name }) => name,
+              Fix: ({ name }) => name,
               Cause: ({ cause }) => cause,
               Scope: ({ scope }) => formatScope(scope),
               Status: renderStatus,

@@ -3,16 +3,12 @@ import Box from '@cloudscape-design/components/box';
 import Container from '@cloudscape-design/components/container';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import LineChart from '@cloudscape-design/components/line-chart';
-import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
 import { type MetricsReport, Phase } from '../../src/contracts/api/analytics.ts';
-import type { Dataset } from '../../src/contracts/learning/episode.ts';
-import { formatRate, formatSeconds, listKeyMetrics } from '../../src/contracts/learning/format.ts';
-import { useReport } from '../api/analytics.ts';
+import { formatRate, formatSeconds, type KeyMetric } from '../../src/contracts/learning/format.ts';
 import { useLlmUsage } from '../api/llm.ts';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
 import { formatCost, formatUsd } from '../view-models/format.ts';
-import { toDisplayLine } from '../view-models/text.ts';
 
 interface ChartProps {
   report: MetricsReport;
@@ -31,38 +27,9 @@ const chartDefaults = {
   i18nStrings: { legendAriaLabel: 'Legend', detailPopoverDismissAriaLabel: 'Close' },
 } as const;
 
-/** Shows the headline metrics and their charts. */
-export function OverviewTab({ dataset, days }: { dataset: Dataset; days: string }): ReactNode {
-  const query = useReport('get-learning-metrics', { query: { dataset, days } });
-  return (
-    <QueryContent query={query} label="Metrics" lines={8}>
-      {(report) =>
-        report.episodes === 0 ? (
-          <Container>
-            <EmptyState title="No episodes in this period">
-              An episode is recorded when a plan is run or rejected.
-            </EmptyState>
-          </Container>
-        ) : (
-          <SpaceBetween size="l">
-            <KeyMetrics report={report} />
-            <div className="mg-charts">
-              <OutcomeChart report={report} />
-              <RecoveryChart report={report} />
-              <TrendChart report={report} />
-              <CalibrationChart report={report} />
-              <CauseChart report={report} />
-              <CostChart days={days} />
-            </div>
-          </SpaceBetween>
-        )
-      }
-    </QueryContent>
-  );
-}
-
-function KeyMetrics({ report }: ChartProps): ReactNode {
-  const items = listKeyMetrics(report).map(([label, value, note]) => ({
+/** Shows headline numbers, each with a note. */
+export function KeyMetrics({ metrics }: { metrics: readonly KeyMetric[] }): ReactNode {
+  const items = metrics.map(([label, value, note]) => ({
     label,
     value: (
       <>
@@ -73,7 +40,7 @@ function KeyMetrics({ report }: ChartProps): ReactNode {
   }));
   return (
     <Container>
-      <KeyValuePairs columns={4} minColumnWidth={140} items={items} />
+      <KeyValuePairs columns={3} minColumnWidth={140} items={items} />
     </Container>
   );
 }
@@ -86,8 +53,9 @@ const outcomes = [
   { key: 'manualFixes', title: 'Manual', color: '#688ae8' },
 ] as const;
 
-const OutcomeChart = ({ report }: ChartProps): ReactNode => (
-  <Section title="Outcomes" description={`Episodes per ${getInterval(report)}.`}>
+/** Charts how the attempted fixes ended. */
+export const OutcomeChart = ({ report }: ChartProps): ReactNode => (
+  <Section title="Outcomes" description={`Attempted fixes per ${getInterval(report)}.`}>
     <BarChart
       {...chartDefaults}
       ariaLabel="Outcomes"
@@ -106,11 +74,15 @@ const OutcomeChart = ({ report }: ChartProps): ReactNode => (
   </Section>
 );
 
-const RecoveryChart = ({ report }: ChartProps): ReactNode => (
-  <Section title="MTTR by phase" description="Mean minutes to a verified fix. Other includes earlier attempts.">
+/** Charts the time to recovery by phase. */
+export const RecoveryChart = ({ report }: ChartProps): ReactNode => (
+  <Section
+    title="Time to recovery by phase"
+    description="Mean minutes to a verified fix. Other includes earlier attempts."
+  >
     <BarChart
       {...chartDefaults}
-      ariaLabel="MTTR by phase"
+      ariaLabel="Time to recovery by phase"
       stackedBars
       xTickFormatter={formatDay}
       series={Phase.options
@@ -131,7 +103,8 @@ const trends = [
   { key: 'reflectionQuality', title: 'Reflection quality' },
 ] as const;
 
-function TrendChart({ report }: ChartProps): ReactNode {
+/** Charts the success rate, confidence and reflection quality over time. */
+export function TrendChart({ report }: ChartProps): ReactNode {
   const series = trends.map(({ key, title }) => ({
     type: 'line' as const,
     title,
@@ -154,7 +127,8 @@ function TrendChart({ report }: ChartProps): ReactNode {
   );
 }
 
-function CalibrationChart({ report: { calibration } }: ChartProps): ReactNode {
+/** Compares the confidence of plans with how often they worked. */
+export function CalibrationChart({ report: { calibration } }: ChartProps): ReactNode {
   const toSeries = (title: string, key: 'meanConfidence' | 'successRate') => ({
     type: 'bar' as const,
     title,
@@ -181,27 +155,8 @@ function CalibrationChart({ report: { calibration } }: ChartProps): ReactNode {
   );
 }
 
-function CauseChart({ report }: ChartProps): ReactNode {
-  const toSeries = (title: string, key: 'episodes' | 'recurrences') => ({
-    type: 'bar' as const,
-    title,
-    data: report.causes.slice(0, 8).map((item) => ({ x: item.cause, y: item[key] })),
-  });
-  return (
-    <Section title="Recurring causes" description="The causes with the most episodes.">
-      <BarChart
-        {...chartDefaults}
-        ariaLabel="Recurring causes"
-        horizontalBars
-        xTickFormatter={(cause: string) => toDisplayLine(cause, 40)}
-        yTickFormatter={formatWholeNumber}
-        series={[toSeries('Episodes', 'episodes'), toSeries('Returned after a fix', 'recurrences')]}
-      />
-    </Section>
-  );
-}
-
-function CostChart({ days }: { days: string }): ReactNode {
+/** Charts the daily cost of each model tier. */
+export function CostChart({ days }: { days: string }): ReactNode {
   const query = useLlmUsage(days);
   return (
     <Section title="LLM cost" description="Actual calls per UTC day, whichever history is selected.">

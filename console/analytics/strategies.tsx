@@ -14,17 +14,17 @@ import { usePagedReport, useRefreshReports } from '../api/analytics.ts';
 import { api } from '../api/client.ts';
 import { listItems } from '../api/queries.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
+import { DataTable } from '../components/data-table.tsx';
 import { FormDialog } from '../components/form-dialog.tsx';
 import { LoadMore, QueryContent } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
-import { ReportTable } from './report-table.tsx';
 
 type Level = NonNullable<RequestQuery<'list-strategies'>['level']>;
 const levels = ['cause', 'namespace', 'resource'].map((id) => ({ id, text: `By ${id}` }));
 
 /** Lists strategies with their records and versions. */
-export function StrategiesTab({ dataset }: { dataset: Dataset }): ReactNode {
+export function Strategies({ dataset }: { dataset: Dataset }): ReactNode {
   const [level, setLevel] = useState<Level>('cause');
   const [selected, select] = useState<StrategyView>();
   const query = usePagedReport('list-strategies', { query: { dataset, level } });
@@ -41,16 +41,17 @@ export function StrategiesTab({ dataset }: { dataset: Dataset }): ReactNode {
         selectedId={level}
         onChange={({ detail }) => setLevel(detail.selectedId as Level)}
       />
-      <QueryContent query={query} label="Strategies" lines={8}>
+      <QueryContent query={query} label="The record of fixes" lines={8}>
         {(data) => (
-          <ReportTable<StrategyView>
-            title="Strategies"
-            description="Confidence estimates the success rate. Recent outcomes weigh more, and rejections count against it."
-            empty="No strategies yet"
+          <DataTable<StrategyView>
+            title="Record of fixes"
+            description="Confidence estimates how likely a fix is to work. Recent outcomes weigh more, and rejections count against it."
+            empty="No fixes yet"
+            hint="A fix appears here after its plan has run or was rejected."
             items={listItems(data).toSorted((a, b) => a.cause.localeCompare(b.cause) || b.confidence - a.confidence)}
             columns={{
-              Cause: ({ cause }) => cause,
-              Strategy: ({ name }) => name,
+              Cause: ({ causeTitle }) => causeTitle,
+              Fix: ({ name }) => name,
               ...(level !== 'cause' && { Scope: ({ scope }: StrategyView) => formatScope(scope) }),
               Confidence: ({ confidence }) => (
                 <div className="mg-meter">
@@ -78,7 +79,7 @@ function VersionsDialog({ strategy, onClose }: { strategy: StrategyView; onClose
   const [target, setTarget] = useState<number>();
   const query = usePagedReport('list-strategy-versions', { params: { strategy: strategy.id } });
   const versions = listItems(query.data);
-  const title = toDisplayLine(`${strategy.name} for ${strategy.cause}`);
+  const title = toDisplayLine(`${strategy.name} for ${strategy.causeTitle}`);
   const rollBack = (version: number) =>
     api.call('roll-back-strategy', { params: { strategy: strategy.id }, body: { version } }).then(refresh);
   const renderAction = (item: StrategyVersion) =>
@@ -106,7 +107,7 @@ function VersionsDialog({ strategy, onClose }: { strategy: StrategyView; onClose
         {() => (
           <SpaceBetween size="m">
             {versions.length > 1 && <ConfidenceChart versions={versions} />}
-            <ReportTable<StrategyVersion>
+            <DataTable<StrategyVersion>
               title="Versions"
               description="Newest first."
               empty="No versions yet"

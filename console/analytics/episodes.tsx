@@ -8,11 +8,12 @@ import type { Dataset, Episode } from '../../src/contracts/learning/episode.ts';
 import { formatRate } from '../../src/contracts/learning/format.ts';
 import { usePagedReport } from '../api/analytics.ts';
 import { listItems } from '../api/queries.ts';
+import { DataTable } from '../components/data-table.tsx';
 import { LazyDetails, LoadMore, QueryContent } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Paragraph } from '../components/untrusted-text.tsx';
 import { formatTarget } from '../view-models/format.ts';
-import { IncidentLink, ReportTable } from './report-table.tsx';
+import { IncidentLink } from './incident-link.tsx';
 
 const outcomes = {
   success: { type: 'success', label: 'Worked' },
@@ -27,7 +28,7 @@ const outcomeOptions = [
 ];
 
 /** Lists attempted fixes, with what was observed and concluded. */
-export function EpisodesTab({ dataset }: { dataset: Dataset }): ReactNode {
+export function Episodes({ dataset }: { dataset: Dataset }): ReactNode {
   const [filters, setFilters] = useState({ cause: '', namespace: '', outcome: '' });
   const update = (changes: Partial<typeof filters>) => setFilters((current) => ({ ...current, ...changes }));
   const activeFilters = Object.entries(filters).filter(([, value]) => value !== '');
@@ -48,7 +49,7 @@ export function EpisodesTab({ dataset }: { dataset: Dataset }): ReactNode {
       </SpaceBetween>
       <QueryContent query={query} label="Episodes" lines={8}>
         {(data) => (
-          <ReportTable
+          <DataTable
             title="Episodes"
             description="One attempt at one problem, newest first."
             items={listItems(data)}

@@ -6,26 +6,62 @@ import type { Pattern, PatternReport, StrategyResult } from '../../src/contracts
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
 import { formatPValue, formatRate, formatRecord, formatSeconds } from '../../src/contracts/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
+import { DataTable } from '../components/data-table.tsx';
 import { QueryContent } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { pluralize } from '../view-models/format.ts';
-import { IncidentLink, ReportTable } from './report-table.tsx';
+import { IncidentLink } from './incident-link.tsx';
 
-/** Shows significant patterns, strategy comparisons and the best fix for each cause. */
-export function PatternsTab({ dataset, days }: { dataset: Dataset; days: string }): ReactNode {
+/** Lists the causes with the most incidents, and the fix that has worked best for each. */
+export function RecurringCauses({ dataset, days }: { dataset: Dataset; days: string }): ReactNode {
+  const query = useReport('get-patterns', { query: { dataset, days } });
+  return (
+    <QueryContent query={query} label="Recurring causes">
+      {({ library, patterns, isTruncated, episodes }) => (
+        <DataTable
+          title="Recurring causes"
+          description={`Most incidents first${isTruncated ? `, from the latest ${pluralize(episodes, 'attempt')}` : ''}.`}
+          empty="No causes in this period"
+          items={library}
+          pageSize={10}
+          columns={{
+            Cause: ({ causeTitle }) => causeTitle,
+            Incidents: ({ incidents }) => incidents,
+            'Best fix': ({ bestFix }) => (bestFix ? renderResult(bestFix) : 'None yet'),
+            Pattern: ({ cause }) =>
+              patterns.find((item) => item.cause === cause && item.kind !== 'strategy')?.message ?? '-',
+            ...(dataset !== 'sample' && {
+              'Latest incidents': ({ latestIncidents }: PatternReport['library'][number]) =>
+                latestIncidents.map((id) => (
+                  <div key={id}>
+                    <IncidentLink dataset={dataset} id={id}>
+                      {id}
+                    </IncidentLink>
+                  </div>
+                )),
+            }),
+          }}
+        />
+      )}
+    </QueryContent>
+  );
+}
+
+/** Shows significant patterns and strategy comparisons, with their tests. */
+export function Patterns({ dataset, days }: { dataset: Dataset; days: string }): ReactNode {
   const query = useReport('get-patterns', { query: { dataset, days } });
   return (
     <QueryContent query={query} label="Patterns" lines={8}>
       {(report) => (
         <SpaceBetween size="l">
-          <ReportTable
+          <DataTable
             title="Significant patterns"
             description={describeMethod(report)}
             empty="No significant patterns"
             items={report.patterns}
             columns={{ Cause: ({ cause }) => cause, Pattern: ({ message }) => message, Test: renderTest }}
           />
-          <ReportTable
+          <DataTable
             title="Strategy comparisons"
             description="Fixes are not assigned at random: a fix that is tried second gets the harder cases."
             empty="No cause has results for two strategies"
@@ -35,25 +71,6 @@ export function PatternsTab({ dataset, days }: { dataset: Dataset; days: string 
               Strategy: ({ first }) => renderResult(first),
               'Compared with': ({ second }) => renderResult(second),
               'Difference in success rate': renderTest,
-            }}
-          />
-          <ReportTable
-            title="Failure library"
-            description="Each cause, with the fix that has worked best."
-            empty="No episodes in this period"
-            items={report.library}
-            columns={{
-              Cause: ({ cause }) => cause,
-              Incidents: ({ incidents }) => incidents,
-              'Best fix': ({ bestFix }) => (bestFix ? renderResult(bestFix) : 'None yet'),
-              'Latest incidents': ({ latestIncidents }) =>
-                latestIncidents.map((id) => (
-                  <div key={id}>
-                    <IncidentLink dataset={dataset} id={id}>
-                      {id}
-                    </IncidentLink>
-                  </div>
-                )),
             }}
           />
         </SpaceBetween>

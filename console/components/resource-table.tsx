@@ -1,0 +1,108 @@
+import Button from '@cloudscape-design/components/button';
+import StatusIndicator from '@cloudscape-design/components/status-indicator';
+import { useMutation } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import { toDisplayLine } from '../view-models/text.ts';
+import { Rows, type RowsProps, TableFrame, type TableHeading } from './data-table.tsx';
+import { ErrorAlert, QueryContent, type QueryState } from './section.tsx';
+import { InlineText } from './untrusted-text.tsx';
+
+/** Renders a dialog. It can start the test of an item by name. */
+export type Dialog = (onClose: () => void, test: (name: string) => void) => ReactNode;
+/** Dialogs by the label of their button. `false` hides the button. */
+export type Dialogs = Record<string, Dialog | false>;
+
+interface Props<T> extends Omit<RowsProps<T>, 'items'>, Omit<TableHeading, 'actions'> {
+  query: QueryState<readonly T[]>;
+  /** Identifies an item, also in the accessible names of its buttons. */
+  getName(item: T): string;
+  /** Shown above the table while no dialog is open, such as a new secret. */
+  notice?: ReactNode;
+  /** The buttons in the heading. */
+  create?: Dialogs;
+  /** The buttons in a row. */
+  edit?(item: T): Dialogs;
+  test?: false | ((name: string) => Promise<readonly { ok: boolean; message: string }[]>);
+}
+
+/** Lists what a user has set up, with dialogs to change it and a connection test. It reloads after each. */
+export function ResourceTable<T>(props: Props<T>): ReactNode {
+  const { query, getName, create = {}, edit, test: runTest, columns } = props;
+  const [opened, open] = useState<{ label: string; item?: T }>();
+  const test = useMutation({
+    mutationFn: async (name: string) => (runTest ? runTest(name) : []),
+    onSettled: () => void query.refetch(),
+  });
+  const listLabels = (dialogs: Dialogs = {}) => Object.keys(dialogs).filter((label) => dialogs[label]);
+  const show = (label: string, item?: T) => {
+    // The result of a test says nothing about a changed item.
+    test.reset();
+    open({ label, ...(item !== undefined && { item }) });
+  };
+  const close = () => {
+    open(undefined);
+    void query.refetch();
+  };
+  const isTested = (item: T) => test.variables === getName(item);
+  const renderActions = (item: T) => {
+    const renderButton = (label: string, onClick: () => void, loading = false) => (
+      <Button
+        key={label}
+        variant="inline-link"
+        wrapText={false}
+        ariaLabel={`${label} ${toDisplayLine(getName(item))}`}
+        loading={loading}
+        onClick={onClick}
+      >
+        {label}
+      </Button>
+    );
+    return (
+      <div className="mg-row-actions">
+        {runTest && renderButton('Test', () => test.mutate(getName(item)), test.isPending && isTested(item))}
+        {listLabels(edit?.(item)).map((label) => renderButton(label, () => show(label, item)))}
+      </div>
+    );
+  };
+  const result = (
+    <div role="status">
+      {test.data?.map(({ ok, message }) => (
+        <div key={message}>
+          <StatusIndicator type={ok ? 'success' : 'error'}>
+            <InlineText text={message} />
+          </StatusIndicator>
+        </div>
+      ))}
+      {test.error && <ErrorAlert header="The test could not run" error={test.error} />}
+    </div>
+  );
+  const hasActions = runTest || query.data?.some((item) => listLabels(edit?.(item)).length > 0);
+  const dialog = opened && (opened.item === undefined ? create : edit?.(opened.item))?.[opened.label];
+  return (
+    <TableFrame
+      {...props}
+      notice={!opened && props.notice}
+      actions={
+        query.data &&
+        listLabels(create).map((label) => (
+          <Button key={label} variant={props.variant === 'h1' ? 'primary' : 'normal'} onClick={() => show(label)}>
+            {label}
+          </Button>
+        ))
+      }
+    >
+      <QueryContent query={query} label={props.title}>
+        {(items) => (
+          <Rows
+            pageSize={25}
+            {...props}
+            items={items}
+            columns={{ ...columns, ...(hasActions && { Actions: renderActions }) }}
+            details={(item) => isTested(item) && result}
+          />
+        )}
+      </QueryContent>
+      {dialog && dialog(close, test.mutate)}
+    </TableFrame>
+  );
+}

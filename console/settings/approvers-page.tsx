@@ -1,0 +1,43 @@
+import type { ReactNode } from 'react';
+import { WorkflowSettings } from '../../src/contracts/config/settings.ts';
+import { Risk } from '../../src/contracts/remediation/plan.ts';
+import { UserTable } from '../access/users-page.tsx';
+import { isOwner, useCurrentUser } from '../app/session.ts';
+import { FieldSection, numberField, SettingFormPage } from './setting-form.tsx';
+
+const riskLabels: Record<Risk, string> = {
+  low: 'Low risk',
+  medium: 'Medium risk',
+  high: 'High risk',
+  critical: 'Critical risk',
+};
+const Quorum = WorkflowSettings.shape.approvals.unwrap().valueType;
+
+/** Edits who can approve plans, and how many approvals a plan needs. */
+export function ApproversPage(): ReactNode {
+  const canListUsers = isOwner(useCurrentUser());
+  return (
+    <SettingFormPage
+      name="workflow"
+      title="Approvers"
+      description="Approvers and owners can approve plans. Service tokens cannot."
+    >
+      {(form) => (
+        <>
+          <FieldSection
+            form={form}
+            title="Required approvals"
+            description="How many users must approve a plan. A change does not affect open requests."
+            fields={Risk.options.map((risk) =>
+              numberField(risk, riskLabels[risk], form.document.approvals?.[risk] ?? 1, Quorum),
+            )}
+            toChanges={(values) => ({
+              approvals: Object.fromEntries(Risk.options.map((risk) => [risk, Number(values[risk])])),
+            })}
+          />
+          {canListUsers && <UserTable title="Who can approve" onlyApprovers />}
+        </>
+      )}
+    </SettingFormPage>
+  );
+}

@@ -1,0 +1,31 @@
+import Alert from '@cloudscape-design/components/alert';
+import { useMutation, useQueryClient } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
+import type { RequestBody } from '../../src/contracts/api/client.ts';
+import type { SettingName } from '../../src/contracts/config/settings.ts';
+import { api } from '../api/client.ts';
+import { queryKeys } from '../api/queries.ts';
+import { useNotifications } from '../app/notifications.tsx';
+
+/** Saves a document as the successor of `version`. The server refuses it if that is no longer the latest. */
+export function useSaveSetting(name: SettingName, version: number) {
+  const client = useQueryClient();
+  const { notify } = useNotifications();
+  return useMutation({
+    mutationFn: (document: unknown) =>
+      api.call('put-setting', {
+        params: { name },
+        ifMatch: `"${version}"`,
+        body: document as RequestBody<'put-setting'>,
+      }),
+    onSuccess: (saved) => notify({ type: 'success', header: `Saved: ${name}, version ${saved.version}` }),
+    onSettled: () => client.invalidateQueries({ queryKey: queryKeys.setting(name) }),
+  });
+}
+
+/** Reports a saved version that this release cannot use. */
+export const InvalidSettingAlert = ({ problem }: { problem: string }): ReactNode => (
+  <Alert type="error" header="Work that needs this setting fails until its JSON is corrected">
+    {problem}
+  </Alert>
+);
