@@ -63,10 +63,3 @@ export const useEmbeddingStatus = () =>
     queryFn: ({ signal }) => api.call('get-knowledge-embeddings', { signal }),
     refetchInterval: 5000,
   });
-
-/** Queries the outcomes of past fixes. */
-export const useKnowledgeGraph = () =>
-  useQuery({
-    queryKey: queryKeys.knowledge('graph'),
-    queryFn: ({ signal }) => api.call('get-knowledge-graph', { signal }),
-  });

@@ -102,7 +102,7 @@ export function ResourceTable<T>(props: Props<T>): ReactNode {
           />
         )}
       </QueryContent>
-      {dialog && dialog(close, test.mutate)}
+      {dialog ? dialog(close, test.mutate) : null}
     </TableFrame>
   );
 }

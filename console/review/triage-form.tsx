@@ -31,7 +31,7 @@ const listFields = (bands: readonly string[]): ReviewField[] => [
 /** Lists the bands that the user may select. */
 function useBands(): string[] {
   const canSkipApproval = isOwner(useCurrentUser());
-  const bands = Policy.safeParse(useSetting('policy').data?.body.document).data?.bands ?? {};
+  const bands = Policy.safeParse(useSetting('policy').data?.document).data?.bands ?? {};
   return Object.entries(bands).flatMap(([name, flags]) => (canSkipApproval || flags.requires_approval ? name : []));
 }
 

@@ -112,7 +112,7 @@ export function FieldSection({ form, title, description, fields, toChanges }: Se
   return (
     <Section title={title} description={description} actions={button}>
       <KeyValuePairs columns={Math.min(4, items.length)} minColumnWidth={140} items={items} />
-      {isOpen && dialog && dialog(() => setOpen(false))}
+      {isOpen && dialog ? dialog(() => setOpen(false)) : null}
     </Section>
   );
 }

@@ -64,7 +64,15 @@ export function SilencesPage(): ReactNode {
     <SpaceBetween size="l">
       <Header
         variant="h1"
-        description="Filters, maintenance windows and heartbeats are in the suppression settings."
+        description={
+          <>
+            Filters, maintenance windows and heartbeats are in the{' '}
+            <RouterLink href="/settings/advanced/suppression" variant="primary">
+              suppression setting
+            </RouterLink>
+            .
+          </>
+        }
         actions={canEdit && <Button onClick={() => setCreating(true)}>Create silence</Button>}
       >
         Silences

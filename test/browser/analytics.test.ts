@@ -28,7 +28,7 @@ test('an owner explores sample history, rolls back a strategy, grants autonomy a
   const { successes, failures } = MetricsReport.parse(await server.get('/api/v1/analytics/metrics?dataset=sample'));
   await expectScreen('overview', `${successes} worked, ${failures} failed`);
   await page.getByRole('table', { name: 'Recurring causes' }).getByText('between 02:00 and 02:59').waitFor();
-  expect(await page.getByRole('main').innerText()).not.toMatch(/Self-awareness|Episodes|pod\.memory/);
+  expect(await page.getByRole('main').textContent()).not.toMatch(/Self-awareness|Episodes|pod\.memory/);
   await click('tab', 'Details');
   await page.getByText('Self-awareness').waitFor();
   await expectScreen('details', 'Sample use of');
