@@ -2,6 +2,7 @@ import Button from '@cloudscape-design/components/button';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { type ReactNode, useState } from 'react';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
+import { formatFix } from '../../src/contracts/learning/format.ts';
 import { formatScope, type Strategy } from '../../src/contracts/learning/strategy.ts';
 import { useRefreshReports, useReport } from '../api/analytics.ts';
 import { api } from '../api/client.ts';
@@ -32,7 +33,7 @@ export function Autonomy({ dataset }: { dataset: Dataset }): ReactNode {
   const query = useReport('list-autonomy', { query: { dataset } });
   const renderAction = (strategy: Strategy) =>
     strategy.autonomy?.status !== 'revoked' && (
-      <Button wrapText={false} onClick={() => select(strategy)}>
+      <Button variant="inline-link" wrapText={false} onClick={() => select(strategy)}>
         {isSuggested(strategy) ? 'Grant' : 'Revoke'}
       </Button>
     );
@@ -46,7 +47,7 @@ export function Autonomy({ dataset }: { dataset: Dataset }): ReactNode {
             empty="No fix has earned auto-approval yet"
             items={items}
             columns={{
-              Fix: ({ name }) => name,
+              Fix: ({ name }) => formatFix(name),
               Cause: ({ cause }) => cause,
               Scope: ({ scope }) => formatScope(scope),
               Status: renderStatus,

@@ -4,7 +4,13 @@ import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { Pattern, PatternReport, StrategyResult } from '../../src/contracts/api/analytics.ts';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
-import { formatPValue, formatRate, formatRecord, formatSeconds } from '../../src/contracts/learning/format.ts';
+import {
+  formatFix,
+  formatPValue,
+  formatRate,
+  formatRecord,
+  formatSeconds,
+} from '../../src/contracts/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
 import { DataTable } from '../components/data-table.tsx';
 import { QueryContent } from '../components/section.tsx';
@@ -24,12 +30,20 @@ export function RecurringCauses({ dataset, days }: { dataset: Dataset; days: str
           empty="No causes in this period"
           items={library}
           pageSize={10}
+          details={({ cause }) => {
+            const found = patterns.find((item) => item.cause === cause && item.kind !== 'strategy');
+            return (
+              found && (
+                <StatusIndicator type="info">
+                  <InlineText text={found.message} />
+                </StatusIndicator>
+              )
+            );
+          }}
           columns={{
             Cause: ({ causeTitle }) => causeTitle,
             Incidents: ({ incidents }) => incidents,
             'Best fix': ({ bestFix }) => (bestFix ? renderResult(bestFix) : 'None yet'),
-            Pattern: ({ cause }) =>
-              patterns.find((item) => item.cause === cause && item.kind !== 'strategy')?.message ?? '-',
             ...(dataset !== 'sample' && {
               'Latest incidents': ({ latestIncidents }: PatternReport['library'][number]) =>
                 latestIncidents.map((id) => (
@@ -91,7 +105,7 @@ const renderTest = ({ isSignificant, adjustedPValue }: Pattern): ReactNode => (
 
 const renderResult = (result: StrategyResult): ReactNode => (
   <>
-    <InlineText text={result.name} />
+    <InlineText text={formatFix(result.name)} />
     <Box variant="small" display="block">
       Worked {formatRecord(result)}
       {result.medianSeconds !== null && `, median ${formatSeconds(result.medianSeconds)}`}

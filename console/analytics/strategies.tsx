@@ -1,14 +1,13 @@
 import Button from '@cloudscape-design/components/button';
 import LineChart from '@cloudscape-design/components/line-chart';
 import Modal from '@cloudscape-design/components/modal';
-import ProgressBar from '@cloudscape-design/components/progress-bar';
 import SegmentedControl from '@cloudscape-design/components/segmented-control';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import type { StrategyView } from '../../src/contracts/api/analytics.ts';
 import type { RequestQuery } from '../../src/contracts/api/client.ts';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
-import { formatRate, formatRecord, formatSeconds } from '../../src/contracts/learning/format.ts';
+import { formatFix, formatRate, formatRecord, formatSeconds } from '../../src/contracts/learning/format.ts';
 import { formatScope, type StrategyVersion } from '../../src/contracts/learning/strategy.ts';
 import { usePagedReport, useRefreshReports } from '../api/analytics.ts';
 import { api } from '../api/client.ts';
@@ -51,13 +50,9 @@ export function Strategies({ dataset }: { dataset: Dataset }): ReactNode {
             items={listItems(data).toSorted((a, b) => a.cause.localeCompare(b.cause) || b.confidence - a.confidence)}
             columns={{
               Cause: ({ causeTitle }) => causeTitle,
-              Fix: ({ name }) => name,
+              Fix: ({ name }) => formatFix(name),
               ...(level !== 'cause' && { Scope: ({ scope }: StrategyView) => formatScope(scope) }),
-              Confidence: ({ confidence }) => (
-                <div className="mg-meter">
-                  <ProgressBar ariaLabel="Confidence" value={confidence * 100} />
-                </div>
-              ),
+              Confidence: ({ confidence }) => formatRate(confidence),
               Worked: ({ counts: { successes, failures } }) =>
                 formatRecord({ successes, attempts: successes + failures }),
               'Rejected or edited': ({ counts }) => counts.rejections + counts.edits,

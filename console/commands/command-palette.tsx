@@ -1,6 +1,6 @@
-import Input from '@cloudscape-design/components/input';
+import Input, { type InputProps } from '@cloudscape-design/components/input';
 import Modal from '@cloudscape-design/components/modal';
-import { type KeyboardEvent, type ReactNode, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import { containsWords } from '../../src/contracts/incidents/filter.ts';
 import { useIncidentList, useIncidentSearch } from '../api/incident-list.ts';
@@ -37,9 +37,9 @@ export function CommandPalette({ commands, onClose }: { commands: readonly Comma
     onClose();
     command?.run();
   };
-  const onKeyDown = (event: KeyboardEvent) => {
-    const step = { ArrowDown: 1, ArrowUp: -1, Enter: 0 }[event.key];
-    if (step === undefined || event.nativeEvent.isComposing) return;
+  const onKeyDown: InputProps['onKeyDown'] = (event) => {
+    const step = { ArrowDown: 1, ArrowUp: -1, Enter: 0 }[event.detail.key];
+    if (step === undefined || event.detail.isComposing) return;
     event.preventDefault();
     const command = matches.at((selected + step) % matches.length);
     if (step === 0) run(command);
@@ -57,12 +57,12 @@ export function CommandPalette({ commands, onClose }: { commands: readonly Comma
           setText(detail.value.slice(0, maxQueryLength));
           select(undefined);
         }}
+        onKeyDown={onKeyDown}
         nativeInputAttributes={{
           role: 'combobox',
           'aria-expanded': true,
           'aria-controls': 'commands',
           'aria-activedescendant': `command-${selected}`,
-          onKeyDown,
         }}
       />
       <div id="commands" className="mg-commands" role="listbox" aria-label="Results">

@@ -92,7 +92,7 @@ function IncidentList({ list }: { list: IncidentListQuery }): ReactNode {
           actions={
             <SpaceBetween direction="horizontal" size="xs">
               <Button iconName="refresh" ariaLabel="Refresh the list" onClick={refresh} />
-<PageButton href="/silences" />
+              <PageButton href="/silences" />
               <CreateIncidentButton />
             </SpaceBetween>
           }

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { allowPageErrors, failedRequest, findAccessibilityViolations, setUpBrowser } from './browser.ts';
-import { type DemoServer, signInToConsole, startDemoServer } from './demo-server.ts';
+import { type DemoServer, signInToConsole } from './demo-server.ts';
 import { startDemoServerWithLlm } from './scripted-model.ts';
 
 const browser = setUpBrowser();
@@ -183,22 +183,4 @@ test('the check detects low contrast and an unlabeled button (positive control)'
   );
   const found = (await findAccessibilityViolations(page)).map((violation) => violation.split(':')[0]);
   expect(found).toEqual(expect.arrayContaining(['color-contrast', 'button-name']));
-});
-
-describe('the theme', () => {
-  test('follows the system until the user selects one, then persists', async () => {
-    const server = await startDemoServer();
-    const { page } = await browser.open({ colorScheme: 'dark' });
-    await signInToConsole(page, server);
-    const dark = () => isDark(page);
-    expect(await dark()).toBe(true);
-    await page.emulateMedia({ colorScheme: 'light' });
-    await expect.poll(dark, { timeout: 120_000 }).toBe(false);
-    await page.getByRole('button', { name: 'Theme' }).click();
-    await page.getByRole('menuitem', { name: 'Dark' }).click();
-    await expect.poll(dark, { timeout: 120_000 }).toBe(true);
-    await page.reload();
-    await page.getByRole('button', { name: 'Refresh the list' }).waitFor();
-    expect(await dark()).toBe(true);
-  });
 });

@@ -1,14 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { allowPageErrors, blockWebSocket, expectNoPageErrors, failedRequest, setUpBrowser } from './browser.ts';
-import { openSettings, signInToConsole, startDemoServer } from './demo-server.ts';
+import { openSettings, shareDemoServer, signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
+const getServer = shareDemoServer();
 const rightToLeft = String.fromCharCode(0x202e);
 
 describe('error handling', () => {
   test('shows an error only in the section that failed to load or to render', async () => {
-    const server = await startDemoServer();
+    const server = getServer();
     const approvalRequest = await server.waitForApprovalRequest();
     const { page } = await browser.open();
     await signInToConsole(page, server);
@@ -32,6 +33,7 @@ describe('error handling', () => {
     await page.getByText('Alert received').waitFor();
     expect(await page.getByText('Progress could not be loaded').count()).toBe(0);
 
+    allowPageErrors(page, /render_failed|RangeError/);
     await page.route('**/log?**', async (route) => {
       const response = await route.fetch();
       const body = (await response.json()) as { items: { at: string }[] };
@@ -46,7 +48,7 @@ describe('error handling', () => {
   });
 
   test('marks cached data as stale during an outage and recovers automatically', async () => {
-    const server = await startDemoServer();
+    const server = getServer();
     const approvalRequest = await server.waitForApprovalRequest();
     const { page } = await browser.open();
     await blockWebSocket(page);
@@ -75,7 +77,7 @@ describe('error handling', () => {
   });
 
   test('retries a sign-in link after a network error', async () => {
-    const server = await startDemoServer();
+    const server = getServer();
     const { page } = await browser.open();
     allowPageErrors(page, failedRequest(0));
     await page.route('**/api/v1/session', (route) => route.abort());
@@ -87,7 +89,7 @@ describe('error handling', () => {
   });
 
   test('rejects a used link, accepts a new one in the same tab and redirects once signed in', async () => {
-    const server = await startDemoServer();
+    const server = getServer();
     const { page } = await browser.open();
     const [used, fresh] = [await server.createSignInLink(), await server.createSignInLink()];
     const code = new URL(used).hash.slice(1);
@@ -127,7 +129,7 @@ describe('error handling', () => {
   });
 
   test('lists an alternative and shows an error if it is no longer available', async () => {
-    const server = await startDemoServer();
+    const server = getServer();
     const approvalRequest = await server.waitForApprovalRequest();
     const { page } = await browser.open();
     await signInToConsole(page, server);
@@ -157,7 +159,7 @@ describe('error handling', () => {
 });
 
 test('escapes markup, strips bidirectional overrides and truncates long cluster data', async () => {
-  const server = await startDemoServer();
+  const server = getServer();
   const approvalRequest = await server.waitForApprovalRequest();
   const view = await browser.open();
   const { page } = view;
@@ -190,7 +192,7 @@ test('escapes markup, strips bidirectional overrides and truncates long cluster 
 
 describe('keyboard access and permissions', () => {
   test('opens and closes the approval dialog without a mouse', async () => {
-    const server = await startDemoServer();
+    const server = getServer();
     await server.waitForApprovalRequest();
     const { page } = await browser.open();
     await signInToConsole(page, server);
@@ -210,7 +212,7 @@ describe('keyboard access and permissions', () => {
   });
 
   test('has shortcuts to search, refresh, create and navigate, and preserves those of the browser', async () => {
-    const server = await startDemoServer();
+    const server = getServer();
     const { page } = await browser.open();
     await signInToConsole(page, server);
     const focused = () => page.evaluate('document.activeElement.getAttribute("aria-label")');
@@ -242,7 +244,7 @@ describe('keyboard access and permissions', () => {
   });
 
   test('hides actions that a viewer cannot perform', async () => {
-    const server = await startDemoServer();
+    const server = getServer();
     const approvalRequest = await server.waitForApprovalRequest();
     await server.addUser('vera', 'viewer');
     const { page } = await browser.open();
@@ -251,13 +253,39 @@ describe('keyboard access and permissions', () => {
     await page.getByText('Only approvers and owners can approve or reject plans.').waitFor();
     for (const name of ['Approve', 'Reject', 'Stop all execution'])
       expect(await page.getByRole('button', { name }).count()).toBe(0);
-    await page.goto(`${server.address}/settings/advanced/policy`);
-    await page.getByText('Only owners can edit settings.').waitFor();
+    await page.getByRole('link', { name: 'Settings' }).click();
+    await page.getByRole('link', { name: 'Tokens' }).waitFor();
+    expect(await page.getByRole('link', { name: /Users|Alert webhooks|Git repositories/ }).count()).toBe(0);
+    for (const path of ['mode', 'advanced/policy']) {
+      await page.goto(`${server.address}/settings/${path}`);
+      await page
+        .getByText(/Supervised|can_auto_apply/)
+        .first()
+        .waitFor();
+      await page.getByText('Only owners can edit settings.').waitFor();
+      expect(await page.getByRole('button', { name: /^(Edit|Add)/ }).count()).toBe(0);
+    }
   });
 });
 
+test('the theme follows the system until the user selects one, then persists', async () => {
+  const server = getServer();
+  const { page } = await browser.open({ colorScheme: 'dark' });
+  await signInToConsole(page, server);
+  const dark = () => page.evaluate('document.body.classList.contains("awsui-dark-mode")');
+  expect(await dark()).toBe(true);
+  await page.emulateMedia({ colorScheme: 'light' });
+  await expect.poll(dark, { timeout: 120_000 }).toBe(false);
+  await page.getByRole('button', { name: 'Theme' }).click();
+  await page.getByRole('menuitem', { name: 'Dark' }).click();
+  await expect.poll(dark, { timeout: 120_000 }).toBe(true);
+  await page.reload();
+  await page.getByRole('button', { name: 'Refresh the list' }).waitFor();
+  expect(await dark()).toBe(true);
+});
+
 test('the kill switch asks for confirmation, shows on every page and can be turned off', async () => {
-  const server = await startDemoServer();
+  const server = getServer();
   const approvalRequest = await server.waitForApprovalRequest();
   const { page } = await browser.open();
   await signInToConsole(page, server);
@@ -281,7 +309,7 @@ test('the kill switch asks for confirmation, shows on every page and can be turn
 });
 
 test('a dead letter can be edited and replayed', async () => {
-  const server = await startDemoServer();
+  const server = getServer();
   const approvalRequest = await server.waitForApprovalRequest();
   const { page } = await browser.open();
   expect(await server.sendAlert({ version: '4', alerts: 'none' })).toBe(400);

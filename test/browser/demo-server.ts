@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Page } from 'playwright-core';
-import { onTestFinished } from 'vitest';
+import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { writeFastConfig } from '../process/fast-config.ts';
 import { createDataPath, runCli, type ServerProcess, startServerProcess } from '../process/server-process.ts';
@@ -21,6 +21,8 @@ export interface DemoServer extends ServerProcess {
   restart(): Promise<DemoServer>;
   addUser(id: string, role: 'viewer' | 'approver'): Promise<void>;
 }
+
+type OnEnd = (cleanup: () => void | Promise<void>) => void;
 
 const readOwnerToken = (data: string): string => readFileSync(join(data, 'owner.token'), 'utf8').trim();
 
@@ -67,24 +69,38 @@ export async function startDemoServer(
   overrides: Parameters<typeof writeFastConfig>[0] = {},
   args: readonly string[] = [],
   setupCommand?: readonly string[],
+  onEnd: OnEnd = onTestFinished,
 ): Promise<DemoServer> {
   const data = createDataPath();
   const configDir = writeFastConfig(overrides);
   if (setupCommand !== undefined) await runSetupCommand(data, configDir, setupCommand);
-  onTestFinished(() => {
+  onEnd(() => {
     for (const folder of [dirname(data), configDir]) rmSync(folder, { recursive: true, force: true });
   });
-  return launch(data, ['--demo', '--default-config', configDir, ...args]);
+  return launch(data, ['--demo', '--default-config', configDir, ...args], onEnd);
 }
 
-async function launch(data: string, args: readonly string[]): Promise<DemoServer> {
+/** Starts one demo server for a file. Its tests must leave the demo's approval request pending. */
+export function shareDemoServer(): () => DemoServer {
+  let server: DemoServer;
+  const cleanups: (() => unknown)[] = [];
+  beforeAll(async () => {
+    server = await startDemoServer({}, [], undefined, (cleanup) => cleanups.unshift(cleanup));
+  }, 120_000);
+  afterAll(async () => {
+    for (const cleanup of cleanups) await cleanup();
+  });
+  return () => server;
+}
+
+async function launch(data: string, args: readonly string[], onEnd: OnEnd): Promise<DemoServer> {
   const server = await startServerProcess(data, args);
   // These hooks run in reverse order, so the process ends before its files are removed.
-  onTestFinished(async () => void (await server.kill('SIGKILL')));
+  onEnd(async () => void (await server.kill('SIGKILL')));
   return {
     ...server,
     data,
-    restart: () => server.kill('SIGKILL').then(() => launch(data, args)),
+    restart: () => server.kill('SIGKILL').then(() => launch(data, args, onEnd)),
     async createSignInLink(user = 'owner') {
       const { status, body } = await server.send('POST', `/api/v1/users/${user}/sign-in-link`, '');
       if (status !== 200 && status !== 201)

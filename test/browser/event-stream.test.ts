@@ -6,7 +6,7 @@ import {
   failedRequest,
   type MonitoredPage,
   setUpBrowser,
-waitForIncidentState,
+  waitForIncidentState,
 } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 

@@ -6,7 +6,8 @@ import {
   failedRequest,
   findAccessibilityViolations,
   getScreenshotDir,
-  setUpBrowser, waitForIncidentState,
+  setUpBrowser,
+  waitForIncidentState,
 } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 

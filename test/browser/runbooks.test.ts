@@ -35,6 +35,7 @@ const files = {
     <h2>Resolution</h2><ol>
     <li>List the paused queues:${code('SELECT name FROM queues WHERE paused')}</li>
     <li>Resume the queue. Tell the billing team first.${code("UPDATE queues SET paused = false WHERE name = 'invoices'")}</li></ol>
+    <h2>Last resort</h2><p>Only if the queue is corrupt:</p>${code('TRUNCATE queues')}
     <h2>Rollback</h2>${code("UPDATE queues SET paused = true WHERE name = 'invoices'")}
     <h2>Verification</h2><p>No queue is paused:</p>${code('SELECT name FROM queues WHERE paused')}`,
 };
@@ -142,6 +143,10 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await capture(page, 'incident');
   await page.getByRole('link', { name: `Review ${name}` }).click();
   await page.getByText('2. Resume the queue').waitFor();
+  await page
+    .getByRole('region', { name: /^Left out of .*Last resort/ })
+    .getByText('TRUNCATE queues')
+    .waitFor();
   await capture(page, 'draft');
   expect(await findAccessibilityViolations(page)).toEqual([]);
   await page.getByRole('listitem').filter({ hasText: '2. Resume the queue' }).getByRole('link').click();

@@ -91,8 +91,11 @@ test('forms change only their part of a setting, and neither they nor JSON overw
 
   await openSettings(page, 'Approvers');
   await click('Edit required approvals');
-  await submitDialog(page, 'Save required approvals', { 'Critical risk': '3' });
-  expect(await read('workflow')).toMatchObject({ approvals: { low: 1, critical: 3 } });
+  await fill('Critical risk', '3');
+  await click('Save required approvals');
+  await see('3 approvals are required, but at most 1 can be given');
+  await submitDialog(page, 'Save required approvals', { 'Critical risk': '1' });
+  expect(await read('workflow')).toMatchObject({ approvals: { high: 2, critical: 1 } });
 
   await openSettings(page, 'LLM');
   await click('Test strong');
@@ -179,7 +182,7 @@ test('an owner sets up and tests a connection, repository, evidence source, chan
   expect(prometheus.requests.at(-1)?.token).toBe('Bearer planted');
   await click('Edit metrics');
   await fill('URL', 'http://127.0.0.1:1');
-  allowPageErrors(page, failedRequest(400));
+  allowPageErrors(page, failedRequest(422));
   await click('Update metrics');
   await see('Enter the credential again');
   await submitDialog(page, 'Update metrics', { Credential: 'another' });

@@ -1,5 +1,6 @@
 import type { MetricsReport, StrategyResult } from '../api/analytics.ts';
 import { formatDuration } from '../common/time.ts';
+import { type RecommendedActionId, recommendedActions } from '../diagnosis/recommended-actions.ts';
 import type { Dataset } from './episode.ts';
 
 const missing = '–';
@@ -16,6 +17,10 @@ export const formatRate = (rate: number | null): string => (rate === null ? miss
 
 /** Formats a duration that may be unknown. */
 export const formatSeconds = (seconds: number | null): string => (seconds === null ? missing : formatDuration(seconds));
+
+/** Returns the title of a strategy's action, or its name if it has none, as a runbook does. */
+export const formatFix = (name: string): string =>
+  Object.hasOwn(recommendedActions, name) ? recommendedActions[name as RecommendedActionId].title : name;
 
 /** Formats a p-value, such as `p = 0.031`. */
 export const formatPValue = (p: number): string => (p < 0.001 ? 'p < 0.001' : `p = ${p.toFixed(3)}`);
