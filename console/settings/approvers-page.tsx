@@ -12,6 +12,10 @@ const riskLabels: Record<Risk, string> = {
   critical: 'Critical risk',
 };
 const Quorum = WorkflowSettings.shape.approvals.unwrap().valueType;
+const singleApproverChoices = [
+  { value: 'off', label: 'Off', description: 'A plan needs the required approvals, from users other than its author.' },
+  { value: 'on', label: 'On', description: 'The only approver can approve any plan alone, including their own.' },
+];
 
 /** Edits who can approve plans, and how many approvals a plan needs. */
 export function ApproversPage(): ReactNode {
@@ -34,6 +38,20 @@ export function ApproversPage(): ReactNode {
             toChanges={(values) => ({
               approvals: Object.fromEntries(Risk.options.map((risk) => [risk, Number(values[risk])])),
             })}
+          />
+          <FieldSection
+            form={form}
+            title="Single-approver mode"
+            description="For evaluating Mendgate alone. It applies only while one user can approve."
+            fields={[
+              {
+                name: 'single',
+                label: 'Setting',
+                initial: form.document.singleApprover ? 'on' : 'off',
+                choices: singleApproverChoices,
+              },
+            ]}
+            toChanges={({ single }) => ({ singleApprover: single === 'on' })}
           />
           {canListUsers && <UserTable title="Who can approve" onlyApprovers />}
         </>

@@ -95,7 +95,10 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   await click('Save required approvals');
   await see('3 approvals are required, but at most 1 can be given');
   await submitDialog(page, 'Save required approvals', { 'Critical risk': '1' });
-  expect(await read('workflow')).toMatchObject({ approvals: { high: 2, critical: 1 } });
+  await click('Edit single-approver mode');
+  await page.getByRole('radio', { name: 'On', exact: true }).check();
+  await submitDialog(page, 'Save single-approver mode');
+  expect(await read('workflow')).toMatchObject({ approvals: { high: 2, critical: 1 }, singleApprover: true });
 
   await openSettings(page, 'LLM');
   await click('Test strong');
