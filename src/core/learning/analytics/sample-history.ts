@@ -5,8 +5,9 @@ import type { LearningSettings } from '../../../contracts/learning/settings.ts';
 import type { Store } from '../../ports.ts';
 import { commit } from '../../store/commit.ts';
 import { hashJson } from '../../store/hash.ts';
+import { keys } from '../../store/keys.ts';
 import { getConfidence } from '../estimate.ts';
-import { buildEpisodeWrites, loadEpisodes, loadStrategies } from '../memory.ts';
+import { buildEpisodeWrites, loadStrategies } from '../memory.ts';
 import { getPastDate } from '../metrics.ts';
 
 interface SampleFault {
@@ -68,6 +69,8 @@ export async function loadSampleHistory(
 
 type SampleIncident = Pick<Episode, 'tenant' | 'dataset' | 'cause' | 'cluster' | 'resource' | 'incident' | 'openedAt'>;
 
+const getEpisodeId = ({ incident }: SampleIncident, attempt: number): string => `${incident}-${attempt}`;
+
 function createIncident(tenant: string, day: string, fault: SampleFault): SampleIncident {
   const incident = `sample-${day}-${faults.indexOf(fault)}`;
   const hour = fault.hour ?? Math.floor(draw(incident, 'hour') * 22);
@@ -90,7 +93,7 @@ async function addIncident(
   fault: SampleFault,
   settings: LearningSettings,
 ): Promise<number> {
-  if ((await loadEpisodes(store, incident.tenant, incident.incident)).length > 0) return 0;
+  if (await store.get(keys.sampleEpisode(incident.tenant, getEpisodeId(incident, 1)))) return 0;
   const strategies = await loadStrategies(store, incident);
   const candidates = Object.entries(fault.fixes).map(([strategy, rate]) => {
     const known = strategies.find(({ name }) => name === strategy);
@@ -115,7 +118,7 @@ function createEpisode(
   previous: Episode | undefined,
 ): Episode {
   const attempt = (previous?.attempt ?? 0) + 1;
-  const id = `${incident.incident}-${attempt}`;
+  const id = getEpisodeId(incident, attempt);
   const vary = (typical: number) => Math.round(typical * (0.4 + 1.2 * draw(id, String(typical))));
   const [diagnosis, approval, execution, verification] = [vary(45), vary(300), vary(20), vary(150)];
   const at = addSeconds(previous?.at ?? incident.openedAt, diagnosis + approval + execution + verification);
