@@ -24,6 +24,25 @@ export function readInputBytes(file: string): Buffer {
 /** Reads a file argument, or stdin for `-`, as UTF-8. */
 export const readInputText = (file: string): string => readInputBytes(file).toString('utf8');
 
+/**
+ * Reads a setting's document from a file that has the document itself, or the output of `config get`. Invalid JSON is
+ * returned as it is, for the caller's validation to report.
+ *
+ * @throws MendgateError `InvalidInput` if the output is that of another setting.
+ */
+export function readSettingText(name: string, file: string): string {
+  const text = readInputText(file);
+  let output: { name?: unknown; document?: unknown } | null;
+  try {
+    output = JSON.parse(text);
+  } catch {
+    return text;
+  }
+  if (typeof output?.name !== 'string' || output.document === undefined) return text;
+  if (output.name === name) return JSON.stringify(output.document);
+  throw new MendgateError('InvalidInput', `${file} contains another setting than ${name}`, 'Check its `name` field.');
+}
+
 /** Commander option parser that collects the values of a repeatable option. */
 export const collectValues = (value: string, previous: string[] | undefined): string[] => [...(previous ?? []), value];
 

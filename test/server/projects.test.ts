@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { IncidentDraft } from '../../src/contracts/api/runbooks.ts';
 import type { SearchFilter, SearchResult } from '../../src/contracts/knowledge/search.ts';
+import { hashSecret } from '../../src/core/access/auth/tokens.ts';
 import { formatApprovalName } from '../../src/core/approvals/requests.ts';
 import { expectProblem, startTestServer } from './support/http.ts';
 import { manualRunbook } from './support/runbooks.ts';
 import { addClient, administer, type Client, shop } from './support/tenancy.ts';
-import { findEndedIncident, findPendingApproval } from './support/test-server.ts';
+import { findEndedIncident, findPendingApproval, tokenFor } from './support/test-server.ts';
 
 async function setUp(scopes = [shop]) {
   const server = await startTestServer({ usersWithEmail: ['ada'] });
@@ -59,6 +60,40 @@ test('an incident cites, emails and is recorded for only its own project', async
   const demoRecords = { source: 'mendgate', metadata: { cluster: 'demo' } };
   expect(await searchTitles(hr, demoRecords)).toEqual([]);
   expect(await searchTitles(finance, demoRecords)).toEqual([expect.stringContaining('recovered')]);
+});
+
+test('a short ID is expanded among the items that the caller may see', async () => {
+  const { server, finance, hr } = await setUp();
+  await administer(server, 'POST', '/tenants', { id: 'acme', owner: { id: 'ana' } });
+  const outsider = await addClient(server, 'oz', { tenant: 'acme' });
+  const owner = await addClient(server, 'olga', { roles: ['owner'] });
+  const request = await server.openApprovalRequest();
+  const { incident: other } = (await hr('POST', '/incidents', { title: 'Payroll is late', project: 'HR' })).body;
+  const shared = request.incident.slice(0, 4);
+  expect((await finance('GET', `/incidents/${shared.toLowerCase()}`)).body.incident).toMatchObject({
+    id: request.incident,
+  });
+  expect((await hr('GET', `/incidents/${shared}`)).body.incident).toMatchObject({ id: other });
+  expectProblem(await outsider('GET', `/incidents/${shared}`), 404, 'NotFound');
+  const { detail } = expectProblem(await owner('GET', `/incidents/${shared}`), 400, 'InvalidInput');
+  for (const text of [request.incident, `${other} (Payroll is late)`]) expect(detail).toContain(text);
+
+  const name = formatApprovalName(request);
+  for (const id of [request.code, request.id, request.incident, shared, `${shared}.${request.id.slice(0, 6)}`]) {
+    expect((await finance('GET', `/approvals/${id}`)).body, id).toMatchObject({ name });
+    for (const client of [hr, outsider]) {
+      const { detail } = expectProblem(await client('GET', `/approvals/${id}`), 404, 'NotFound');
+      expect(detail).not.toContain(name);
+    }
+  }
+  const decision = { verdict: 'approved', planHash: request.planHash };
+  expect((await finance('POST', `/approvals/${request.code}/decision`, decision)).status).toBe(200);
+  const execution = await finance('GET', `/incidents/${shared}/executions/${request.remediation.slice(0, 6)}`);
+  expect(execution.bytes.toString()).toContain(request.remediation);
+
+  const token = hashSecret(tokenFor('hal'));
+  expectProblem(await finance('DELETE', `/tokens/${token.slice(0, 12)}`), 404, 'NotFound');
+  expect((await owner('DELETE', `/tokens/${token.slice(0, 12)}`)).body).toEqual({ id: token, user: 'hal' });
 });
 
 test('members cannot find an incident that has no project, or its record', async () => {

@@ -40,7 +40,7 @@ export function createApiClient(options: ServerOptions): ApiClient {
         `Start the server with \`${options.server === undefined ? commandPrefix : 'mendgate'} start\`, or select another one with --server.`,
       );
     });
-    if (!response.ok) throw await parseErrorResponse(response);
+    if (!response.ok) throw await parseErrorResponse(response, commandPrefix);
     const body = await (route.response === Bytes ? response.blob() : response.json());
     return { body, etag: response.headers.get('etag') ?? undefined };
   };
@@ -65,11 +65,13 @@ function locateServer({ data, server }: ServerOptions): { address: string; token
 }
 
 /** Converts an RFC 9457 response to an error. Other responses, such as a proxy's, are mapped by HTTP status. */
-async function parseErrorResponse(response: Response): Promise<MendgateError> {
+async function parseErrorResponse(response: Response, commandPrefix: string): Promise<MendgateError> {
   const problem = Problem.safeParse(await response.json().catch(() => undefined));
   if (problem.success && problem.data.title in errorCodes) {
     const { title, detail, hint, type: _type, status: _status, ...extra } = problem.data;
-    return new MendgateError(title as ErrorCode, detail, hint, extra);
+    // The server does not know which options a suggested command needs in order to reach it.
+    const localHint = hint.replaceAll('`mendgate ', () => `\`${commandPrefix} `);
+    return new MendgateError(title as ErrorCode, detail, localHint, extra);
   }
   const code =
     (Object.keys(errorCodes) as ErrorCode[]).find((name) => errorCodes[name].status === response.status) ??

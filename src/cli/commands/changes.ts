@@ -4,7 +4,6 @@ import type { ChangeReport } from '../../contracts/changes/report.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, PlatformTime } from '../../contracts/common/time.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { parseDuration } from '../options.ts';
 import { formatChanges } from '../output/changes.ts';
@@ -71,15 +70,14 @@ async function readIncidentChanges(client: ApiClient, prefix: string, options: C
   const [option] = Object.keys(options);
   if (option !== undefined)
     throw new MendgateError('InvalidInput', `--${option} cannot be used with an incident`, moreHint);
-  const { id } = await findIncident(client, prefix);
-  const { changes: report } = await client.call('get-incident', { params: { incident: id } });
+  const { incident, changes: report } = await client.call('get-incident', { params: { incident: prefix } });
   if (report === undefined)
     throw new MendgateError(
       'NotFound',
-      `the changes before incident ${id} are not known: it was not diagnosed in a cluster or AWS, or its evidence has expired`,
+      `the changes before incident ${incident.id} are not known: it was not diagnosed in a cluster or AWS, or its evidence has expired`,
       moreHint,
     );
-  return { heading: `Changes for incident ${id} until ${formatTimestamp(report.until)}`, report, moreHint };
+  return { heading: `Changes for incident ${incident.id} until ${formatTimestamp(report.until)}`, report, moreHint };
 }
 
 function parseTime(option: string, text: string | undefined, now: Instant): Instant | undefined {

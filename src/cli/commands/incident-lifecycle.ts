@@ -70,9 +70,7 @@ export const lifecycleCommands = [
     description: 'List the alerts of an incident',
     examples: ['incidents alerts 01KJM6Q8Z3T4'],
     async run({ client, args }) {
-      const { alerts } = await client.call('get-incident', {
-        params: { incident: (await findIncident(client, args.id)).id },
-      });
+      const { alerts } = await client.call('get-incident', { params: { incident: args.id } });
       return { items: alerts, cursor: null };
     },
     print: ({ items }) =>
@@ -110,17 +108,14 @@ export const lifecycleCommands = [
     examples: ['incidents triage 01KJM6Q8Z3T4 --severity critical --notes "Checkout is down"'],
     async run({ client, args }, { notes, band, falsePositive, ...fields }: TriageOptions) {
       const triage = { ...fields, ...(falsePositive && { actionable: false }) };
-      const { id } = await findIncident(client, args.id);
-      return client.call('submit-triage-feedback', { params: { incident: id }, body: { triage, band, notes } });
+      return client.call('submit-triage-feedback', { params: { incident: args.id }, body: { triage, band, notes } });
     },
     print: printIncident,
   }),
 ];
 
-async function send(client: ApiClient, prefix: string, body: IncidentCommand): Promise<Incident> {
-  const { id } = await findIncident(client, prefix);
-  return client.call('run-incident-command', { params: { incident: id }, body });
-}
+const send = (client: ApiClient, incident: string, body: IncidentCommand): Promise<Incident> =>
+  client.call('run-incident-command', { params: { incident }, body });
 
 function printIncident({ id, status, assignee, reason }: Incident): void {
   const assignment = assignee === undefined ? '' : `, assigned to ${assignee}`;

@@ -58,10 +58,7 @@ export const incidentsCommand = defineCommand({
       usage: 'show <id>',
       description: 'Show an incident by ID or ID prefix',
       examples: ['incidents show 01KJM6Q8Z3T4'],
-      async run({ client, args: { id } }) {
-        const match = await findIncident(client, id);
-        return client.call('get-incident', { params: { incident: match.id } });
-      },
+      run: ({ client, args: { id } }) => client.call('get-incident', { params: { incident: id } }),
       print: (details, { commandPrefix }) => printLine(formatIncident(details, commandPrefix)),
     }),
     defineCommand({
@@ -95,10 +92,7 @@ export const incidentsCommand = defineCommand({
       usage: 'postmortem <id>',
       description: 'Draft a postmortem in Markdown',
       examples: ['incidents postmortem 01KJM6Q8Z3T4 > postmortem.md'],
-      async run({ client, args: { id } }) {
-        const match = await findIncident(client, id);
-        return client.call('get-postmortem', { params: { incident: match.id } });
-      },
+      run: ({ client, args: { id } }) => client.call('get-postmortem', { params: { incident: id } }),
       print: (draft) => printLine(draft.markdown.trimEnd()),
     }),
     defineCommand({

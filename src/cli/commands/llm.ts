@@ -2,7 +2,6 @@ import { Option } from 'commander';
 import type { LlmUsage } from '../../contracts/api/llm.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { countBudgetTokens, type LlmCall, type LlmCharge } from '../../contracts/llm/call.ts';
-import { findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { printJson, printLine, printTable } from '../output/terminal.ts';
 
@@ -58,8 +57,8 @@ export const llmCommand = defineCommand({
       description: "List an incident's LLM calls",
       options: [new Option('--prompts', 'Also print the redacted prompts and replies')],
       examples: ['integrations llm calls 01KJM7B2', 'integrations llm calls 01KJM7B2 --prompts'],
-      async run({ client, args: { incident: prefix } }, _options: { prompts?: boolean }) {
-        const params = { incident: (await findIncident(client, prefix)).id };
+      async run({ client, args: { incident } }, _options: { prompts?: boolean }) {
+        const params = { incident };
         let page = await client.call('list-llm-calls', { params });
         while (page.cursor !== null) {
           const next = await client.call('list-llm-calls', { params, query: { cursor: page.cursor } });

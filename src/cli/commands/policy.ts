@@ -4,7 +4,7 @@ import { describeReplay, runReplay } from '../../contracts/api/policy-replay.ts'
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { parsePolicy } from '../../runtime/local/catalog.ts';
 import { defineCommand } from '../define-command.ts';
-import { readInputText } from '../options.ts';
+import { readSettingText } from '../options.ts';
 import { colorize, createProgressBar, printLine, printTable } from '../output/terminal.ts';
 
 type SimulateOptions = SimulationRequest['plan'] &
@@ -22,7 +22,7 @@ export const policyCommand = defineCommand({
       description: 'Validate a policy file without applying it',
       examples: ['config policy check policy.json'],
       run({ args: { file } }) {
-        parsePolicy(readInputText(file));
+        parsePolicy(readSettingText('policy', file));
         return { ok: true };
       },
       print: (_, { args: { file } }) => printLine(`${colorize('green', 'Valid')}: ${file}`),
@@ -51,7 +51,7 @@ export const policyCommand = defineCommand({
       ],
       run({ client, args: { title } }, options: SimulateOptions) {
         const { severity, cluster, namespace, at, policy: file, ...assumptions } = options;
-        const policy = file === undefined ? undefined : parsePolicy(readInputText(file));
+        const policy = file === undefined ? undefined : parsePolicy(readSettingText('policy', file));
         const request = { alert: { title, severity, cluster, namespace }, plan: assumptions, at, policy };
         return client.call('simulate-policy', { body: request });
       },
@@ -77,7 +77,7 @@ export const policyCommand = defineCommand({
       ],
       examples: ['config policy replay policy.json', 'config policy replay policy.json --limit 500'],
       run({ client, args: { file } }, { limit }: { limit: number }) {
-        const policy = parsePolicy(readInputText(file));
+        const policy = parsePolicy(readSettingText('policy', file));
         const progress = createProgressBar();
         return runReplay(policy, {
           maxIncidents: limit,

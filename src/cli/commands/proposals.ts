@@ -3,7 +3,6 @@ import { SubmissionRequest, type SubmissionStatus } from '../../contracts/api/su
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { findIncident } from '../client/lookup.ts';
 import { waitForSubmission } from '../client/submissions.ts';
 import { defineCommand } from '../define-command.ts';
 import { readInputText } from '../options.ts';
@@ -44,8 +43,7 @@ export const statusCommand = defineCommand({
   usage: 'status <incident>',
   options: waitOptions,
   examples: ['approvals status 01K7M2Q', 'approvals status 01K7M2Q --wait --timeout 600'],
-  run: async ({ client, args }, options: Options) =>
-    readStatus(client, (await findIncident(client, args.incident)).id, options),
+  run: ({ client, args }, options: Options) => readStatus(client, args.incident, options),
   print(status, session) {
     printStatus(status, session);
     for (const blocker of listBlockers(status.proposals)) printLine(blocker);

@@ -2,7 +2,6 @@ import { Option } from 'commander';
 import type { LoopStatus } from '../../contracts/api/reflexion.ts';
 import type { Reflection } from '../../contracts/learning/episode.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
-import { findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';
 import { formatTimestamp } from '../output/time.ts';
@@ -13,10 +12,7 @@ const exampleId = '3f9c1a7be2d04c58a611-90b7d2e4c1';
 export const attemptsCommand = defineCommand({
   usage: 'attempts <incident>',
   examples: ['learning attempts 01KJM6Q8'],
-  async run({ client, args: { incident: prefix } }) {
-    const { id } = await findIncident(client, prefix);
-    return client.call('get-loop-status', { params: { incident: id } });
-  },
+  run: ({ client, args }) => client.call('get-loop-status', { params: args }),
   print: printStatus,
 });
 

@@ -12,7 +12,6 @@ import {
   type Runbook,
 } from '../../contracts/runbooks/runbook.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { colorizeDiff, printLine, printTable } from '../output/terminal.ts';
 import { formatTimestamp } from '../output/time.ts';
@@ -79,7 +78,7 @@ export const runbooksCommand = defineCommand({
       options: [new Option('--name <name>', 'Create a runbook with this name even if a similar one exists')],
       examples: ['runbooks draft 01KJM6Q8Z3T4V5W6X7Y8Z9A0BC'],
       async run({ client, args: { incident } }, { name }: { name?: string }) {
-        const params = { incident: (await findIncident(client, incident)).id };
+        const params = { incident };
         let body = await client.call('draft-runbook', { params, body: { name } });
         while (body.draft?.status === 'pending') {
           await setTimeout(500);

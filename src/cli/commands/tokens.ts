@@ -64,28 +64,8 @@ export const tokensCommand = defineCommand({
       usage: 'revoke <id>',
       description: 'Revoke a token or session by ID or ID prefix',
       examples: ['access tokens revoke 3fa85f645717'],
-      async run({ client, commandPrefix, args: { id } }) {
-        const [match, ...others] = (await client.listAll('list-tokens')).filter((token) =>
-          token.id.startsWith(id.toLowerCase()),
-        );
-        if (match === undefined)
-          throw new MendgateError(
-            'NotFound',
-            `token "${id}" not found`,
-            `To list tokens: ${commandPrefix} access tokens list`,
-          );
-        if (others.length > 0)
-          throw new MendgateError(
-            'InvalidInput',
-            `"${id}" matches ${others.length + 1} tokens`,
-            'Use a longer ID prefix.',
-          );
-        const body = await client.call('revoke-token', { params: { token: match.id } });
-        return { match, body };
-      },
-      print: ({ match, body }) =>
-        printLine(`Revoked ${tokenTypes[match.origin]} ${match.id.slice(0, 12)} for ${body.user}.`),
-      toJson: ({ body }) => body,
+      run: ({ client, args: { id } }) => client.call('revoke-token', { params: { token: id } }),
+      print: ({ id, user }) => printLine(`Revoked ${id.slice(0, 12)} for ${user}.`),
     }),
   ],
 });

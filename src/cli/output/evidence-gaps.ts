@@ -2,6 +2,7 @@ import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
 import { isUnexplained, parseGapReason, parseUnexplainedGap } from '../../contracts/diagnosis/gaps.ts';
+import { SignalType } from '../../contracts/diagnosis/signals.ts';
 import { type FormatOptions, formatEvidence, formatSection, formatTarget } from './finding.ts';
 import { colorize, wrap } from './terminal.ts';
 import { humanizeTimes } from './time.ts';
@@ -53,7 +54,9 @@ interface GapCategory {
 function categorizeGap({ source, reason }: EvidenceGap): GapCategory {
   const { is } = parseGapReason(reason);
   if (is === 'forbidden' || is === 'unauthorized')
-    return { label: 'permission denied', hint: 'Grant read access: mendgate clusters manifests | kubectl apply -f -' };
+    return SignalType.safeParse(source.split(' ')[0]).success
+      ? { label: 'refused by the evidence source', hint: "Check the source's credential, such as --prometheus-token." }
+      : { label: 'permission denied', hint: 'Grant read access: mendgate clusters manifests | kubectl apply -f -' };
   if (is === 'uncollected')
     return { label: 'not in the snapshot', hint: 'Take a complete snapshot: mendgate snapshot DIR --context NAME' };
   if (/^(?:file|folder) /.test(source)) return { label: 'unreadable files' };

@@ -1,5 +1,6 @@
 import { Bytes } from '../api/common.ts';
 import type { Route } from '../api/routes/registry.ts';
+import { isAbbreviatedParam } from '../api/routes/route.ts';
 import { buildErrorResponses, findErrorResponse } from './errors.ts';
 import { describePathParameter } from './path-parameters.ts';
 import { type JsonSchema, toJsonSchema } from './schemas.ts';
@@ -28,7 +29,8 @@ export function toOpenApiOperation(route: Route): { operationId: string; [field:
 function buildPathParameters(route: Route): object[] {
   return [...route.path.matchAll(/:(\w+)/g)].map(([, name = '']) => {
     const { schema, description } = describePathParameter(name);
-    return { name, in: 'path', required: true, schema: toJsonSchema(schema), description };
+    const note = isAbbreviatedParam(name) ? ', or a unique prefix of at least four characters' : '';
+    return { name, in: 'path', required: true, schema: toJsonSchema(schema), description: description + note };
   });
 }
 

@@ -23,7 +23,7 @@ const pathParameters: Readonly<Record<string, { readonly schema: z.ZodType; read
   run: { schema: id, description: 'The probe run ID' },
   file: { schema: id, description: 'The file name within the run' },
   alert: { schema: id, description: 'The alert ID within the incident' },
-  approvalRequest: { schema: id, description: 'The approval request name: INCIDENT.APPROVAL' },
+  approvalRequest: { schema: id, description: 'The name INCIDENT.APPROVAL, the code or ID of an open request' },
   channel: { schema: Name, description: 'The channel name' },
   connection: { schema: Name, description: 'The connection name' },
   credential: { schema: Name, description: 'The credential name' },

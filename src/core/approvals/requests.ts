@@ -30,8 +30,8 @@ export async function getApprovalRequest(store: Store, tenant: string, name: str
   if (incident === undefined || id === undefined || extra !== undefined)
     throw new MendgateError(
       'NotFound',
-      `${name} is not a valid approval request name`,
-      'Use the format INCIDENT.REQUEST. Run `mendgate approvals list` to see pending requests.',
+      `pending approval request ${name} not found`,
+      'Run `mendgate approvals list` to see pending requests. A decided one needs its full name, INCIDENT.REQUEST.',
     );
   return requireItem(
     store,

@@ -27,6 +27,7 @@ import { deriveId, hashJson, sha256Hex } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { deleteItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { resolveIds } from './resolve-ids.ts';
 
 const idempotencyTtlSeconds = 24 * 3600;
 /** No handler runs longer than this, so an older in-progress request was interrupted. */
@@ -209,8 +210,8 @@ export function defineHandlers<G extends RouteGroup>(
 type UntypedHandler = (ports: Ports, request: object) => Promise<ApiResponse>;
 
 /**
- * Applies, in this order and in every runtime: the caller's tenant and project limits, `Idempotency-Key`, and the
- * schemas of the query and the body. A test checks that each group has the ports that this needs.
+ * Applies, in this order and in every runtime: the caller's tenant and project limits, `Idempotency-Key`, short
+ * IDs, and the schemas of the query and the body. A test checks that each group has the ports that this needs.
  */
 async function dispatch(
   route: Route,
@@ -230,7 +231,10 @@ async function dispatch(
   const bound = bindBulkheads(ports, { tenant: user.tenant, step: 'api' });
   const scoped = attributeToCredential(scopeRequestPorts(bound, user), user);
   if (route.primaryTenant) await assertPrimaryTenant(scoped.store, user.tenant, 'manage tenants');
-  const handle = () => handler(scoped, validateRequest(route, request));
+  const handle = async () => {
+    const params = await resolveIds({ store: scoped.store, user, params: request.params });
+    return handler(scoped, validateRequest(route, { ...request, params }));
+  };
   if (route.idempotency === undefined || route.idempotency === 'inherent') return handle();
   return runIdempotently(route, scoped, request, user, handle);
 }

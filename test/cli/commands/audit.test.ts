@@ -333,7 +333,9 @@ describe('audit verify is read-only', () => {
     const { data } = await seedDataDirectory();
     const database = openDatabase(join(data, 'mendgate.db'));
     onTestFinished(() => database.close());
-    const learning = LearningSettings.parse(JSON.parse(readFileSync(repoPath('layers/default-config/learning.json'), 'utf8')));
+    const learning = LearningSettings.parse(
+      JSON.parse(readFileSync(repoPath('layers/default-config/learning.json'), 'utf8')),
+    );
     expect(await loadSampleHistory(createSqliteStore(database), tenant, at, learning)).toBeGreaterThan(100);
     expect((await verify(data)).code).toBe(0);
   });

@@ -90,10 +90,10 @@ describe('with a running server', () => {
     const runLocal = (...args: string[]) => mendgate('--data', data, ...args);
     const errorCases: [string[], number, RegExp][] = [
       [['incidents', '--limit', 'many'], 2, /limit/],
-      [['incidents', 'show', 'ZZZ'], 1, /incident "ZZZ" not found/],
-      [['approve', 'zzzzz'], 1, /pending approval request "zzzzz" not found/],
+      [['incidents', 'show', 'ZZZ'], 1, /incident ZZZ not found/],
+      [['approve', 'zzzzz'], 1, /pending approval request zzzzz not found/],
       [['approve', 'a.b'], 1, /approval request a\.b not found/],
-      [['audit', 'show', 'ZZZ'], 1, /incident "ZZZ" not found/],
+      [['audit', 'show', 'ZZZ'], 1, /incident ZZZ not found/],
       [['config', 'get', 'weather'], 1, /setting weather not found/],
       [['config', 'set', 'policy', 'layers/default-config/workflow.json'], 2, /bands/],
       [['alerts', 'dead-letters', 'show', 'none'], 1, /dead letter none not found/],
@@ -101,6 +101,20 @@ describe('with a running server', () => {
       [['--token', 'a-token-that-was-never-issued', 'incidents'], 2, /invalid token/],
     ];
     for (const [args, code, message] of errorCases) expectCliError(await runLocal(...args), code, message);
+    const saved = join(createTempDir(), 'history.json');
+    writeFileSync(saved, (await runLocal('config', 'get', 'history')).stdout);
+    const readHistory = async () => JSON.parse((await runLocal('config', 'get', 'history')).stdout);
+    const { document } = await readHistory();
+    await runLocal('config', 'set', 'history', 'detection.forSeconds=240', 'customResources.0=widgets.example.com');
+    expect((await readHistory()).document).toEqual({
+      ...document,
+      detection: { ...document.detection, forSeconds: 240 },
+      customResources: document.customResources.with(0, 'widgets.example.com'),
+    });
+    await runLocal('config', 'set', 'history', saved);
+    expect(await readHistory()).toMatchObject({ version: 2, document });
+    expectCliError(await runLocal('config', 'set', 'policy', saved), 2, /another setting than policy/);
+    expectCliError(await runLocal('config', 'set', 'history', 'enabeld=true'), 2, /enabeld/);
     expect((await runLocal('approve', 'zzzzz')).stderr).toContain(`mendgate --data ${data} approvals list`);
 
     // The rejected payload is stored as a dead letter.

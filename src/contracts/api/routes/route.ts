@@ -137,9 +137,23 @@ function resolveAccess(access: RouteDeclaration['access']) {
   return { auth: 'user', roles: Role.options.slice(Role.options.indexOf(role)), ...limits } as const;
 }
 
+const abbreviatedParams = [
+  'incident',
+  'approvalRequest',
+  'execution',
+  'run',
+  'silence',
+  'deadLetter',
+  'token',
+] as const;
+/** A path parameter that also accepts a unique prefix of its ID. */
+export type AbbreviatedParam = (typeof abbreviatedParams)[number];
+export const isAbbreviatedParam = (name: string): boolean => abbreviatedParams.some((param) => param === name);
+
 /** Lists every error code that a route can return. */
 export function listRouteErrors({
   auth,
+  path,
   errors = [],
   query,
   body,
@@ -157,7 +171,7 @@ export function listRouteErrors({
     'Unavailable',
   ];
   if (auth !== 'none') codes.push('Unauthorized');
-  if (query !== undefined) codes.push('InvalidInput');
+  if (query !== undefined || path.split(/\/:?/).some(isAbbreviatedParam)) codes.push('InvalidInput');
   if (body !== undefined) codes.push('InvalidInput', 'Unsupported');
   if (idempotency !== undefined && idempotency !== 'inherent') codes.push('InvalidInput', 'Conflict');
   if (idempotency === 'response' || idempotency === 'marker') codes.push('Unprocessable');

@@ -92,7 +92,8 @@ const toTokenView = ({ sha256: id, revocations: _count, wasRevoked: _flag, ...to
   ...token,
 });
 
-const canManage = (caller: User, token: Token): boolean =>
+/** Whether a user may see and revoke a token. */
+export const canManage = (caller: User, token: Token): boolean =>
   token.tenant === caller.tenant && (token.user === caller.id || caller.roles.includes('owner'));
 
 /** Lists valid tokens and sessions: all of them for an owner, and otherwise the caller's own. A page can be short. */
