@@ -1,3 +1,4 @@
+// biome-ignore-all lint/a11y/noNoninteractiveTabindex: scrollable regions must be keyboard accessible
 import Alert from '@cloudscape-design/components/alert';
 import Button from '@cloudscape-design/components/button';
 import SegmentedControl from '@cloudscape-design/components/segmented-control';
@@ -99,8 +100,8 @@ function Collection({ incident, collection }: { incident: string; collection: st
   const items = listItems(query.data);
   return (
     <SpaceBetween size="s">
-      <div className="mg-fields">
-        <div className="mg-field-wide">
+      <div className="mg-evidence-filter">
+        <div>
           <TextFilter
             filteringText={text}
             filteringPlaceholder="Search the evidence"
@@ -114,10 +115,7 @@ function Collection({ incident, collection }: { incident: string; collection: st
           <SegmentedControl
             label="Type"
             selectedId={type ?? 'all'}
-            options={[
-              { id: 'all', text: 'All' },
-              ...types.map((id) => ({ id, text: `${labels[id]} (${counts?.[id]})` })),
-            ]}
+            options={[{ id: 'all', text: 'All' }, ...types.map((id) => ({ id, text: labels[id] }))]}
             onChange={({ detail }) => setType(EvidenceType.safeParse(detail.selectedId).data)}
           />
         )}
@@ -163,8 +161,12 @@ function Item({ item, search, startsOpen }: { item: EvidenceItem; search: string
       </summary>
       {isOpen && all.length > 0 && (
         <>
-          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be keyboard accessible */}
-          <section className="mg-block mg-lines" tabIndex={0} aria-label={toDisplayLine(item.name)}>
+          <section
+            ref={item.type === 'logs' && search === '' ? scrollToEnd : undefined}
+            className="mg-block mg-lines"
+            tabIndex={0}
+            aria-label={toDisplayLine(item.name)}
+          >
             {lines.slice(0, limit).map(({ number, text }) => (
               <div key={number} data-line={number}>
                 <bdi>{markMatch(text, search)}</bdi>
@@ -184,6 +186,11 @@ function Item({ item, search, startsOpen }: { item: EvidenceItem; search: string
       )}
     </details>
   );
+}
+
+/** The last lines of a log are the most relevant. */
+function scrollToEnd(element: HTMLElement | null): void {
+  if (element) element.scrollTop = element.scrollHeight;
 }
 
 function markMatch(line: string, search: string): ReactNode {

@@ -78,7 +78,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
 }
 
 const Links = ({ details: { incident, overview, remediations } }: { details: IncidentDetails }): ReactNode => (
-  <>
+  <span className="mg-metadata">
     {overview.links.map(({ label, url }) => (
       // An alert's sender chooses the address, so its host is shown on hover and to screen readers.
       <span key={url} title={URL.parse(url)?.host}>
@@ -95,7 +95,7 @@ const Links = ({ details: { incident, overview, remediations } }: { details: Inc
           </RouterLink>
         ),
     )}
-  </>
+  </span>
 );
 
 function Answers({ overview, isFromLlm }: { overview: IncidentOverview; isFromLlm: boolean }): ReactNode {

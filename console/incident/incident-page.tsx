@@ -71,20 +71,22 @@ function IncidentContent({
       <ErrorBoundary label="The incident summary">
         <IncidentHeader key={details.incident.id} details={details} />
       </ErrorBoundary>
-      <Tabs
-        ariaLabel="Incident details"
-        activeTabId={tabs.some(({ id }) => id === tab) ? tab : 'overview'}
-        onChange={({ detail }) => onTabChange(detail.activeTabId)}
-        tabs={tabs.map(({ id, label, Content }) => ({
-          id,
-          label,
-          content: (
-            <ErrorBoundary label={label}>
-              <Content details={details} />
-            </ErrorBoundary>
-          ),
-        }))}
-      />
+      <div className="mg-incident-tabs">
+        <Tabs
+          ariaLabel="Incident details"
+          activeTabId={tabs.some(({ id }) => id === tab) ? tab : 'overview'}
+          onChange={({ detail }) => onTabChange(detail.activeTabId)}
+          tabs={tabs.map(({ id, label, Content }) => ({
+            id,
+            label,
+            content: (
+              <ErrorBoundary label={label}>
+                <Content details={details} />
+              </ErrorBoundary>
+            ),
+          }))}
+        />
+      </div>
     </EvidenceIncident>
   );
 }

@@ -33,8 +33,8 @@ export function ProgressSteps({ details, log }: { details: IncidentDetails; log:
   const steps = [
     ...getInvestigationProgress(details, log),
     ...(remediation === undefined
-      ? remediationSteps.map(
-          ([id, title]): ProgressStep => ({ id, title, state: isFinished(details) ? 'skipped' : 'todo' }),
+      ? remediationSteps.flatMap(([id, title]): ProgressStep[] =>
+          isFinished(details) ? [] : [{ id, title, state: 'todo' }],
         )
       : getRemediationProgress(details, remediation, log)),
   ];

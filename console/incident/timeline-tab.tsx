@@ -46,7 +46,7 @@ export function TimelineTab({ details }: { details: IncidentDetails }): ReactNod
       >
         <QueryContent query={log} label="The timeline" lines={10}>
           {(entries) => {
-            const timeline = isFull ? buildTimeline(entries) : listMilestones(entries);
+            const timeline = isFull ? buildTimeline(entries) : listMilestones(entries, details);
             return <Entries entries={newestFirst ? timeline.toReversed() : timeline} isFull={isFull} />;
           }}
         </QueryContent>

@@ -23,13 +23,8 @@ export function LlmSetupHint(): ReactNode {
   if (llm) return null;
   return (
     <Alert header="No LLM is configured">
-      Mendgate is using rules and the knowledge base. An LLM would also:
-      <ul>
-        <li>investigate incidents that no rule explains, with read-only access, and propose a plan for approval</li>
-        <li>add a second opinion to triage, and summarize closed incidents</li>
-        <li>answer follow-up questions, citing the evidence</li>
-      </ul>
-      To connect one, see <span className="mg-code">docs/guides/connect-llm.md</span>.
+      An LLM can investigate incidents that no rule explains, with read-only access, and answer your questions. To
+      connect one, see <span className="mg-code">docs/guides/connect-llm.md</span>.
     </Alert>
   );
 }

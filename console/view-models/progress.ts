@@ -40,7 +40,8 @@ export function getInvestigationProgress(
   const planned = incident.remediations.length > 0;
   const isRequested = planned && incident.alerts === 0 && incident.diagnosis === undefined;
   return investigationSteps.map(([id, title], index): ProgressStep => {
-    const timestamp = stepTimes.get(id);
+    // That step also records the alerts that join or resolve later.
+    const timestamp = id === 'open-incident' ? incident.openedAt : stepTimes.get(id);
     const step = { id, title, ...(timestamp !== undefined && { at: timestamp }) };
     if (isRequested && id !== 'plan-remediation') return { ...step, state: 'skipped' };
     if (incident.notExamined !== undefined && ['collect-evidence', 'diagnose-incident'].includes(id))

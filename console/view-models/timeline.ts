@@ -1,3 +1,4 @@
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { Json } from '../../src/contracts/common/json.ts';
 import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-log.ts';
 import { toDisplayLine } from './text.ts';
@@ -103,7 +104,6 @@ const milestones: ReadonlySet<EventName> = new Set([
   'execution_started',
   'execution_stopped',
   'rolled_back',
-  'remediation_closed',
   'problem_recurred',
   'alert_refired',
   'flapping_detected',
@@ -113,13 +113,31 @@ const milestones: ReadonlySet<EventName> = new Set([
   'incident_closed',
 ]);
 
+const isMilestone = ({ event, actor, detail }: AuditEntry): boolean =>
+  milestones.has(event) ||
+  actor.kind === 'user' ||
+  (event === 'verification_completed' && detail.verdict !== 'recovered');
+
 /** Lists the milestones and everything that users did, each with at most one line of detail. */
-export const listMilestones = (log: readonly AuditEntry[]): TimelineEntry[] =>
-  buildTimeline(log.filter(({ event, actor }) => milestones.has(event) || actor.kind === 'user')).map((entry) => {
-    const { title, message, reason } = entry.raw.detail;
-    const text = [title, message, reason].find((value) => typeof value === 'string' && value !== '');
-    return { ...entry, details: typeof text === 'string' ? [toDisplayLine(text, 4000)] : [] };
+export const listMilestones = (
+  log: readonly AuditEntry[],
+  { incident, proposals }: Pick<IncidentDetails, 'incident' | 'proposals'>,
+): TimelineEntry[] => {
+  const lastDiagnosis = log.findLast(({ event }) => event === 'incident_diagnosed');
+  return buildTimeline(log.filter(isMilestone)).map((entry) => {
+    const { event, subject, detail } = entry.raw;
+    const text = [
+      // The log has only the IDs of causes and plans.
+      entry.raw === lastDiagnosis && incident.diagnosis?.findings[0]?.cause.title,
+      event === 'plan_created' && proposals.find(({ id }) => id === subject)?.plan.title,
+      detail.title,
+      detail.message,
+      detail.reason,
+    ].find((value) => value && !isEmpty(value));
+    const details = event === 'comment_added' ? entry.details : text ? [formatValue(text)] : [];
+    return { ...entry, details };
   });
+};
 
 const humanizeEventName = (event: EventName): string =>
   event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');

@@ -60,6 +60,9 @@ async function openConsole(server: HttpTestServer) {
         const box = await page.locator('.mg-answers').getByText(text).first().boundingBox();
         expect.soft((box?.y ?? height) + (box?.height ?? 1), `${state}: ${text}`).toBeLessThanOrEqual(height);
       }
+      if (state !== 'pending') return;
+      const approval = await page.getByRole('region', { name: 'Pending approval' }).boundingBox();
+      expect.soft(approval?.y, 'the start of the approval').toBeLessThan(height - 100);
     });
     return overview;
   }
