@@ -5,7 +5,6 @@ import type { Severity } from '../../src/contracts/alerts/alert.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { IncidentStatus } from '../../src/contracts/incidents/incident.ts';
 import type { Risk } from '../../src/contracts/remediation/plan.ts';
-import { toDisplayLine } from '../view-models/text.ts';
 
 const severityColors = {
   critical: 'severity-critical',
@@ -24,10 +23,6 @@ export const SeverityLabel = ({ severity }: { severity: Severity | undefined }):
 /** Badge for an action's risk level. */
 export const RiskLabel = ({ risk }: { risk: Risk }): ReactNode => (
   <Badge color={severityColors[risk]}>{risk} risk</Badge>
-);
-/** Badge for a plan's policy band. */
-export const BandLabel = ({ band }: { band: string }): ReactNode => (
-  <Badge color="blue">{toDisplayLine(band, 40)}</Badge>
 );
 /** Badge that marks data from the demo cluster. */
 export const DemoLabel = (): ReactNode => <Badge color="green">demo cluster</Badge>;

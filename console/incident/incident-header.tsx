@@ -62,7 +62,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
           <WaitingPlanCard key={request.id} details={details} request={request} />
         ))}
         {listPendingApprovals(details, now).map((approvalRequest) => (
-          <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} />
+          <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} isInIncident />
         ))}
         {warnings.length > 0 && <ReasoningNotes notes={warnings} />}
         <div className="mg-incident-actions">

@@ -99,14 +99,7 @@ function RemediationSection({
 function ProposalView({ details, proposal }: { details: IncidentDetails; proposal: Proposal }): ReactNode {
   return (
     <SpaceBetween size="l">
-      <PlanView
-        plan={proposal.plan}
-        citations={proposal.citations}
-        planHash={proposal.planHash}
-        dryRun={proposal.dryRun ?? null}
-        policy={proposal.policy ?? null}
-        createdAt={proposal.createdAt}
-      />
+      <PlanView {...proposal} />
       <Decisions details={details} proposal={proposal} />
       <Operations operations={details.operations.filter((item) => item.proposal === proposal.id)} />
     </SpaceBetween>

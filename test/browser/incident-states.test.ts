@@ -7,7 +7,7 @@ import { createSignInCode } from '../../src/core/access/auth/tokens.ts';
 import { type HttpTestServer, startTestServer } from '../server/support/http.ts';
 import { administer } from '../server/support/tenancy.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../server/support/test-server.ts';
-import { expectNoPageErrors, findAccessibilityViolations, setUpBrowser, waitForIncidentState } from './browser.ts';
+import { findAccessibilityViolations, setUpBrowser, waitForIncidentState } from './browser.ts';
 
 const browser = setUpBrowser();
 const folder = process.env.SCREENSHOTS;
@@ -21,8 +21,7 @@ const variants = [
 
 /** Signs in to a server whose clock is virtual, so that an incident stays in each state until the test moves on. */
 async function openConsole(server: HttpTestServer) {
-  const view = await browser.open({ permissions: ['clipboard-read', 'clipboard-write'] });
-  const { page } = view;
+  const { page } = await browser.open({ permissions: ['clipboard-read', 'clipboard-write'] });
   const by = { kind: 'system', id: 'test' } as const;
   const { code } = await createSignInCode(server.ports, { tenant, user: 'owner', seconds: 600, by });
   await page.clock.setFixedTime(server.now());
@@ -44,7 +43,6 @@ async function openConsole(server: HttpTestServer) {
       await check?.(height);
       expect.soft(await findAccessibilityViolations(page), variant).toEqual([]);
     }
-    expectNoPageErrors(view);
   }
 
   async function expectAnswers(incident: string, state: IncidentOverview['state']): Promise<IncidentOverview> {

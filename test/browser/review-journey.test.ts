@@ -70,7 +70,10 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await triage.waitFor({ state: 'hidden' });
   await page.getByText('according to a user: The cache grew').first().waitFor();
   // A severity that a user lowered does not relax the band.
-  await page.getByText('REVIEW', { exact: true }).first().waitFor();
+  await page
+    .getByText(/^REVIEW: /)
+    .first()
+    .waitFor();
 
   await button('Edit').click();
   await page.getByLabel('memoryLimit').fill('lots');
