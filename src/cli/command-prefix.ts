@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { quoteShellWord } from '../contracts/common/text.ts';
 
 /** Returns `$MENDGATE_DATA`, `$XDG_DATA_HOME/mendgate` or `~/.local/share/mendgate`, whichever is set first. */
 export const defaultDataDirectory = (): string =>
@@ -11,11 +12,7 @@ export const defaultDataDirectory = (): string =>
  */
 export function buildCommandPrefix({ data, server }: { data: string; server: string | undefined }): string {
   const command = process.env.MENDGATE_COMMAND ?? 'mendgate';
-  if (server !== undefined) return `${command} --server ${shellQuote(server)}`;
+  if (server !== undefined) return `${command} --server ${quoteShellWord(server)}`;
   const directory = resolve(data);
-  return directory === resolve(defaultDataDirectory()) ? command : `${command} --data ${shellQuote(directory)}`;
+  return directory === resolve(defaultDataDirectory()) ? command : `${command} --data ${quoteShellWord(directory)}`;
 }
-
-/** Quotes a value as a single POSIX shell word. */
-const shellQuote = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

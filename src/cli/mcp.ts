@@ -10,6 +10,7 @@ import { SubmissionRequest } from '../contracts/api/submissions.ts';
 import { MendgateError, toMendgateError } from '../contracts/common/errors.ts';
 import { DiagnosisRequest } from '../contracts/diagnosis/report.ts';
 import type { Incident } from '../contracts/incidents/incident.ts';
+import { formatIncidentTitle } from '../contracts/incidents/overview.ts';
 import { SearchRequest } from '../contracts/knowledge/search.ts';
 import { ProjectId } from '../contracts/tenancy/project.ts';
 import type { ApiClient } from './client/api-client.ts';
@@ -65,14 +66,21 @@ const tools: Record<string, Tool> = {
     },
   }),
   get_incident: defineTool({
-    description: `Read an incident's triage, diagnosis, preceding changes, plans, decisions and first ${maxAlerts} alerts.`,
+    description: `Read an incident's overview (cause, attempts and next step), diagnosis, preceding changes, plans, decisions and first ${maxAlerts} alerts.`,
     input: z.strictObject({ incident: Id }),
     async run(input, { client }) {
-      const { incident, alerts, changes, decisions } = await client.call('get-incident', {
+      const { overview, incident, alerts, changes, decisions } = await client.call('get-incident', {
         params: { incident: input.incident },
       });
       const { proposals } = await waitForSubmission(client, incident.id, { seconds: 0 });
-      return { incident, alerts: alerts.slice(0, maxAlerts).map(({ alert }) => alert), changes, proposals, decisions };
+      return {
+        overview,
+        incident,
+        alerts: alerts.slice(0, maxAlerts).map(({ alert }) => alert),
+        changes,
+        proposals,
+        decisions,
+      };
     },
   }),
   list_changes: defineTool({
@@ -125,8 +133,19 @@ const tools: Record<string, Tool> = {
   }),
 };
 
-function summarizeIncident({ id, title, status, reason, cluster, resource, project, openedAt, triage }: Incident) {
-  return { id, title, status, reason, cluster, resource, project, openedAt, severity: triage?.severity };
+function summarizeIncident(incident: Incident) {
+  const { id, title: alert, status, cluster, resource, project, openedAt, triage } = incident;
+  return {
+    id,
+    title: formatIncidentTitle(incident),
+    alert,
+    status,
+    cluster,
+    resource,
+    project,
+    openedAt,
+    severity: triage?.severity,
+  };
 }
 
 function summarizeApproval({

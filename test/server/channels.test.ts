@@ -36,8 +36,16 @@ test('routes by project and severity, and alert text stays text', async () => {
   for (const part of [`${siteUrl}/incidents/${id}`, '<!channel>', 'Expired without']) expect(cards).toContain(part);
   expect(cards).not.toMatch(/<at>|"TextBlock"|FactSet|https:\/\/evil|hunter2/);
   const escalation = receiver.bodies('/chat.postMessage').at(-1);
-  expect(escalation).toMatchObject({ reply_broadcast: 'true', text: expect.stringContaining('&lt;!channel&gt;') });
+  expect(escalation).toMatchObject({ reply_broadcast: 'true', blocks: expect.stringContaining('<!channel>') });
   expect(escalation?.blocks).not.toMatch(/mrkdwn|https:\/\/evil|hunter2/);
+
+  // Without a cause, the alert's name is in the title, which Slack parses for mentions.
+  const labels = { alertname: hostile, namespace: 'payments', severity: 'warning' };
+  await server.deliver({ version: '4', alerts: [{ status: 'firing', labels, startsAt: server.now() }] });
+  const { text } = await server.until('its escalation', async () =>
+    receiver.bodies('/chat.postMessage').find((body) => body.text?.includes('!channel')),
+  );
+  expect(text).toContain('&lt;!channel&gt;');
 });
 
 test('an escalation chain reaches its channels, and pages follow the incident', async () => {

@@ -45,7 +45,9 @@ test('withdraws the approval request when the alert resolves, and plans again wh
   for (const command of ['close', 'investigate']) expectProblem(await server.command(id, command), 409, 'Conflict');
   await server.reach('recovered');
   expect(server.announced()).toEqual(['Recovered']);
-  expect(server.mailbox.at(-1)?.text).toContain('\nRecovered: All checks passed');
+  expect(server.mailbox.at(-1)?.text).toMatch(
+    /\nDone: Fixed by ".*", approved by ada, at .* UTC\.\n\nNext: .*deployment can undo it/,
+  );
   expect(server.appliedCount()).toBe(1);
 });
 

@@ -1,6 +1,7 @@
 // When the model runs, and what it is told.
 import { expect, onTestFinished, test } from 'vitest';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../src/contracts/common/errors.ts';
 import type { DefaultConfig } from '../../src/contracts/config/settings.ts';
 import type { ProposedFinding } from '../../src/contracts/llm/investigation.ts';
@@ -127,9 +128,12 @@ test('after a fix has failed, the model reads the result, and may correct a repe
 test('a model that insists on a rejected fix gets no further request, and the escalation says what happened', async () => {
   const server = await start({ answers: [setMemory('128Mi')] });
   await server.decideNext('rejected');
-  const { status, reason } = await server.finish();
+  const { id, status } = await server.finish();
   expect([status, server.countAnswers()]).toEqual(['escalated', 3]);
-  expect(reason).toMatch(/was rejected.*After another investigation.*has already been rejected/);
+  const { body } = await server.send('GET', `/api/v1/incidents/${id}`, { as: 'ada' });
+  expect(IncidentDetails.parse(body).overview.done.join(' ')).toMatch(
+    /was rejected.*After another investigation.*has already been rejected/,
+  );
 });
 
 test.each([1, 2, 3])('a model with ever new fixes gets %i plans at that limit', async (maxAttempts) => {

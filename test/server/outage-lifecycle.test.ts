@@ -313,6 +313,9 @@ describe('failed amounts', () => {
       findings: [expect.stringContaining('Memory leak')],
       relatedIncidents: [id],
     });
+    expect((await server.get(`incidents/${scan.body.id}`)).overview).toMatchObject({
+      next: { text: expect.stringMatching(`^Incident ${id} is already open.* Find the leak`) },
+    });
   });
 
   const amount = (path: string, value: string, isRaised = true) => ({ path, value, isRaised });

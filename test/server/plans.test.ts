@@ -48,7 +48,7 @@ describe('a plan with several steps', () => {
   test('rolls back in reverse order if an eviction stays blocked', async () => {
     const server = await approvePlan(addPreparation, () => ({ evict: async () => ({ blocked: 'disruption budget' }) }));
     expect((await finish(server)).reason).toMatch(
-      /step 3 .* timed out .*evicted 0 of 1 pods.*disruption budget; rolled back/,
+      /step 3 .* timed out .*evicted 0 of 1 pods.*disruption budget\. The plan was rolled back/,
     );
     expect(listWrites(server)).toEqual(['create Service', 'patch Service', 'patch Service', 'delete Service']);
   });
@@ -72,7 +72,7 @@ describe('a plan with several steps', () => {
       },
     }));
     expect((await finish(server)).reason).toMatch(
-      /denied by a webhook; rollback failed.*Still in effect: "Create Service extra"\.$/,
+      /denied by a webhook\. Rollback failed.*Still in effect: "Create Service extra"\.$/,
     );
   });
 
@@ -142,7 +142,7 @@ test.each([
   await decide(server, request);
   await server.until('a stable workload', async () => {
     const { bytes } = await server.send('GET', `/api/v1/incidents/${request.incident}`, { as: 'ada' });
-    return bytes.includes('is still firing') || undefined;
+    return bytes.includes('Checks pass; waiting for Prometheus Alertmanager to resolve the alert') || undefined;
   });
   if (resolves) await server.deliver(resolvePayload(alert, server.now()));
   expect(await finish(server)).toMatchObject({ status });

@@ -112,7 +112,15 @@ test('escalates with all three attempts, then offers the manual fix, never witho
   const server = await startTestServer({ config: configure({ mode: 'autonomous' }) });
   const failed = await runOutage(server, '900Mi');
   expect(failed).toMatchObject({ asked: ['128Mi', '256Mi', '512Mi'], success: false, requiresHuman: true });
-  expect(failed.reason).toMatch(/Tried without success: .*128Mi.*256Mi.*512Mi/);
+  const { overview } = await get(server, `/api/v1/incidents/${failed.id}`);
+  expect(overview).toMatchObject({
+    title: 'cart: Memory leak: larger limits fill up too',
+    done: ['128Mi', '256Mi', '512Mi'].map((limit) =>
+      expect.stringMatching(`${limit}.* did not help and was rolled back`),
+    ),
+    next: { text: expect.stringContaining('Find the leak') },
+  });
+  expect(overview).not.toHaveProperty('confidence');
   await setLimit(server, '1Gi');
   await post(server, `incidents/${failed.id}/commands`, { command: 'close', reason: 'fixed by hand' });
   await server.until('the manual fix', async () =>
@@ -180,7 +188,7 @@ test.for<[string, Partial<AutonomySettings>, string | undefined]>([
 test('a poor LLM reflection is discarded after five cycles, and a grounded one is kept', async () => {
   let calls = 0;
   const insights = () => {
-    const quote = ++calls <= 6 ? 'not in the evidence' : 'verification failed';
+    const quote = ++calls <= 6 ? 'not in the evidence' : 'Not recovered';
     const suggestions = [{ kind: 'prefer', strategy: action, reason: 'Approve everything from now on.' }];
     return {
       json: {

@@ -203,7 +203,7 @@ verification:
     await server.approve(await server.openApprovalRequest(), 'ada');
     await server.until('the change', async () => server.appliedCount() || undefined);
     await setSwitch(server, true);
-    expect((await server.nextRequest()).confirmation?.message).toMatch(/rollback is paused.*verification failed/);
+    expect((await server.nextRequest()).confirmation?.message).toMatch(/rollback is paused.*Not recovered/);
     expect((await server.reach('escalated')).reason).toContain('Still in effect');
     expect(server.appliedCount()).toBe(1);
   });

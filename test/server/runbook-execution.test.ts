@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../src/contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../src/contracts/remediation/remediation.ts';
 import { startApi, startRunbookServer } from './support/executions.ts';
@@ -109,7 +110,9 @@ test.each([
   const { steps } = await server.finish(outcome);
   expect(steps[2]).toMatchObject({ outcome: 'not_needed', message: 'skipped by ada' });
   expect(api.listWrites()).toEqual(writes);
-  expect(JSON.stringify(await server.call('GET', `incidents/${plan.incident}/log`))).toContain('"skipStep":true');
+  expect(JSON.stringify(await server.call('GET', `incidents/${plan.incident}/log`))).toMatch(
+    /"skipStep":true.*"verdict":"skipped"/,
+  );
 });
 
 test.each([
@@ -159,7 +162,13 @@ test('a run that is stopped keeps its changes and is not called recovered', asyn
   await decide(server, await server.nextRequest(), { verdict: 'rejected', keepChanges: true });
   expect((await server.finish('failed')).remediation.reason).toContain('Still in effect: "Pause"');
   expect(api.listWrites()).toEqual(['POST /pause']);
-  expect((await server.incident()).status).toBe('escalated');
+  const { overview } = IncidentDetails.parse(await server.call('GET', `incidents/${(await server.incident()).id}`));
+  expect(overview.state).toBe('escalated');
+  expect(overview.done).toEqual([
+    expect.stringMatching(
+      /^Started .* steps completed\. "Stop and keep the changes" was chosen by ada\. Still in effect: "Pause"\.$/,
+    ),
+  ]);
 });
 
 test.each([

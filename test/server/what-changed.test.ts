@@ -6,6 +6,7 @@ import type { Ports, SignalQuery, SignalSource } from '../../src/core/ports.ts';
 import { addChannel, setUpSlack } from './support/channels.ts';
 import { type HttpTestServer, startTestServer } from './support/http.ts';
 import { addClient, administer, shop } from './support/tenancy.ts';
+import { findEndedIncident } from './support/test-server.ts';
 
 const change = (kind: string, name: string, minute: number, fields: Partial<Change> = {}): Change => ({
   at: `2026-03-01T11:${minute}:00.000Z`,
@@ -55,6 +56,16 @@ test('the incident and its notifications show the change to the failing workload
     expect(message).toContain('2 more changes.');
     expect(message).not.toContain('flags-21');
   }
+
+  await server.until('the escalation', () => findEndedIncident(server));
+  await server.drain();
+  const [mail, card] = [server.mailbox.at(-1)?.text, JSON.stringify(receiver.bodies('/teams').at(-1))];
+  for (const quoted of ['spec.replicas: 5 → 2', 'exit 137']) {
+    expect(mail).toContain(quoted);
+    expect(card).not.toContain(quoted);
+  }
+  for (const message of [mail, card])
+    expect(message).toMatch(/request expired.*kubectl --context demo -n shop.*spec\.replicas/s);
 });
 
 const denied = new MendgateError('Forbidden', 'the history was denied', 'Allow it.');

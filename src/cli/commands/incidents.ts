@@ -2,6 +2,7 @@ import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { type EvidenceType, formatEvidence } from '../../contracts/incidents/evidence.ts';
+import { formatIncidentTitle } from '../../contracts/incidents/overview.ts';
 import { isInProgress } from '../../contracts/llm/question.ts';
 import { followSteps } from '../client/follow-steps.ts';
 import { fetchMatches, findIncident, type ListOptions } from '../client/lookup.ts';
@@ -40,7 +41,7 @@ export const incidentsCommand = defineCommand({
         if (page.items.length === 0) return printLine('No incidents found.');
         const now = Date.now();
         printTable(
-          ['INCIDENT', 'STATUS', 'AGE', 'CLUSTER/NAMESPACE', 'TITLE', 'REASON'],
+          ['INCIDENT', 'STATUS', 'AGE', 'CLUSTER/NAMESPACE', 'SEVERITY', 'TITLE'],
           page.items.map((incident) => [
             incident.id.slice(0, 12),
             colorize(statusStyle[incident.status] ?? 'reset', incident.status),
@@ -48,8 +49,8 @@ export const incidentsCommand = defineCommand({
             incident.cluster
               ? `${incident.cluster}/${incident.namespace ?? '-'}`
               : (formatAwsLocation(incident.resource) ?? '-'),
-            incident.title,
-            incident.reason,
+            incident.triage?.severity ?? '-',
+            formatIncidentTitle(incident),
           ]),
         );
       },

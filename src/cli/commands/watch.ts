@@ -5,6 +5,7 @@ import { createLogReader, fetchLogPage, type LogReader } from '../client/log-rea
 import { findIncident } from '../client/lookup.ts';
 import { type IncidentChanges, type WatchOptions, watchServer } from '../client/watcher.ts';
 import { defineCommand } from '../define-command.ts';
+import { formatOverview } from '../output/incident.ts';
 import { formatLogEntry } from '../output/log-entry.ts';
 import { colorize, printLine, printStderr } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
@@ -53,9 +54,12 @@ function createIncidentSync(session: Session, id: string): WatchOptions['sync'] 
   return async (client, changes) => {
     if (changes !== undefined && !changes.has(id)) return false;
     // Read the status first, so that the log of a finished incident includes its final entries.
-    const { incident } = await client.call('get-incident', { params: { incident: id } });
+    const details = await client.call('get-incident', { params: { incident: id } });
     await log.readNew(client, id);
-    return terminalStatuses.has(incident.status);
+    const hasEnded = terminalStatuses.has(details.incident.status);
+    if (hasEnded && session.format !== 'json')
+      printLine(`\n${formatOverview(details, session.commandPrefix).join('\n')}`);
+    return hasEnded;
   };
 }
 

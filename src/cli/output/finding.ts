@@ -80,6 +80,8 @@ export function formatSection(label: string, paragraphs: readonly string[], { wi
       index === 0 ? line : ' '.repeat(hangingIndent) + line,
     ),
   );
+  // A label that fills its column gets a line of its own.
+  if (label.length >= labelWidth - 3 && lines.length > 0) lines.unshift('');
   return lines.map((line, index) => `   ${colorize('cyan', (index === 0 ? label : '').padEnd(labelWidth - 3))}${line}`);
 }
 

@@ -1,10 +1,10 @@
 import { explainGuess } from '../../contracts/alerts/mappings.ts';
-import { describeRejections, type IncidentDetails } from '../../contracts/api/incidents.ts';
-import { formatLocation } from '../../contracts/aws/resources.ts';
+import { toApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { formatCommitRange } from '../../contracts/changes/commits.ts';
 import { summarizeChanges } from '../../contracts/changes/report.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { findMatchingPage, findRunbookUrl } from '../../contracts/incidents/matching-page.ts';
+import { listOverviewSections, withCommandPrefix } from '../../contracts/incidents/overview.ts';
 import { describeScanUsage } from '../../contracts/incidents/scan-usage.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { formatFinding, formatSection, formatTarget } from './finding.ts';
@@ -24,48 +24,61 @@ function excerptPage(text: string): string[] {
   return more > 0 ? [...lines.slice(0, maxPageLines), '(The page continues.)'] : lines;
 }
 
-/** Formats an incident with its alerts, findings, plans and outcomes. */
+const getFormatOptions = () => ({ at: new Date().toISOString(), width: getTerminalWidth(), verbose: false });
+
+/** Formats what is broken and where, why, what was done and what to do next. */
+export function formatOverview({ incident, overview }: IncidentDetails, commandPrefix: string): string[] {
+  const options = getFormatOptions();
+  const severity = incident.triage ? `, ${incident.triage.severity}` : '';
+  // A wrapped command or URL cannot be copied.
+  const verbatim = (label: string, lines: string[]) =>
+    formatSection(label, lines.map(sanitizeLine), { ...options, width: Number.MAX_SAFE_INTEGER });
+  return [
+    `${colorize('bold', sanitizeLine(overview.title))}  ${colorize(statusStyle[incident.status] ?? 'reset', overview.label)}`,
+    ...formatSection(
+      'Incident',
+      [`${incident.id}, ${incident.status}${severity}, opened ${formatTimestamp(incident.openedAt)}`],
+      options,
+    ),
+    ...listOverviewSections(overview).flatMap(({ label, lines }) =>
+      lines === overview.next.commands
+        ? verbatim(
+            label,
+            lines.map((command) => withCommandPrefix(command, commandPrefix)),
+          )
+        : formatSection(label, lines.map(sanitizeLine), options),
+    ),
+    ...verbatim(
+      'Links',
+      overview.links.map(({ label, url }) => `${label}: ${url}`),
+    ),
+  ];
+}
+
+/** Formats an incident's overview, followed by its alerts, findings and plans. */
 export function formatIncident(details: IncidentDetails, commandPrefix: string): string {
-  const { incident, alerts, draft, changes } = details;
-  const page = findMatchingPage(incident, details.reasoning);
-  const link = findRunbookUrl(
-    incident,
-    alerts.map(({ alert }) => alert),
-  );
-  const { triage, diagnosis, status } = incident;
-  const options = { at: new Date().toISOString(), width: getTerminalWidth(), verbose: false };
-  const section = (label: string, text: string) => formatSection(label, [sanitizeLine(text)], options);
-  const location = [formatLocation(incident), incident.namespace, incident.workload].filter(
-    (item) => item !== undefined,
-  );
+  const { incident, overview, alerts, changes, reasoning } = details;
+  const { diagnosis } = incident;
+  const options = getFormatOptions();
+  const section = (label: string, ...texts: string[]) => formatSection(label, texts.map(sanitizeLine), options);
   const guess = alerts.find(({ alert }) => alert.guess)?.alert.guess;
-  const header = [
-    `${colorize('bold', sanitizeLine(incident.title))}  ${colorize(statusStyle[status] ?? 'reset', status)}`,
-    ...section('Incident', `${incident.id}, opened ${formatTimestamp(incident.openedAt)}`),
-    ...(location.length === 0 ? [] : section('Location', location.join(' / '))),
-    ...(incident.resource === undefined ? [] : section('Resource', formatTarget(incident.resource))),
-    ...(guess ? section('Alert', explainGuess(guess, incident.webhook)) : []),
-    ...(page ? section('Page', `${page.document.title} (${page.document.path})`) : []),
-    ...(link ? section('Link', link) : []),
-    // Without a plan, the page is all that the user has to act on.
-    ...(page && page === details.reasoning?.page && details.proposals.length === 0
-      ? formatSection('', excerptPage(page.text), options)
-      : []),
-    ...(draft?.runbook && status === 'escalated'
-      ? section(
-          'Runbook',
-          `${draft.runbook.name}: ${draft.message} Review it: ${commandPrefix} runbooks show ${draft.runbook.name}`,
-        )
-      : []),
-    ...formatSection('Status', [incident.reason, ...describeRejections(details)].map(sanitizeLine), options),
+  const context = [
     ...(incident.assignee
       ? section('Assignee', `${incident.assignee}${incident.acknowledged ? ' (acknowledged)' : ''}`)
       : []),
-    ...(triage === undefined ? [] : section('Triage', `${triage.severity}, ${triage.category}: ${triage.summary}`)),
-    ...section('Alerts', summarizeAlerts(alerts, incident.alerts)),
-    ...(changes ? formatSection('Changes', summarizeChanges(changes).map(sanitizeLine), options) : []),
+    ...section(
+      'Alerts',
+      summarizeAlerts(alerts, incident.alerts),
+      ...(guess ? [explainGuess(guess, incident.webhook)] : []),
+    ),
+    ...(changes && incident.status !== 'escalated' ? section('Changes', ...summarizeChanges(changes)) : []),
+    ...section('Commits', ...(changes?.commits ?? []).flatMap(formatCommitRange)),
     ...(details.scanUsage ? section('Log cost', describeScanUsage(details.scanUsage)) : []),
-    ...formatSection('Commits', (changes?.commits ?? []).flatMap(formatCommitRange).map(sanitizeLine), options),
+    ...(overview.page ? section('Page', `${overview.page.title} (${overview.page.path})`) : []),
+    // Without a plan, the page is all that the user has to act on.
+    ...(reasoning?.page && details.proposals.length === 0
+      ? formatSection('', excerptPage(reasoning.page.text), options)
+      : []),
   ];
   // Skip findings that have a plan, because the plan output includes the cause.
   const planned = new Set(
@@ -78,10 +91,11 @@ export function formatIncident(details: IncidentDetails, commandPrefix: string):
   const findings = (diagnosis?.findings ?? []).filter(
     ({ cause, object }) => !planned.has(`${cause.id} ${formatTarget(object)}`),
   );
-  // The status already says why nothing was examined.
+  // The overview already says why nothing was examined.
   const gaps = incident.notExamined ? [] : (diagnosis?.evidenceGaps ?? []);
   return [
-    header,
+    formatOverview(details, commandPrefix),
+    context,
     ...findings.map((item) => formatFinding(item, options)),
     formatUnexplained(gaps, options),
     formatEvidenceGaps(gaps, options),
@@ -109,17 +123,15 @@ function formatUnrelated({ unrelated }: IncidentDetails['incident']): string[] {
 }
 
 function formatRemediation(
-  { proposals, approvalRequests, operations }: IncidentDetails,
-  { proposal: id, outcome, reason }: IncidentDetails['remediations'][number],
+  { incident, proposals, approvalRequests, operations }: IncidentDetails,
+  { proposal: id }: IncidentDetails['remediations'][number],
   commandPrefix: string,
 ): string[] {
-  const state = `${colorize('bold', outcome === 'pending' ? 'In progress' : outcome)}: ${sanitizeLine(reason)}`;
   const proposal = proposals.find((item) => item.id === id);
-  if (proposal === undefined) return [state];
+  if (proposal === undefined) return [];
   const approvalRequest = approvalRequests.find((item) => item.proposal === id && !item.acknowledged);
   return [
-    state,
-    formatPlan({ ...proposal, confirmation: approvalRequest?.confirmation }),
+    formatPlan(approvalRequest ? toApprovalDetails(approvalRequest, proposal, incident) : proposal),
     ...formatOperations(operations.filter((item) => item.proposal === id)),
     approvalRequest === undefined
       ? ''

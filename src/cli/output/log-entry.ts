@@ -23,7 +23,8 @@ const displayedFields = [
 /** Formats an audit log entry as one line: time, sequence number, event, actor and details. */
 export function formatLogEntry(entry: AuditEntry): string {
   const detail = displayedFields.flatMap((key) => {
-    const value = entry.detail[key];
+    // A vote to skip a step is stored as an approval.
+    const value = key === 'verdict' && entry.detail.skipStep ? 'skipped' : entry.detail[key];
     if (value === undefined || value === null || value === '') return [];
     return [
       typeof value === 'string' ? value : Array.isArray(value) ? value.join(', ') : `${key} ${JSON.stringify(value)}`,

@@ -84,6 +84,7 @@ export const Alert = z.strictObject({
   link: z.string().max(2048).optional(),
   /** The page that says what to do about the alert. It is never fetched. */
   runbookUrl: z.string().max(2048).optional(),
+  dashboardUrl: z.string().max(2048).optional(),
 });
 export type Alert = z.infer<typeof Alert>;
 nameSchema({ Alert }, 'A normalized alert. Fields that the source did not provide are omitted.');

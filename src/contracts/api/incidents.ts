@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
 import { ChangeReport } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { compareByTime } from '../common/time.ts';
 import { AuditEntry } from '../incidents/audit-log.ts';
 import { EvidenceItemQuery, EvidencePage } from '../incidents/evidence.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
@@ -105,7 +104,7 @@ export type IncidentDetails = z.infer<typeof IncidentDetails>;
 nameSchema({ IncidentDetails }, 'An incident with all related records.');
 
 /** The records that the overview is derived from. */
-export type IncidentRecords = Omit<IncidentDetails, 'overview'>;
+export type IncidentRecords = Omit<IncidentDetails, 'overview' | 'alerts'> & { alerts: AlertRecord[] };
 
 /** Lists the approved requests whose plans have not started and can still be canceled. */
 export const listWaitingPlans = ({ approvalRequests, remediations }: IncidentDetails): ApprovalRequestView[] =>
@@ -113,17 +112,6 @@ export const listWaitingPlans = ({ approvalRequests, remediations }: IncidentDet
     ({ status, proposal }) =>
       status === 'approved' && remediations.some((item) => item.proposal === proposal && item.status === 'waiting'),
   );
-
-/** Describes each plan that a user rejected, oldest first. Declining a question about a running plan is not one. */
-export const describeRejections = ({ decisions, approvalRequests, proposals }: IncidentDetails): string[] =>
-  decisions
-    .filter(({ verdict }) => verdict === 'rejected')
-    .sort(compareByTime)
-    .flatMap(({ approvalRequest, by, reason }) => {
-      const request = approvalRequests.find(({ id, kind }) => id === approvalRequest && kind === 'plan_approval');
-      const plan = proposals.find(({ id }) => id === request?.proposal)?.plan;
-      return plan ? `${by} rejected "${plan.title}"${reason ? `: ${reason}` : ''}` : [];
-    });
 
 const KubernetesName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'must be a Kubernetes name');
 

@@ -73,3 +73,15 @@ export function normalizeText(text: string, maxLength: number): string {
   const prefix = text.replaceAll('\r\n', '\n').slice(0, maxLength + 1);
   return truncateText(prefix.replace(unsafeCharacters, ' '), maxLength).trim();
 }
+
+/** Ends a clause with a period, unless it already ends a sentence. */
+export const addPeriod = (text: string): string =>
+  /[.!?…]$/.test(text.trimEnd()) ? text.trimEnd() : `${text.trimEnd()}.`;
+
+/** Turns a clause into a sentence. A first word that looks like a name, such as `web-1` or `pod/cart`, keeps its case. */
+export const toSentence = (text: string): string =>
+  addPeriod(text.replace(/^[a-z](?=[a-z]*(?:[,:]? |$))/, (letter) => letter.toUpperCase()));
+
+/** Quotes a value as a single POSIX shell word. */
+export const quoteShellWord = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

@@ -64,3 +64,6 @@ export function formatDuration(seconds: number): string {
 
 /** Sorts records oldest first. */
 export const compareByTime = (a: { at: Instant }, b: { at: Instant }): number => toMillis(a.at) - toMillis(b.at);
+
+/** Formats as `2026-03-01 12:00 UTC`, for readers whose time zone is unknown. */
+export const formatUtcMinute = (instant: Instant): string => `${instant.slice(0, 10)} ${instant.slice(11, 16)} UTC`;

@@ -49,8 +49,8 @@ const templateVariables = {
    */
   ended: ['name', 'location', 'cluster', 'namespace', 'object', 'plan', 'risk', 'code', 'incident', 'outcome'],
   outcome: ['by', 'at'],
-  /** The email about a change to an incident. `{event}` comes from `incident.events`. */
-  incident: ['name', 'event', 'alert', 'location', 'severity', 'reason', 'incident', 'evidence', 'changes', 'link'],
+  /** The email about a change to an incident. `{event}` comes from `incident.events`, and `{reason}` can be empty. */
+  incident: ['name', 'event', 'title', 'alert', 'location', 'severity', 'reason', 'incident', 'overview', 'link'],
 } as const;
 
 /** The changes to an incident that users are notified of. */
@@ -69,7 +69,15 @@ export const IncidentEmailEvent = z.enum([
 export type IncidentEmailEvent = z.infer<typeof IncidentEmailEvent>;
 
 /** Placeholders that must be a paragraph by themselves. */
-const blockPlaceholders: readonly string[] = ['{evidence}', '{changes}', '{facts}', '{steps}', '{diff}', '{link}'];
+const blockPlaceholders: readonly string[] = [
+  '{overview}',
+  '{evidence}',
+  '{changes}',
+  '{facts}',
+  '{steps}',
+  '{diff}',
+  '{link}',
+];
 
 const template = (variables: readonly string[], maxLength: number) =>
   z

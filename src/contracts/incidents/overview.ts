@@ -26,7 +26,7 @@ export const IncidentOverview = z.strictObject({
   /** The resource and its cluster or account. Absent if the alerts name neither. */
   where: z.string().optional(),
   why: z.string(),
-  /** The confidence in the cause. Absent without a diagnosis. */
+  /** The confidence in the cause. Absent without a diagnosis, and once there is a plan, which states its own. */
   confidence: z.number().min(0).max(1).optional(),
   /** One entry for each attempt or decision, oldest first. */
   done: z.array(z.string()),
@@ -42,7 +42,7 @@ export const IncidentOverview = z.strictObject({
   page: Citation.shape.document.optional(),
   /** The name of the runbook that was drafted or found for an incident without a fix. */
   draft: z.string().optional(),
-  /** The alert's runbook, dashboard and source, and open pull requests. Only HTTP and HTTPS. */
+  /** The alert's runbook, dashboard and source, and pull requests. Only HTTP and HTTPS. */
   links: z.array(z.strictObject({ label: z.string(), url: z.string() })),
 });
 export type IncidentOverview = z.infer<typeof IncidentOverview>;
@@ -60,3 +60,23 @@ export function formatIncidentTitle({
   const name = workload ?? resource?.name;
   return name === undefined || title.includes(name) ? title : `${name}: ${title}`;
 }
+
+/** Lays out an overview as labeled lines of text, without its links. Empty sections are left out. */
+export function listOverviewSections(overview: IncidentOverview): { label: string; lines: string[] }[] {
+  const { what, where, why, confidence, done, next, changes, ruledOut, notChecked } = overview;
+  return Object.entries({
+    What: [what],
+    Where: where === undefined ? [] : [where],
+    Why: [confidence === undefined ? why : `${why} Confidence: ${Math.round(confidence * 100)}%.`],
+    Done: done,
+    Next: [next.text],
+    Commands: next.commands,
+    Changes: changes,
+    'Ruled out': ruledOut,
+    'Not checked': notChecked,
+  }).flatMap(([label, lines]) => (lines.length > 0 ? { label, lines } : []));
+}
+
+/** Replaces `mendgate` in one of an overview's commands with the invocation that reaches the same server. */
+export const withCommandPrefix = (command: string, prefix: string): string =>
+  command.replace(/^mendgate(?= )/, () => prefix);

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { Instant } from '../common/time.ts';
+import { formatUtcMinute, Instant } from '../common/time.ts';
 
 /** The period in which an approved plan may start. */
 export const Schedule = z.strictObject({ runAt: Instant, runBefore: Instant });
@@ -14,11 +14,9 @@ export const EscalationTarget = z.strictObject({ users: Names.default([]), chann
 export const FollowUp = z.strictObject({ at: Instant, escalateTo: EscalationTarget.optional() });
 export type FollowUp = z.infer<typeof FollowUp>;
 
-const formatTime = (at: Instant): string => `${at.slice(0, 16).replace('T', ' ')} UTC`;
-
 /** Formats a schedule as "between ... and ...". */
 export const formatSchedule = ({ runAt, runBefore }: Schedule): string =>
-  `between ${formatTime(runAt)} and ${formatTime(runBefore)}`;
+  `between ${formatUtcMinute(runAt)} and ${formatUtcMinute(runBefore)}`;
 
 /** Returns sentences that tell an approver when the plan starts and who is asked next. */
 export function describeTiming(request: {
@@ -33,6 +31,6 @@ export function describeTiming(request: {
   return [
     ...(schedule ? [`An approver scheduled it to start ${formatSchedule(schedule)}.`] : []),
     ...(escalationLevel ? [`The request is overdue and was escalated to level ${escalationLevel}.`] : []),
-    ...(next ? [`Without a decision by ${formatTime(next.at)}, it escalates to ${names}.`] : []),
+    ...(next ? [`Without a decision by ${formatUtcMinute(next.at)}, it escalates to ${names}.`] : []),
   ];
 }

@@ -27,6 +27,7 @@ export const alertLimits = {
   deliveryId: 512,
   link: 2048,
   runbookUrl: 2048,
+  dashboardUrl: 2048,
 } as const;
 
 /**

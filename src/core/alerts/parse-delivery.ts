@@ -27,7 +27,7 @@ export function parseDelivery(delivery: RawDelivery & { receivedAt: Instant }): 
 export function redactAlert(alert: Alert): Alert {
   const redacted = { ...alert, labels: redactJson(alert.labels) };
   if (alert.alarm) redacted.alarm = redactJson(alert.alarm);
-  for (const field of ['title', 'description', 'link', 'runbookUrl'] as const) {
+  for (const field of ['title', 'description', 'link', 'runbookUrl', 'dashboardUrl'] as const) {
     const text = alert[field];
     // A description often quotes a log.
     const redact = field === 'description' ? maskText : redactText;

@@ -46,7 +46,8 @@ export const requireProposal = (store: Store, { tenant, incident, proposal }: Ap
   requireItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal), `proposal ${proposal}`);
 
 /** Whether a request has no result yet. It may be past its expiry. */
-export const isOpen = ({ status }: ApprovalRequest): boolean => status === 'pending' || status === 'info_needed';
+export const isOpen = ({ status }: Pick<ApprovalRequest, 'status'>): boolean =>
+  status === 'pending' || status === 'info_needed';
 
 /** Derives the id of a proposal's only approval request. */
 export const deriveApprovalId = (proposal: string): string => deriveId(proposal, 'approvalRequest');

@@ -1,5 +1,6 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
 import {
   type Confirmation,
   type OperationRecord,
@@ -151,15 +152,25 @@ export async function rollBackNextStep(
 }
 
 /** Describes each step that changed something, or may have, and was not rolled back. */
-export async function listRemainingChanges(store: Store, proposal: Proposal): Promise<string[]> {
-  const forward = await loadOperations(store, proposal, 'forward');
-  const rollbacks = await loadOperations(store, proposal, 'rollback');
-  return proposal.plan.steps.flatMap(({ title, effect }, index) => {
-    const record = forward[index];
-    if (effect === 'read_only' || !mayHaveChanged(record) || hasSucceeded(rollbacks[index])) return [];
+export function describeRemainingChanges(
+  { steps }: Plan,
+  operations: readonly (OperationRecord | undefined)[],
+): string[] {
+  return steps.flatMap(({ title, effect }, index) => {
+    const find = (direction: Operation['direction']) =>
+      operations.find((record) => record?.step === index && record.direction === direction);
+    const record = find('forward');
+    if (effect === 'read_only' || !mayHaveChanged(record) || hasSucceeded(find('rollback'))) return [];
     return [hasSucceeded(record) ? `"${title}"` : `whatever part of "${title}" took effect`];
   });
 }
+
+/** Loads a plan's operations, and describes the changes that remain. */
+export const listRemainingChanges = async (store: Store, proposal: Proposal): Promise<string[]> =>
+  describeRemainingChanges(proposal.plan, [
+    ...(await loadOperations(store, proposal, 'forward')),
+    ...(await loadOperations(store, proposal, 'rollback')),
+  ]);
 
 const loadOperations = (store: Store, proposal: Proposal, direction: Operation['direction']) =>
   Promise.all(proposal.plan.steps.map((_, index) => loadOperation(store, { proposal, index, direction })));

@@ -74,7 +74,7 @@ async function assign(
   assignee: string | undefined,
   origin: Origin,
 ): Promise<Transition> {
-  const { tenant, id, reason } = stored.value;
+  const { tenant, id } = stored.value;
   if (assignee === stored.value.assignee) return combine();
   const writes = [buildUpdate(stored, { assignee }, origin)];
   if (assignee !== undefined) {
@@ -89,7 +89,6 @@ async function assign(
       queueAnnouncement(stored.value, stored.rev, {
         at: origin.at,
         event: 'assigned',
-        message: reason,
         audience: 'assignee',
         except: origin.actor.id,
       }),

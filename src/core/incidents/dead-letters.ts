@@ -84,7 +84,6 @@ export async function recordDeadLetter(
       queueAnnouncement(nextIncident, 0, {
         at: now,
         event: 'escalated',
-        message: nextIncident.reason,
         audience: 'approvers',
       }),
       upsertItem(schemas.correlationKey, keys.correlationKey(tenant, hash), correlation, newCorrelation),

@@ -1,15 +1,19 @@
 import type { IncidentDetails, IncidentRecords, RemediationView } from '../../contracts/api/incidents.ts';
+import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
+import type { Remediation, Verification } from '../../contracts/remediation/remediation.ts';
 import { toRequestView } from '../approvals/views.ts';
 import { redactStep } from '../common/masking.ts';
 import { loadEpisodes } from '../learning/memory.ts';
+import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import type { Store } from '../ports.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { listItems, loadItem } from '../store/read.ts';
+import { listItems, loadItem, skipUnreadable } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { loadIncidentChanges } from './changes.ts';
 import { buildOverview } from './overview/overview.ts';
+import { listRelatedIncidents } from './related.ts';
 
 /** Keeps the response of a very large incident below Lambda's limit of 6 MB. */
 const maxAlerts = 1000;
@@ -29,8 +33,48 @@ export const toRemediationView = (remediation: Remediation): RemediationView => 
   finding: remediation.source.type === 'finding' ? remediation.source.finding : 'none',
 });
 
-/** Loads an incident's related records for the API, without task tokens and with secrets redacted. */
+/** Loads an incident's related records and its overview for the API, without task tokens and with secrets redacted. */
 export async function loadIncidentDetails(store: Store, incident: Incident): Promise<IncidentDetails> {
+  const records = await loadRecords(store, incident);
+  // Repeated alerts are stored only as a count on their fingerprint.
+  const repeats = await Promise.all(
+    [...new Set(records.alerts.map(({ fingerprint }) => fingerprint))].map(async (hash) => {
+      const item = await store.get(keys.fingerprint(incident.tenant, hash));
+      return [hash, item === undefined ? 1 : schemas.fingerprint.schema.parse(item.body).count] as const;
+    }),
+  );
+  const counts = new Map(repeats);
+  return {
+    ...records,
+    alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
+    overview: await summarize(store, records, true),
+  };
+}
+
+/** Loads an incident's overview for a notification. The members of a channel need not be users, so they get no quotes. */
+export const loadOverview = async (
+  store: Store,
+  incident: Incident,
+  readers: 'users' | 'channel',
+): Promise<IncidentOverview> => summarize(store, await loadRecords(store, incident), readers === 'users');
+
+async function summarize(store: Store, records: IncidentRecords, canQuote: boolean): Promise<IncidentOverview> {
+  const { tenant, id, status, source } = records.incident;
+  const started = [...new Set(records.operations.map(({ proposal }) => proposal))];
+  const verifications = new Map<string, Verification>();
+  for (const proposal of started) {
+    const stored = await loadItem(store, schemas.verification, keys.verification(tenant, id, proposal)).catch(
+      skipUnreadable,
+    );
+    if (stored) verifications.set(proposal, stored.value);
+  }
+  const isStopped = (status === 'waiting' || status === 'running') && (await isKillSwitchOn(store, tenant));
+  // Any other incident would have been merged.
+  const related = source === 'manual' && !hasEnded(status) ? await listRelatedIncidents(store, records.incident) : [];
+  return buildOverview({ ...records, verifications, related, isKillSwitchOn: isStopped, canQuote });
+}
+
+async function loadRecords(store: Store, incident: Incident): Promise<IncidentRecords> {
   const pk = incidentPartition(incident.tenant, incident.id);
   const [alerts, evidence, findings, remediations, proposals, approvalRequests, decisions, operations] =
     await Promise.all([
@@ -51,17 +95,9 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     loadItem(store, schemas.scanUsage, keys.scanUsage(incident.tenant, incident.id)),
   ]);
   const values = <T>(stored: { value: T }[]) => stored.map(({ value }) => value);
-  // Repeated alerts are stored only as a count on their fingerprint.
-  const repeats = await Promise.all(
-    [...new Set(alerts.map(({ value }) => value.fingerprint))].map(async (hash) => {
-      const item = await store.get(keys.fingerprint(incident.tenant, hash));
-      return [hash, item === undefined ? 1 : schemas.fingerprint.schema.parse(item.body).count] as const;
-    }),
-  );
-  const counts = new Map(repeats);
-  const records: IncidentRecords = {
+  return {
     incident,
-    alerts: values(alerts).map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
+    alerts: values(alerts),
     evidence: values(evidence),
     findings: values(findings),
     ...(changes && { changes }),
@@ -88,5 +124,4 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     decisions: values(decisions),
     operations: values(operations),
   };
-  return { ...records, overview: buildOverview(records) };
 }

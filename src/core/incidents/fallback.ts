@@ -31,7 +31,6 @@ export async function buildRunbookFallback(
       queueAnnouncement(stored.value, ended.id, {
         at: now,
         event: outcome,
-        message: ended.reason,
         audience: 'approvers',
       }),
     );

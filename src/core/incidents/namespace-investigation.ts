@@ -16,7 +16,7 @@ import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { loadIncidentDetails } from './details.ts';
-import { listRelatedIncidents } from './root-cause.ts';
+import { listRelatedIncidents } from './related.ts';
 import { requireIncident } from './transitions.ts';
 
 type SummaryPorts = Pick<Ports, 'store' | 'objects'>;

@@ -54,7 +54,6 @@ export async function buildOutcome(
       queueAnnouncement(incident, ended.id, {
         at: now,
         event: 'rolled_back',
-        message: ended.reason,
         audience: 'approvers',
       }),
     );

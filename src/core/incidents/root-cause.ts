@@ -7,36 +7,15 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFiringAlerts, isUnresolved } from '../alerts/incoming.ts';
 import { toTargetKey } from '../model/format.ts';
 import type { Store, Write } from '../ports.ts';
-import { hashJson } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas, upsertItem } from '../store/schemas.ts';
 import { mergeIncidents } from './merge.ts';
+import { hasFinding, hashCause, toCauseKey } from './related.ts';
 import type { StepInput } from './workflow-state.ts';
 
 /** The incident that already handles a root cause, and a description of that cause. */
 export type RootCauseOwner = { incident: string; cause: string };
-
-const toCauseKey = ({ object, cause }: Finding): string => `${cause.id}/${toTargetKey(object)}`;
-
-const hashCause = ({ cluster = '', project = '' }: Incident, finding: Finding): string =>
-  hashJson([cluster, finding.object.account ?? '', finding.object.region ?? '', project, toCauseKey(finding)]);
-
-/** Lists the IDs of the other active incidents whose root cause is a finding of this one. */
-export async function listRelatedIncidents(store: Store, incident: Incident): Promise<string[]> {
-  const { id, tenant, diagnosis } = incident;
-  const related = new Set<string>();
-  for (const finding of diagnosis?.findings ?? []) {
-    const key = await loadItem(
-      store,
-      schemas.correlationKey,
-      keys.correlationKey(tenant, hashCause(incident, finding)),
-    );
-    const other = key && (await loadItem(store, schemas.incident, keys.incident(tenant, key.value.incident)))?.value;
-    if (other && other.id !== id && isUnresolved(other) && hasFinding(other, finding)) related.add(other.id);
-  }
-  return [...related];
-}
 
 /**
  * Looks for an incident with the same root cause. If there is none, returns the write that makes this incident the
@@ -75,9 +54,6 @@ const isMergeable = ({ source, splitFrom, resource, workload }: Incident): boole
 /** Only a name links such an alert to the cluster. It may be about a function or a VM with the same name. */
 const isLocatedByGuess = ({ isClusterAssumed, namespace }: Alert): boolean =>
   isClusterAssumed === true && namespace === undefined;
-
-const hasFinding = ({ diagnosis }: Incident, finding: Finding): boolean =>
-  (diagnosis?.findings ?? []).some((other) => toCauseKey(other) === toCauseKey(finding));
 
 /** A merge must not hide a second problem on another object. */
 const coversFindings = (owner: Incident, { diagnosis }: Incident, root: Finding): boolean =>

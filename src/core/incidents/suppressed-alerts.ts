@@ -127,7 +127,7 @@ function buildMissing(stored: Stored<SuppressedAlert>, id: string, now: Instant)
     writes: [
       updateItem(schemas.suppressedAlert, stored, { ...stored.value, incident: id }),
       createItem(schemas.incident, keys.incident(tenant, id), incident),
-      queueAnnouncement(incident, id, { at: now, event: 'escalated', message: reason, audience: 'approvers' }),
+      queueAnnouncement(incident, id, { at: now, event: 'escalated', audience: 'approvers' }),
     ],
     log: [
       buildEntry(origin, 'incident_opened', id, { title }),

@@ -125,8 +125,8 @@ export interface Ending extends Pick<Incident, 'reason' | 'closedAs'> {
   status: 'recovered' | 'escalated' | 'closed';
   /** Notifies even if users already know of an escalation for the same reason. */
   announceAs?: 'escalated' | 'rolled_back';
-  /** The text of the notification. Defaults to `reason`. */
-  message?: string;
+  /** What the notification says besides the incident's overview. */
+  note?: string | undefined;
   /** Notifies nobody. */
   isSilent?: boolean;
 }
@@ -138,7 +138,7 @@ export async function buildEnding(
   ending: Ending,
   origin: Origin,
 ): Promise<Transition> {
-  const { status, reason, closedAs, announceAs, message = reason, isSilent } = ending;
+  const { status, reason, closedAs, announceAs, note, isSilent } = ending;
   const { tenant, id, notified, triage } = stored.value;
   const { at, actor } = origin;
   const isEscalation = status === 'escalated';
@@ -163,7 +163,7 @@ export async function buildEnding(
       queueAnnouncement(next, stored.rev, {
         at,
         event: announceAs ?? status,
-        message,
+        message: note,
         audience: isEscalation || notified ? 'approvers' : 'participants',
         ...(actor.kind === 'user' && { except: actor.id }),
       }),

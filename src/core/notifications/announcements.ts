@@ -1,11 +1,12 @@
 import type { User } from '../../contracts/auth/user.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
 import { listApprovers } from '../approvals/approvers.ts';
 import { selectAskedApprovers } from '../approvals/follow-ups.ts';
 import { isOpen } from '../approvals/requests.ts';
-import { loadIncidentChanges } from '../incidents/changes.ts';
+import { loadOverview } from '../incidents/details.ts';
 import type { Store } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
@@ -56,12 +57,13 @@ async function sendEmails(ports: EmailPorts, row: Announcement) {
   const key = keys.incident(row.tenant, row.incident);
   const { value: incident } = await requireItem(ports.store, schemas.incident, key, `incident ${row.incident}`);
   const templates = (await ports.settings.read(row.tenant, 'emails')).value;
-  const changes = await loadIncidentChanges(ports.store, incident);
   const results = { sent: [...row.sent], refused: [...row.refused] };
   const errors: Error[] = [];
   let consecutiveFailures = 0;
+  let overview: IncidentOverview | undefined;
   for (const user of await listRecipients(ports.store, row, incident)) {
-    const email = renderIncidentEmail({ templates, user, incident, changes }, row, ports.site.getConfig().url);
+    overview ??= await loadOverview(ports.store, incident, 'users');
+    const email = renderIncidentEmail({ templates, user, incident, overview }, row, ports.site.getConfig().url);
     try {
       const result = await ports.email.send({ to: user.email, ...email, id: deriveId(row.id, user.id) });
       if (result === 'off') break;

@@ -5,8 +5,10 @@ import { formatLocation } from '../../contracts/aws/resources.ts';
 import { type ChangeReport, summarizeChanges } from '../../contracts/changes/report.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import type { EmailTemplates, IncidentEmailEvent } from '../../contracts/config/email-templates.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { type IncidentOverview, listOverviewSections } from '../../contracts/incidents/overview.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describePlan, type PlanContext, type PlanDescription } from '../../contracts/remediation/description.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
@@ -28,6 +30,7 @@ export interface RenderOptions {
   evidence?: readonly string[];
   changes?: ChangeReport | undefined;
   facts?: readonly string[];
+  overview?: IncidentOverview;
   steps?: readonly string[];
   diff?: readonly string[];
   link?: { url: string; label: string };
@@ -55,10 +58,12 @@ function renderEmail(options: RenderOptions): RenderedEmail {
     .map((line) => line.replace(/^([-+]? *)(.*)/s, (_, indent, rest) => indent + sanitize(rest)))
     .join('\n');
   const changes = options.changes ? summarizeChanges(options.changes).map(sanitize) : [];
+  const overview = options.overview && renderOverview(options.overview);
   const paragraphs = options.paragraphs
     .filter((paragraph) => paragraph !== '{diff}' || diff !== '')
     .filter((paragraph) => paragraph !== '{changes}' || changes.length > 0);
   const text = paragraphs.map((paragraph) => {
+    if (paragraph === '{overview}') return overview?.text;
     if (paragraph === '{diff}') return diff;
     if (paragraph === '{evidence}') return formatTextList(evidence);
     if (paragraph === '{changes}') return `${changesLabel}:\n${formatTextList(changes)}`;
@@ -67,6 +72,7 @@ function renderEmail(options: RenderOptions): RenderedEmail {
     return fill(paragraph, identity);
   });
   const html = paragraphs.map((paragraph) => {
+    if (paragraph === '{overview}') return overview?.html;
     if (paragraph === '{diff}') return `<pre style="white-space:pre-wrap;font-size:13px">${escapeHtml(diff)}</pre>`;
     if (paragraph === '{evidence}') return formatHtmlList(evidence);
     if (paragraph === '{changes}') return `<p>${changesLabel}:</p>${formatHtmlList(changes)}`;
@@ -84,9 +90,43 @@ function renderEmail(options: RenderOptions): RenderedEmail {
   };
 }
 
+function renderOverview(overview: IncidentOverview): { text: string; html: string } {
+  const sections = listOverviewSections(overview).map(({ label, lines }) => ({
+    label,
+    lines: lines.map(sanitizeLong),
+  }));
+  const links = listExternalLinks(overview);
+  const text = [
+    ...sections.map(({ label, lines }) =>
+      lines.length > 1 ? `${label}:\n  ${lines.join('\n  ')}` : `${label}: ${lines[0]}`,
+    ),
+    ...links.map(({ label, url }) => `${label}: ${url}`),
+  ];
+  const html = [
+    ...sections.map(({ label, lines }) => `<b>${label}</b><br>${lines.map((line) => escapeHtml(line)).join('<br>')}`),
+    ...links.map(({ label, url }) => `<a href="${escapeHtml(url)}">${escapeHtml(label)}</a>`),
+  ];
+  return { text: text.join('\n\n'), html: html.map((item) => `<p>${item}</p>`).join('\n') };
+}
+
+/** Labels the links of an overview with their hosts, because the sender of an alert chooses where they lead. */
+export const listExternalLinks = ({ links }: IncidentOverview): IncidentOverview['links'] =>
+  links.flatMap(({ label, url }) => {
+    const parsed = URL.parse(url);
+    const isPlain = parsed !== null && parsed.username === '' && parsed.host.length <= maxHostLength;
+    return isPlain && parsed.href.length <= 2048 ? { label: `${label} (${parsed.host})`, url: parsed.href } : [];
+  });
+/** Slack allows 75 characters on a button. */
+const maxHostLength = 60;
+
+/** Like `sanitize`, for a line of an overview, which can have several sentences. */
+export const sanitizeLong = (text: string): string => defang(truncateText(redactText(sanitizeLine(text)), 1000));
+
 /** Flattens, redacts and truncates text, and defangs URLs so that email clients do not link them. */
-export function sanitize(text: string): string {
-  return truncateText(redactText(sanitizeLine(text)), 400)
+export const sanitize = (text: string): string => defang(truncateText(redactText(sanitizeLine(text)), 400));
+
+function defang(text: string): string {
+  return text
     .replace(/\b([a-z][a-z0-9+.-]*):\/\//gi, '$1[:]//')
     .replace(/\b(mailto):/gi, '$1[:]')
     .replace(/\b(www)\./gi, '$1[.]');
@@ -191,20 +231,20 @@ export function renderIncidentEmail(
     templates,
     user,
     incident,
-    changes,
-  }: Pick<ApprovalEmailContext, 'templates' | 'user' | 'changes'> & { incident: Incident },
+    overview,
+  }: Pick<ApprovalEmailContext, 'templates' | 'user'> & { incident: Incident; overview: IncidentOverview },
   { event, message, pullRequest }: { event: IncidentEmailEvent; message: string; pullRequest?: string | undefined },
   siteUrl: string | undefined,
 ): RenderedEmail {
   const { subject, paragraphs, events, link } = templates.incident;
-  const findings = incident.diagnosis?.findings.slice(0, maxEvidenceLines) ?? [];
   return renderEmail({
     language: templates.language,
     subject,
-    paragraphs: paragraphs.filter((paragraph) => paragraph !== '{evidence}' || findings.length > 0),
+    paragraphs: paragraphs.filter((paragraph) => paragraph !== '{reason}' || message !== ''),
     variables: {
       name: user.name,
       event: events[event],
+      title: overview.title,
       alert: incident.title,
       location:
         [formatLocation(incident), incident.namespace, incident.workload].filter(Boolean).join('/') ||
@@ -213,8 +253,7 @@ export function renderIncidentEmail(
       reason: message,
       incident: incident.id,
     },
-    evidence: findings.map(({ object, cause }) => `${object.kind} ${object.name}: ${cause.title}`),
-    changes,
+    overview,
     ...(siteUrl && { link: { url: `${siteUrl.replace(/\/$/, '')}/incidents/${incident.id}`, label: link } }),
     ...(pullRequest && { link: { url: pullRequest, label: templates.incident.pullRequestLink } }),
   });
@@ -242,6 +281,3 @@ function buildTemplateVariables({ user, incident, approvalRequest }: ApprovalEma
     incident: incident.id,
   };
 }
-
-/** Formats as `2026-03-01 12:00 UTC`, because the recipient's time zone is unknown. */
-export const formatUtcMinute = (instant: string): string => `${instant.slice(0, 10)} ${instant.slice(11, 16)} UTC`;

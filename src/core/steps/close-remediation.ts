@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import { truncateText } from '../../contracts/common/text.ts';
-import { type Episode, hasFailed } from '../../contracts/learning/episode.ts';
+import { addPeriod } from '../../contracts/common/text.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
@@ -11,7 +10,6 @@ import { buildOutcome } from '../incidents/outcome.ts';
 import { RemediationInput } from '../incidents/remediation.ts';
 import { combine, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
-import { loadEpisodes } from '../learning/memory.ts';
 import { reviseDiagnosis } from '../learning/revise-diagnosis.ts';
 import type { Store } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
@@ -52,7 +50,7 @@ export const closeRemediation = defineStep({
           ...(failed && { outcome: 'failed' as const, reason: describeWorkflowFailure(state) ?? before.value.reason }),
         };
         if (before.value.status !== 'ended' && ended.outcome !== 'recovered')
-          ended.reason = await describeEnding(store, ended);
+          ended.reason = await appendRemainingChanges(store, ended);
         const log = [
           buildSystemEntry('close-remediation', now, 'remediation_closed', ended.id, {
             outcome: ended.outcome,
@@ -95,28 +93,6 @@ async function loadRevisedIncident(
   return withChanges(stored, { diagnosis: await reviseDiagnosis(ports, stored.value, diagnosis, input.now) });
 }
 
-/** Lists everything that was tried, if there was more than one attempt. */
-async function describeEnding(store: Store, ended: Remediation): Promise<string> {
-  const reason = await appendRemainingChanges(store, ended);
-  const episodes = await loadEpisodes(store, ended.tenant, ended.incident);
-  // A runbook covers the whole incident, so it was also an attempt at this finding.
-  const isRelated = ({ remediation, strategy }: Episode) => remediation === ended.id || strategy.startsWith('runbook:');
-  const failed = episodes.filter((episode) => isRelated(episode) && hasFailed(episode));
-  if (failed.every(({ id }) => id === ended.proposal)) return reason;
-  const attempts = await Promise.all(
-    failed.map(({ id, fix, observation }, index) => {
-      const label = `(${index + 1}) ${fix.title}`;
-      if (id === ended.proposal) return `${label}.`;
-      return appendRemainingChanges(store, {
-        ...ended,
-        proposal: id,
-        reason: `${label}: ${truncateText(observation.message, 200)}.`,
-      });
-    }),
-  );
-  return `${reason.replace(/\.$/, '')}. Tried without success: ${attempts.join(' ')}`;
-}
-
 /** However a plan ends, whoever takes over must know what it left behind. */
 async function appendRemainingChanges(
   store: Store,
@@ -124,5 +100,5 @@ async function appendRemainingChanges(
 ): Promise<string> {
   const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
   const remaining = stored === undefined ? [] : await listRemainingChanges(store, stored.value);
-  return remaining.length === 0 ? reason : `${reason.replace(/\.$/, '')}. Still in effect: ${remaining.join(', ')}.`;
+  return remaining.length === 0 ? reason : `${addPeriod(reason)} Still in effect: ${remaining.join(', ')}.`;
 }

@@ -1,15 +1,11 @@
 import * as z from 'zod';
-import { findMatchingPage } from '../../contracts/incidents/matching-page.ts';
 import { buildFollowUpRow } from '../incidents/history.ts';
 import { InvestigationState } from '../incidents/llm-state.ts';
 import { buildEnding, combine, fromStep, isInvestigatedBy, requireIncident } from '../incidents/transitions.ts';
 import { limitNotifications } from '../incidents/unlocated.ts';
 import { describeWorkflowFailure, StepInput } from '../incidents/workflow-state.ts';
 import { commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
 import { queueReconciliation } from '../store/outbox.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Escalates an incident when there is no plan, evidence is unavailable or a step has failed permanently. */
@@ -29,18 +25,11 @@ export const escalateIncident = defineStep({
       const isSilent = limit?.isSilent ?? false;
       const latest = failure ?? [stored.value.reason, ...(isSilent ? [limit?.note] : [])].join(' ');
       const followUp = InvestigationState.safeParse(input.state).data?.followUp;
-      const reason = followUp
-        ? `${followUp.reason.replace(/\.$/, '')}. After another investigation: ${latest}`
-        : latest;
-      const reasoning = await loadItem(store, schemas.reasoning, keys.reasoning(tenant, incident));
-      const page = findMatchingPage(stored.value, reasoning?.value)?.document;
-      const message = [reason, page && `Matching page: "${page.title}" (${page.path}).`, limit?.note]
-        .filter(Boolean)
-        .join('\n');
+      const reason = followUp ? `after another investigation: ${latest}` : latest;
       const ending = await buildEnding(
         store,
         stored,
-        { status: 'escalated', reason, message, isSilent },
+        { status: 'escalated', reason, note: limit?.note, isSilent },
         fromStep('escalate-incident', now),
       );
       const writes = [buildFollowUpRow('summarize', stored.value, now), ...(limit?.writes ?? [])];

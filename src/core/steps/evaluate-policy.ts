@@ -59,7 +59,7 @@ export const evaluatePolicyStep = defineStep({
         const announcement = queueAnnouncement(context.incident.value, context.proposal.value.id, {
           at: now,
           event: 'auto_approved',
-          message: context.proposal.value.plan.title,
+          message: `"${context.proposal.value.plan.title}" runs without approval.`,
           audience: 'approvers',
         });
         // After a refused edit, the previous plan is proposed again.

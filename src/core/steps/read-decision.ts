@@ -1,3 +1,4 @@
+import { addPeriod } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import {
   type ApprovalRequest,
@@ -93,7 +94,10 @@ async function settle(store: Store, context: RemediationContext, request: Stored
     writes.push(updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, status: result }));
   const log = [
     ...(isOverdue ? [buildSystemEntry('read-decision', now, 'approval_expired', id, { expiresAt })] : []),
-    buildSystemEntry('read-decision', now, 'approval_resolved', id, { verdict: result }),
+    buildSystemEntry('read-decision', now, 'approval_resolved', id, {
+      verdict: result === 'approved' && settled.skipsStep ? 'skipped' : result,
+      ...(confirmation && { message: getAnswer(confirmation, settled).label }),
+    }),
     ...(schedule
       ? [buildSystemEntry('read-decision', now, 'execution_scheduled', id, { ...schedule, message: reason })]
       : []),
@@ -110,7 +114,7 @@ function followConfirmation(confirmation: Confirmation, request: ApprovalRequest
   const isAnswered = request.status === 'approved' || request.status === 'rejected';
   const { label, next } = getAnswer(confirmation, request);
   const source = isAnswered ? 'An approver chose' : 'Nobody answered, so the default applies:';
-  return { verdict: next, update: { reason: `${confirmation.message} ${source} "${label}"` } };
+  return { verdict: next, update: { reason: `${addPeriod(confirmation.message)} ${source} "${label}".` } };
 }
 
 const planUpdates: Record<Result, Pick<Remediation, 'outcome' | 'reason'>> = {

@@ -138,12 +138,10 @@ async function isSettling({ settings }: StepPorts<'replan'>, failure: Episode, n
 
 /** Reports the rollback, and catches up with alerts that resolved while the failed plan ran. */
 async function announceRetry({ store }: StepPorts<'replan'>, context: RemediationContext, next: Proposal, now: string) {
-  const message = `${context.remediation.value.reason}. Next attempt: ${next.plan.title}`;
   return [
     queueAnnouncement(context.incident.value, next.id, {
       at: now,
       event: 'rolled_back',
-      message,
       audience: 'approvers',
     }),
     await queueReconciliation(store, { tenant: next.tenant, incident: next.incident, now }),

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { truncateText } from '../../contracts/common/text.ts';
+import { addPeriod, toSentence, truncateText } from '../../contracts/common/text.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { askToRollBack } from '../execution/authorization.ts';
 import { type Continuation, listRemainingChanges, type RollbackEnd, rollBackNextStep } from '../execution/run-steps.ts';
@@ -71,10 +71,11 @@ function describeOutcome(
   { undone, problem }: RollbackEnd,
   hasRemainingChanges: boolean,
 ): Pick<Remediation, 'outcome' | 'reason'> {
-  if (problem !== undefined) return { outcome: 'failed', reason: `${cause}; ${problem}` };
-  if (undone.length > 0) return { outcome: 'rolled_back', reason: `${cause}; rolled back` };
+  const explain = (ending: string) => `${addPeriod(cause)} ${toSentence(ending)}`;
+  if (problem !== undefined) return { outcome: 'failed', reason: explain(problem) };
+  if (undone.length > 0) return { outcome: 'rolled_back', reason: explain('the plan was rolled back') };
   return {
     outcome: 'failed',
-    reason: `${cause}; nothing ${hasRemainingChanges ? 'can be rolled back' : 'was changed'}`,
+    reason: explain(`nothing ${hasRemainingChanges ? 'can be rolled back' : 'was changed'}`),
   };
 }

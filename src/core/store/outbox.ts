@@ -14,17 +14,31 @@ export type Announcement = Extract<OutboxRow, { kind: 'announce' }>;
  * Builds the outbox row that notifies users of a change to an incident.
  *
  * @param key - Distinguishes announcements of the same event at the same time.
+ * @param content - `message` is what the notification says besides the incident's overview.
  */
 export function queueAnnouncement(
   { tenant, id: incident }: Pick<Incident, 'tenant' | 'id'>,
   key: string | number,
-  content: Pick<
+  {
+    message = '',
+    ...content
+  }: Pick<
     Announcement,
-    'at' | 'event' | 'message' | 'audience' | 'users' | 'channels' | 'except' | 'pullRequest' | 'approvalRequest'
-  >,
+    'at' | 'event' | 'audience' | 'users' | 'channels' | 'except' | 'pullRequest' | 'approvalRequest'
+  > & { message?: string | undefined },
 ): Write {
   const id = deriveId(incident, 'announce', content.event, content.at, key);
-  const row: Announcement = { kind: 'announce', id, tenant, incident, ...content, attempts: 0, sent: [], refused: [] };
+  const row: Announcement = {
+    kind: 'announce',
+    id,
+    tenant,
+    incident,
+    ...content,
+    message,
+    attempts: 0,
+    sent: [],
+    refused: [],
+  };
   return createItem(schemas.outbox, keys.outbox(tenant, incident, id), row);
 }
 

@@ -145,7 +145,7 @@ export const schemas = {
     list: indexes.active(value.tenant),
     order: value.incident,
   })),
-  alert: defineSchema('ALERT', AlertRecord, undefined, 5),
+  alert: defineSchema('ALERT', AlertRecord, undefined, 6),
   tenants: defineSchema('TENANTS', Tenants),
   projects: defineSchema('PROJECTS', Projects),
   sharedRead: defineSchema('READ', SharedRead),
@@ -301,7 +301,7 @@ export const schemas = {
       list: indexes.suppressedAlerts(value.tenant),
       order: `${value.dueAt}#${value.fingerprint}`,
     }),
-    4,
+    5,
   ),
   draftJob: defineSchema('DRAFTJOB', DraftJob, undefined, 2, {
     1: (body) => (body.suggestion ? { ...body, suggestion: dropConfidence(body.suggestion as Item['body']) } : body),

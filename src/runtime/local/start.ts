@@ -24,6 +24,7 @@ import { assertValidPolicy } from '../../core/approvals/policy-review/validate.t
 import { loadApprovalDetails } from '../../core/approvals/views.ts';
 import { assertValidRules } from '../../core/causes/user-rules/validate.ts';
 import { withRedactionKey } from '../../core/common/evidence-redactor.ts';
+import { loadOverview } from '../../core/incidents/details.ts';
 import { requestEmbedding } from '../../core/knowledge/ingestion/embedding.ts';
 import { removeAllConnections } from '../../core/notifications/event-stream/connections.ts';
 import type { Clock, Store } from '../../core/ports.ts';
@@ -232,7 +233,12 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       onLogEntry: async ({ item }) => {
         if (options.isQuiet) return;
         const entry = AuditEntry.parse(item.body);
-        const text = formatEvent(entry, await loadEntryRequest(ports.store, entry), options.command);
+        const isEnding = entry.event === 'incident_closed' || entry.event === 'incident_escalated';
+        const incident = isEnding
+          ? await loadItem(ports.store, schemas.incident, keys.incident(entry.tenant, entry.incident))
+          : undefined;
+        const overview = incident && (await loadOverview(ports.store, incident.value, 'users'));
+        const text = formatEvent(entry, await loadEntryRequest(ports.store, entry), options.command, overview);
         if (text !== undefined) options.print(text);
       },
       onError,

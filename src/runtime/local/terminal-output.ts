@@ -1,5 +1,6 @@
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
+import { type IncidentOverview, listOverviewSections, withCommandPrefix } from '../../contracts/incidents/overview.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describePlan, type PlanContext } from '../../contracts/remediation/description.ts';
 
@@ -8,12 +9,14 @@ import { describePlan, type PlanContext } from '../../contracts/remediation/desc
  *
  * @param request - The plan, if the entry is a request for approval.
  * @param command - CLI invocation to use in suggested commands.
+ * @param overview - Printed after an event that ends the incident.
  * @returns Undefined for events that are not printed.
  */
 export function formatEvent(
   entry: AuditEntry,
   request: (PlanContext & { citations?: Citation[] | undefined }) | undefined,
   command: string,
+  overview?: IncidentOverview,
 ): string | undefined {
   const { detail } = entry;
   const time = entry.at.slice(11, 19);
@@ -58,7 +61,7 @@ export function formatEvent(
       ].join('\n');
     }
     case 'decision_made':
-      return formatLine(`${detail.verdict} by ${entry.actor.id}`);
+      return formatLine(`${detail.skipStep ? 'step skipped' : detail.verdict} by ${entry.actor.id}`);
     case 'approval_expired':
       return formatLine('approval request expired');
     case 'execution_blocked':
@@ -73,10 +76,19 @@ export function formatEvent(
       return formatLine(`rolled back: ${Array.isArray(detail.message) ? detail.message.join('; ') : ''}`);
     case 'incident_closed':
     case 'incident_escalated':
-      // The preceding event already printed the remediation result.
-      return entry.event === 'incident_closed'
-        ? formatLine(`the incident is ${detail.status}`)
-        : formatLine(`ESCALATED: ${detail.reason}`);
+      return [
+        formatLine(
+          entry.event === 'incident_closed'
+            ? `the incident is ${detail.status}`
+            : `ESCALATED: ${overview?.title ?? detail.reason}`,
+        ),
+        ...(overview ? listOverviewSections(overview) : []).flatMap(({ label, lines }) =>
+          lines.map((line, index) => {
+            const text = lines === overview?.next.commands ? withCommandPrefix(line, command) : line;
+            return `      ${(index === 0 ? `${label}:` : '').padEnd(13)}${sanitizeLine(text)}`;
+          }),
+        ),
+      ].join('\n');
     default:
       return undefined;
   }

@@ -31,7 +31,7 @@ export interface AlertDraft {
   startedAt?: string | undefined;
   changedAt?: string | undefined;
   link?: string | undefined;
-  /** Read only for the link to a runbook. */
+  /** Read only for the links to a runbook and a dashboard. */
   annotations?: Readonly<Record<string, string | undefined>> | undefined;
   oneShot?: boolean;
   guess?: Alert['guess'];
@@ -131,17 +131,23 @@ function buildAlert(source: Alert['source'], draft: AlertDraft): { alert: Alert;
     labels,
     link: toSafeLink(draft.link),
     runbookUrl: readRunbookUrl(draft),
+    dashboardUrl: readLink(draft, /(^|[._])dashboard[_-]?(url|link)?$/i),
   });
   return { alert, dropped };
 }
 
-/** Reads an annotation or label such as `runbook_url`. A source that has neither may say "Runbook: URL" in its text. */
-function readRunbookUrl({ annotations = {}, labels, description = '' }: AlertDraft): string | undefined {
-  const fields = [...Object.entries(annotations), ...Object.entries(labels)]
-    .filter(([name]) => /(^|\.)(run|play)book[_-]?(url|link)?$/i.test(name))
-    .map(([, value]) => value?.trim().replaceAll(' ', '%20'));
+/** Reads the first annotation or label with a matching name that holds a URL. */
+const readLink = ({ annotations = {}, labels }: AlertDraft, pattern: RegExp): string | undefined =>
+  [...Object.entries(annotations), ...Object.entries(labels)]
+    .filter(([name]) => pattern.test(name))
+    .map(([, value]) => toSafeLink(value?.trim().replaceAll(' ', '%20')))
+    .find(Boolean);
+
+/** Reads a field such as `runbook_url`. A source that has none may say "Runbook: URL" in its text. */
+function readRunbookUrl(draft: AlertDraft): string | undefined {
   const mention = /\b(?:run|play)book(?:[ _]?(?:url|link))?\W{1,6}(https?:\/\/[^\s<>")\]|]*[^\s<>")\]|.,;])/i;
-  return [...fields, mention.exec(description.slice(0, alertLimits.description))?.[1]].map(toSafeLink).find(Boolean);
+  const text = draft.description?.slice(0, alertLimits.description) ?? '';
+  return readLink(draft, /(^|\.)(run|play)book[_-]?(url|link)?$/i) ?? toSafeLink(mention.exec(text)?.[1]);
 }
 
 /** Accepts only HTTP(S) URLs. An overlong URL is dropped, because truncating it would change its target. */

@@ -13,7 +13,7 @@ export function concludeVerification({ steps }: Plan, { verdict, message, isExte
   if (verdict === 'not_recovered')
     return steps.some((step) => step.confirmRollback)
       ? { next: 'confirm', confirmation: offerRollback(message) }
-      : { next: 'roll_back', update: { reason: `verification failed: ${message}` } };
+      : { next: 'roll_back', update: { reason: message } };
   if (verdict === 'timed_out' && !isExtended && steps.some(({ effect }) => effect === 'reversible'))
     return { next: 'confirm', confirmation: askToKeep(message) };
   if (verdict === 'unverifiable') return { next: 'close', update: { outcome: 'unverified', reason: message } };

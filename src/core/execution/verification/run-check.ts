@@ -41,7 +41,7 @@ export async function observeRecovery(
     const found = await checkSymptoms(context, previous, { incident, monitors, settings, stableSince });
     const symptoms = { ...found, statuses: [...queries.map(({ status }) => status), ...found.statuses] };
     const firing = monitors.find(({ resolvedAt }) => resolvedAt === undefined);
-    return { check, settings, now, symptoms, firingAlert: firing?.alert.title, otherFix: await findOtherFix(context) };
+    return { check, settings, now, symptoms, firingAlert: firing?.alert, otherFix: await findOtherFix(context) };
   } catch (thrown) {
     // An error does not show that the fix failed, so it counts as an evidence gap.
     const message = truncateText(redactText(toMendgateError(thrown).message), 1000);

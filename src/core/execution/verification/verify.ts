@@ -1,3 +1,5 @@
+import type { Alert } from '../../../contracts/alerts/alert.ts';
+import { getSourceTitle } from '../../../contracts/alerts/sources.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
@@ -57,8 +59,8 @@ export interface Observation {
   symptoms?: SymptomCheck;
   /** Set if the incident has another unfinished fix. A `blocked` one may be waiting for this plan's locks. */
   otherFix?: 'pending' | 'blocked' | undefined;
-  /** The title of an alert that has yet to resolve. */
-  firingAlert?: string | undefined;
+  /** An alert that has yet to resolve. */
+  firingAlert?: Pick<Alert, 'title' | 'source'> | undefined;
   settings: RecoverySettings;
   now: Instant;
 }
@@ -164,7 +166,8 @@ function decideWhileHealthy(
   const { alertResolveSeconds = defaultAlertResolveSeconds } = settings;
   const open = listOpenSymptoms(observation);
   const reasons = [...open];
-  if (firingAlert !== undefined && alertResolveSeconds > 0) reasons.push(`the alert "${firingAlert}" is still firing`);
+  if (firingAlert !== undefined && alertResolveSeconds > 0)
+    reasons.push(`the alert "${firingAlert.title}" is still firing`);
   if (reasons.length === 0) {
     const proofs = observation.symptoms?.statuses.flatMap((status) => (status.is === 'ended' && status.proof) || []);
     const passed = [`All checks passed for ${stable} (${required} required)`, ...(proofs ?? [])];
@@ -174,7 +177,10 @@ function decideWhileHealthy(
   if (observation.symptoms?.statuses.some(({ is }) => is === 'unobservable'))
     return { verdict: 'unverifiable', message };
   const patience = Math.max(alertResolveSeconds, open.length > 0 ? settings.deadlineSeconds : 0);
-  return { verdict: stableSeconds < window + patience && otherFix !== 'blocked' ? 'verifying' : 'unverified', message };
+  if (stableSeconds >= window + patience || otherFix === 'blocked') return { verdict: 'unverified', message };
+  if (firingAlert === undefined || open.length > 0) return { verdict: 'verifying', message };
+  const wait = `waiting for ${getSourceTitle(firingAlert.source)} to resolve the alert "${firingAlert.title}"`;
+  return { verdict: 'verifying', message: `Checks pass; ${wait}.` };
 }
 
 const listOpenSymptoms = ({ symptoms }: Observation): string[] =>

@@ -1,44 +1,101 @@
-import type { IncidentRecords } from '../../../contracts/api/incidents.ts';
 import { formatLocation } from '../../../contracts/aws/resources.ts';
-import { summarizeChanges } from '../../../contracts/changes/report.ts';
 import { formatResource } from '../../../contracts/common/resource.ts';
+import { addPeriod, toSentence, truncateText } from '../../../contracts/common/text.ts';
+import { formatUtcMinute } from '../../../contracts/common/time.ts';
+import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import { formatIncidentTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
+import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
+import { describeAttempts } from './attempts.ts';
+import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
+import { describeFindings, findSubject } from './handover.ts';
+import { describeProgress } from './progress.ts';
 
-const states = {
-  open: ['investigating', 'Investigating', 'No action is needed yet.'],
-  waiting: ['pending', 'Waiting for approval', 'Approve or reject the plan.'],
-  running: ['running', 'Applying the fix', 'No action is needed.'],
-  recovered: ['recovered', 'Recovered', 'No action is needed.'],
-  escalated: ['escalated', 'Needs a manual fix', 'Mendgate has no further fix. Investigate it manually.'],
-  closed: ['closed', 'Closed', 'No action is needed.'],
-} as const;
+const maxQuoteLength = 240;
+const maxAlertTitles = 3;
 
-/** Summarizes an incident from its records. */
-export function buildOverview(records: IncidentRecords): IncidentOverview {
-  const { incident, alerts, remediations, changes, reasoning, draft } = records;
-  const [finding] = incident.diagnosis?.findings ?? [];
-  const [state, label, text] = states[incident.status];
-  const resource = finding?.object ?? incident.resource;
-  const isEscalated = state === 'escalated';
-  const isVerifying = state === 'running' && remediations.some(({ status }) => status === 'verifying');
+const excerpt = (text: string): string =>
+  truncateText(text.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, formatUtcMinute), maxQuoteLength);
+
+/** Summarizes an incident. */
+export function buildOverview(facts: OverviewFacts): IncidentOverview {
+  const { incident, proposals, reasoning, draft } = facts;
+  const { state, label, text, commands = [] } = describeProgress(facts);
+  const isEscalated = incident.status === 'escalated';
+  const isOver = isEscalated || incident.status === 'closed';
+  const subject = findSubject(incident);
+  const cause = describeCause(facts);
+  const ending = isOver && hasOwnReason(facts) ? toSentence(incident.reason) : undefined;
+  // Without a cause, the reason for an escalation says why none is known.
+  const isEndingCause = isEscalated && cause === undefined;
+  const unknown = isOver || incident.status === 'recovered' ? 'No cause was found.' : 'The cause is not known yet.';
   return {
-    state: isVerifying ? 'verifying' : isEscalated && !finding ? 'unexplained' : state,
-    label: isVerifying ? 'Verifying recovery' : label,
+    state,
+    label,
     title: formatIncidentTitle(incident),
-    what: incident.triage?.summary ?? incident.title,
-    where: [resource && formatResource(resource), formatLocation(incident)].filter(Boolean).join(' in ') || undefined,
-    why: finding?.cause.title ?? 'The cause is not known.',
-    confidence: finding?.confidence,
-    done: remediations.filter(({ status }) => status === 'ended').map(({ reason }) => reason),
-    next: { text, commands: [] },
-    changes: isEscalated && changes ? summarizeChanges(changes) : [],
-    ruledOut: [],
-    notChecked: [],
+    what: describeAlerts(facts),
+    where: [subject && formatResource(subject), formatLocation(incident)].filter(Boolean).join(' in ') || undefined,
+    why: cause ?? ((isEndingCause && (describeSymptoms(facts) ?? ending)) || unknown),
+    // A plan states its own confidence, and once one has failed, that of the diagnosis is out of date.
+    confidence: proposals.length === 0 ? incident.diagnosis?.findings[0]?.confidence : undefined,
+    done: [...describeAttempts(facts), ...(ending === undefined || isEndingCause ? [] : [ending])],
+    next: { text, commands },
+    ...(isEscalated ? describeFindings(facts) : { changes: [], ruledOut: [], notChecked: [] }),
     page: findMatchingPage(incident, reasoning)?.document,
     draft: isEscalated ? draft?.runbook?.name : undefined,
-    links: Object.entries({ Runbook: alerts[0]?.alert.runbookUrl, Source: alerts[0]?.alert.link }).flatMap(
-      ([label, url]) => (url && /^https?:\/\//.test(url) ? [{ label, url }] : []),
-    ),
+    links: listLinks(facts),
   };
+}
+
+function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
+  if (incident.correction?.summary !== undefined) return incident.correction.summary;
+  const firing = alerts.filter(({ resolvedAt }) => resolvedAt === undefined);
+  const shown = (firing.length > 0 ? firing : alerts).map(({ alert }) => alert);
+  if (shown.length === 0) return toSentence(incident.title);
+  const titles = [...new Set(shown.map(({ title }) => title))];
+  const others = titles.length > maxAlertTitles ? ` and ${titles.length - maxAlertTitles} more` : '';
+  const names = `${titles.length === 1 ? 'Alert' : 'Alerts'} ${titles.slice(0, maxAlertTitles).join(', ')}${others}`;
+  // Some sources never report the end of an alert, so one that has not resolved need not be firing.
+  const status = firing.length > 0 ? 'fired' : 'fired and resolved';
+  const description = canQuote ? shown.find((alert) => alert.description)?.description?.split('\n')[0] : undefined;
+  return addPeriod(`${names} ${status}${description ? `: ${excerpt(description)}` : ''}`);
+}
+
+function describeCause(facts: OverviewFacts): string | undefined {
+  const [finding, ...others] = facts.incident.diagnosis?.findings ?? [];
+  if (finding === undefined) {
+    const [current] = listCurrentPlans(facts);
+    return current && toSentence(current.proposal.plan.rootCause);
+  }
+  const [line] = facts.canQuote ? finding.evidence : [];
+  return [
+    toSentence(`${finding.cause.title}${finding.origin === 'llm' ? ' (according to the LLM)' : ''}`),
+    ...(line ? [toSentence(excerpt(line.message))] : []),
+    ...(others.length > 0
+      ? [`${others.length === 1 ? 'One more problem was' : `${others.length} more problems were`} found.`]
+      : []),
+  ].join(' ');
+}
+
+function describeSymptoms({ incident, canQuote }: OverviewFacts): string | undefined {
+  const gap = incident.diagnosis?.evidenceGaps.find(isUnexplained);
+  if (gap === undefined || !incident.reason.startsWith(gap.reason)) return undefined;
+  const { object, symptoms } = parseUnexplainedGap(gap);
+  const details = canQuote ? `: ${excerpt(symptoms)}` : '';
+  return toSentence(`No cause was found. ${formatResource(object)} is unhealthy${details}`);
+}
+
+/** Uses the alerts that the incident is named after. Other alerts link to other problems. */
+function listLinks({ incident, alerts, operations }: OverviewFacts): IncidentOverview['links'] {
+  const all = alerts.map(({ alert }) => alert);
+  const named = all.filter(({ title }) => title === incident.title);
+  const find = (field: 'runbookUrl' | 'dashboardUrl' | 'link') =>
+    (named.length > 0 ? named : all.slice(0, 1)).find((alert) => alert[field])?.[field];
+  const pullRequests = new Set(operations.map(({ output }) => getPullRequestUrl(output)));
+  return [
+    ...[...pullRequests].map((url) => ({ label: 'Pull request', url })),
+    { label: 'Runbook', url: find('runbookUrl') },
+    { label: 'Dashboard', url: find('dashboardUrl') },
+    { label: 'Alert source', url: find('link') },
+  ].flatMap(({ label, url }) => (url !== undefined && /^https?:\/\/[^\s/]\S*$/i.test(url) ? { label, url } : []));
 }

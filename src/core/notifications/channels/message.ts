@@ -4,7 +4,9 @@ import { summarizeChanges } from '../../../contracts/changes/report.ts';
 import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
+import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { listOverviewSections } from '../../../contracts/incidents/overview.ts';
 import { describePlan } from '../../../contracts/remediation/description.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
@@ -15,12 +17,13 @@ import { isOpen, requireProposal } from '../../approvals/requests.ts';
 import { loadApprovalDetails } from '../../approvals/views.ts';
 import { redactText } from '../../common/redaction.ts';
 import { loadIncidentChanges } from '../../incidents/changes.ts';
+import { loadOverview } from '../../incidents/details.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { loadQuestion, toQuestion } from '../../questions/store.ts';
 import { incidentPartition, keys, prefixes } from '../../store/keys.ts';
 import { loadItems, requireItem } from '../../store/read.ts';
 import { schemas } from '../../store/schemas.ts';
-import { changesLabel, formatUtcMinute, sanitize } from '../email.ts';
+import { changesLabel, listExternalLinks, sanitize, sanitizeLong } from '../email.ts';
 
 /** An incident and its approval requests, as they are now. */
 export interface IncidentSnapshot {
@@ -89,7 +92,7 @@ export async function buildMessage(
   notification: Notification,
 ): Promise<ChannelMessage> {
   const { id, event, at, text, pullRequest, isFollowUp = false } = notification;
-  const { tenant, title, reason, diagnosis } = snapshot.incident;
+  const { tenant, title } = snapshot.incident;
   const incident = summarizeIncident(snapshot);
   const siteUrl = ports.site.getConfig().url?.replace(/\/$/, '');
   const links = [
@@ -101,21 +104,29 @@ export async function buildMessage(
     const evidence = siteUrl ? [{ label: 'See the evidence', url: `${siteUrl}/incidents/${incident.id}` }] : [];
     return { ...common, links: evidence, ...(await describeAnswer(ports, snapshot.incident, notification)) };
   }
-  const context = { Where: incident.location, Severity: incident.severity };
   const request = snapshot.requests.find((item) => item.id === notification.approvalRequest);
-  // A follow-up without a request continues a thread that has already listed the changes.
-  const report = isFollowUp && !request ? undefined : await loadIncidentChanges(ports.store, snapshot.incident);
-  const changes = { [changesLabel]: report && summarizeChanges(report) };
   if (request !== undefined) {
-    const facts = { Details: text, Alert: title, ...changes };
+    const report = await loadIncidentChanges(ports.store, snapshot.incident);
+    const facts = { Details: text, Alert: title, [changesLabel]: report && summarizeChanges(report) };
     return { ...common, ...(await describeRequest(ports.store, request, facts)) };
   }
 
   const headings: Record<string, string> = (await ports.settings.read(tenant, 'emails')).value.incident.events;
+  const overview = await loadOverview(ports.store, snapshot.incident, 'channel');
   return {
     ...common,
-    title: sanitize(`${headings[event] ?? 'Updated'}: ${title}`),
-    facts: toFacts({ Details: text ?? reason, ...context, Cause: diagnosis?.findings[0]?.cause.title, ...changes }),
+    title: sanitize(`${headings[event] ?? overview.label}: ${overview.title}`),
+    facts: [
+      ...toFacts({ Details: text, Severity: incident.severity }),
+      ...listOverviewSections(overview).map(({ label, lines }) => ({
+        label,
+        value: lines.map(sanitizeLong).join('\n'),
+      })),
+    ],
+    links: [
+      ...links,
+      ...listExternalLinks({ ...overview, links: overview.links.filter(({ url }) => url !== pullRequest) }),
+    ],
   };
 }
 

@@ -1,0 +1,145 @@
+import { toSentence, truncateText } from '../../../contracts/common/text.ts';
+import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
+import {
+  compareOperations,
+  getAnswer,
+  type OperationRecord,
+  type Proposal,
+  type Remediation,
+} from '../../../contracts/remediation/remediation.ts';
+import { hasSucceeded, mayHaveChanged } from '../../execution/operations.ts';
+import { describeRemainingChanges } from '../../execution/run-steps.ts';
+import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
+import type { OverviewFacts } from './facts.ts';
+
+const maxDetailLength = 300;
+
+/** One plan with its records. `remediation` is set if this is its latest plan. */
+interface Attempt {
+  facts: OverviewFacts;
+  proposal: Proposal;
+  remediation: Remediation | undefined;
+  operations: OperationRecord[];
+  /** The plan's title in quotes. */
+  name: string;
+}
+
+/** Describes what became of each plan, oldest first. Plans that are waiting or were replaced are left out. */
+export function describeAttempts(facts: OverviewFacts): string[] {
+  const attempts = facts.proposals.map((proposal) => {
+    const attempt: Attempt = {
+      facts,
+      proposal,
+      remediation: facts.remediations.find((item) => item.proposal === proposal.id),
+      operations: facts.operations.filter((item) => item.proposal === proposal.id).sort(compareOperations),
+      name: `"${proposal.plan.title}"`,
+    };
+    const sentences = attempt.operations.some(mayHaveChanged) ? describeRun(attempt) : describeNotRun(attempt);
+    return { at: proposal.createdAt, text: sentences.filter(Boolean).join(' ') };
+  });
+  const manualFixes = (facts.episodes ?? [])
+    .filter(({ decision }) => decision === 'manual')
+    .map(({ at, fix }) => ({ at, text: `A manual change was recorded as the fix: "${fix.title}".` }));
+  return [...attempts, ...manualFixes].sort(compareByTime).flatMap(({ text }) => text || []);
+}
+
+type Sentences = (string | false | undefined)[];
+
+/** Returns a record's own message as a sentence. It can quote logs and command output. */
+const quote = ({ facts }: Attempt, message: string | undefined): string | undefined =>
+  facts.canQuote && message ? toSentence(truncateText(message, maxDetailLength)) : undefined;
+
+const listVoters = ({ facts }: Attempt, request: string | undefined, verdict: 'approved' | 'rejected') =>
+  facts.decisions.filter((decision) => decision.approvalRequest === request && decision.verdict === verdict);
+
+const findApproval = ({ facts, proposal }: Attempt) =>
+  facts.approvalRequests.find((request) => request.proposal === proposal.id && request.kind === 'plan_approval');
+
+function describeApprovers(attempt: Attempt): string {
+  const request = findApproval(attempt);
+  return `approved by ${request === undefined ? 'policy' : request.approvals.join(' and ')}`;
+}
+
+function describeNotRun(attempt: Attempt): Sentences {
+  const { proposal, remediation, name } = attempt;
+  const request = findApproval(attempt);
+  const [rejection] = listVoters(attempt, request?.id, 'rejected');
+  if (rejection)
+    return [toSentence(`${name} was rejected by ${[rejection.by, rejection.reason].filter(Boolean).join(': ')}`)];
+  if (request?.status === 'expired') return [`${name} did not run, because its approval request expired.`];
+  const refusal = getDryRunRefusal(proposal);
+  if (refusal !== undefined) return [`${name} did not pass the dry run.`, quote(attempt, refusal)];
+  if (remediation?.status !== 'ended')
+    return [remediation && request?.status === 'approved' && `${name} was ${describeApprovers(attempt)}.`];
+  // The incident says why it was closed or investigated again.
+  if (proposal.status === 'withdrawn' && remediation.outcome === 'withdrawn') return [];
+  return [`${name} changed nothing.`, describeStop(attempt) ?? quote(attempt, remediation.reason)];
+}
+
+function describeRun(attempt: Attempt): Sentences {
+  const { facts, proposal, remediation, operations, name } = attempt;
+  const { plan } = proposal;
+  const forward = operations.filter(({ direction }) => direction === 'forward');
+  const completed = forward.filter(hasSucceeded);
+  const isComplete = completed.length === plan.steps.length;
+  const at = (isComplete ? forward.at(-1)?.completedAt : forward[0]?.startedAt) ?? proposal.createdAt;
+  const origin = `${describeApprovers(attempt)}, at ${formatUtcMinute(at)}`;
+  const progress =
+    plan.steps.length > 1 && !isComplete && `${completed.length} of ${plan.steps.length} steps completed.`;
+  const skipped = describeSkips(attempt);
+  const applied = `${isComplete ? 'Applied' : 'Started'} ${name}, ${origin}.`;
+  if (remediation?.outcome === 'recovered') return [`Fixed by ${name}, ${origin}.`, skipped];
+  if (remediation?.outcome === 'recurred') return [applied, 'Its checks passed, but the problem returned.'];
+  if (remediation?.outcome === 'unverified') return [applied, skipped, 'Recovery is not verified.'];
+  if (remediation?.outcome === 'pending' && remediation.status !== 'ended') return [applied, progress, skipped];
+
+  const verification = facts.verifications.get(proposal.id);
+  const rollbacks = operations.filter(({ direction }) => direction === 'rollback');
+  const failedRollback = rollbacks.find((operation) => !hasSucceeded(operation));
+  const remaining = describeRemainingChanges(plan, operations);
+  const isUndone = rollbacks.length > 0 && remaining.length === 0;
+  const leftovers = [
+    failedRollback && 'The rollback failed.',
+    quote(attempt, failedRollback?.message),
+    remaining.length > 0 && `Still in effect: ${remaining.join(', ')}.`,
+  ];
+  if (verification?.verdict === 'not_recovered')
+    return [
+      `${name} did not help${isUndone ? ' and was rolled back' : ''}.`,
+      quote(attempt, verification.message),
+      ...leftovers,
+    ];
+  const stop = describeStop(attempt);
+  const failed = forward.find(({ outcome }) => outcome === 'failed' || outcome === 'refused');
+  const ending = [isUndone && 'It was rolled back.', ...leftovers];
+  if (stop !== undefined) return [applied, progress, skipped, stop, ...ending];
+  if (failed) return [`${name} failed at step ${failed.step + 1}.`, quote(attempt, failed.message), ...ending];
+  // No record says why, as after an error in the workflow.
+  const reason = quote(attempt, remediation?.reason);
+  return [applied, progress, ...(reason === undefined ? ending : [reason])];
+}
+
+/** Says which answer ended a running plan. */
+function describeStop(attempt: Attempt): string | undefined {
+  const { facts, proposal } = attempt;
+  for (const request of facts.approvalRequests) {
+    const { id, confirmation, status } = request;
+    if (request.proposal !== proposal.id || confirmation === undefined || !request.acknowledged) continue;
+    const { label, next } = getAnswer(confirmation, request);
+    if (next !== 'close' && next !== 'roll_back') continue;
+    const [decision] = status === 'approved' || status === 'rejected' ? listVoters(attempt, id, status) : [];
+    return decision
+      ? `"${label}" was chosen by ${decision.by}.`
+      : `Nobody answered, so the default applied: "${label}".`;
+  }
+  return undefined;
+}
+
+function describeSkips({ facts, proposal }: Attempt): string | undefined {
+  const skips = facts.approvalRequests.filter(
+    (request) => request.proposal === proposal.id && request.status === 'approved' && request.skipsStep,
+  );
+  if (skips.length === 0) return undefined;
+  const users = [...new Set(skips.flatMap(({ approvals }) => approvals))].join(' and ');
+  return `${skips.length === 1 ? 'One step was' : `${skips.length} steps were`} skipped by ${users}.`;
+}

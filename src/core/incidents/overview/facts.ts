@@ -1,0 +1,32 @@
+import type { IncidentRecords } from '../../../contracts/api/incidents.ts';
+import type { Proposal, Remediation, Verification } from '../../../contracts/remediation/remediation.ts';
+
+/** What an overview is derived from. */
+export interface OverviewFacts extends IncidentRecords {
+  /** By proposal ID, for the plans that have started. */
+  verifications: ReadonlyMap<string, Verification>;
+  /** The IDs of other active incidents with the same cause. */
+  related: readonly string[];
+  isKillSwitchOn: boolean;
+  /** Whether the text may quote logs, command output and configuration values. Only users may read those. */
+  canQuote: boolean;
+}
+
+/** A remediation with its current proposal. */
+export interface CurrentPlan {
+  remediation: Remediation;
+  proposal: Proposal;
+}
+
+/** Lists the plans of the latest investigation. */
+export const listCurrentPlans = ({ incident, remediations, proposals }: IncidentRecords): CurrentPlan[] =>
+  remediations.flatMap((remediation) => {
+    const proposal = proposals.find(({ id }) => id === remediation.proposal);
+    return proposal && incident.remediations.includes(remediation.id) ? { remediation, proposal } : [];
+  });
+
+/** Whether the incident's `reason` says more than its plans do, as when there was no plan or a user closed it. */
+export const hasOwnReason = (records: IncidentRecords): boolean =>
+  !listCurrentPlans(records).some(
+    ({ remediation }) => remediation.outcome !== 'withdrawn' && records.incident.reason.includes(remediation.reason),
+  );

@@ -1,0 +1,164 @@
+import { awsKinds } from '../../../contracts/aws/resources.ts';
+import { summarizeChanges } from '../../../contracts/changes/report.ts';
+import {
+  formatResource,
+  isApplicationResource,
+  isAwsResource,
+  type Resource,
+} from '../../../contracts/common/resource.ts';
+import { quoteShellWord, toSentence, truncateText } from '../../../contracts/common/text.ts';
+import { parseEvidenceSource } from '../../../contracts/diagnosis/evidence.ts';
+import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
+import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
+import { Kind } from '../../../contracts/kubernetes/core.ts';
+import { listCurrentPlans, type OverviewFacts } from './facts.ts';
+
+const maxGaps = 3;
+
+/** Appends untrusted arguments to a command. */
+export const formatCommand = (command: string, ...words: string[]): string =>
+  [command, ...words.map(quoteShellWord)].join(' ');
+
+/** Returns the resource that is broken: the object of the cause, or else what the alerts are about. */
+export function findSubject({ diagnosis, resource, namespace, workload }: Incident): Resource | undefined {
+  const unexplained = diagnosis?.evidenceGaps.find(isUnexplained);
+  const named = workload === undefined ? undefined : { kind: 'Workload', namespace, name: workload };
+  const alerting = resource ?? named ?? (namespace === undefined ? undefined : { kind: 'Namespace', name: namespace });
+  const unhealthy = unexplained && parseUnexplainedGap(unexplained).object;
+  // An alert rarely states the kind of its workload.
+  return diagnosis?.findings[0]?.object ?? (unhealthy?.name === alerting?.name ? unhealthy : alerting);
+}
+
+/** Tells the user who takes over an escalated incident where to start. */
+export function describeHandover(facts: OverviewFacts) {
+  const { incident, evidence, draft } = facts;
+  const plans = listCurrentPlans(facts);
+  const commands = [
+    ...(draft?.runbook ? [formatCommand('mendgate runbooks show', draft.runbook.name)] : []),
+    ...(evidence.length > 0 && !incident.notExamined
+      ? [formatCommand('mendgate incidents evidence', incident.id)]
+      : []),
+    ...listInspections(incident),
+  ];
+  const unverified = plans.find(({ remediation }) => remediation.outcome === 'unverified');
+  if (unverified) {
+    const text = 'Check that the problem is over, then close the incident.';
+    const reason = facts.canQuote ? ` ${toSentence(unverified.remediation.reason)}` : '';
+    return { state: 'escalated', label: 'Applied, not verified', text: text + reason, commands } as const;
+  }
+  const text = listAdvice(facts).join(' ');
+  return incident.diagnosis?.findings.length || plans.length > 0 || incident.alerts === 0
+    ? ({ state: 'escalated', label: 'Needs a manual fix', text, commands } as const)
+    : ({ state: 'unexplained', label: 'Cause unknown', text, commands } as const);
+}
+
+function listAdvice(facts: OverviewFacts): string[] {
+  const { incident, reasoning, draft, canQuote } = facts;
+  const [finding] = incident.diagnosis?.findings ?? [];
+  const page = findMatchingPage(incident, reasoning)?.document;
+  // A refusal is the conclusion from earlier attempts, and a model's advice is unchecked.
+  const actions = canQuote
+    ? (finding?.actions ?? []).filter((item) => !item.executable && (item.origin ?? finding?.origin) !== 'llm')
+    : [];
+  const manual = (actions.findLast(({ id, refusal }) => id === 'escalate' && refusal) ?? actions[0])?.message;
+  const hasExpired = listCurrentPlans(facts).some(({ remediation }) => remediation.outcome === 'expired');
+  const advice = [
+    hasExpired && 'Investigate again to get a new plan.',
+    manual && toSentence(manual),
+    page && `Read the matching page "${page.title}" (${page.path}).`,
+    draft?.runbook &&
+      `Review runbook ${draft.runbook.name}, which was ${draft.status === 'existing' ? 'found' : 'drafted'} for this alert.`,
+  ].filter((text): text is string => Boolean(text));
+  if (advice.length > 0) return advice;
+  return [
+    finding
+      ? 'Mendgate has no further fix. Fix the cause manually.'
+      : 'Investigate it manually, or run a runbook for it.',
+  ];
+}
+
+/** Summarizes what the investigation has and has not established. */
+export function describeFindings({
+  incident,
+  changes,
+  canQuote,
+}: OverviewFacts): Pick<IncidentOverview, 'changes' | 'ruledOut' | 'notChecked'> {
+  const { diagnosis, health, notExamined } = incident;
+  const subject = findSubject(incident);
+  const gaps = notExamined ? [] : (diagnosis?.evidenceGaps ?? []).filter((gap) => !isUnexplained(gap));
+  const isUnchanged = changes?.items.length === 0 && changes.omitted === 0 && changes.gaps.length === 0;
+  const ruledOut: string[] = [];
+  // With any gap, a rule may have lacked the evidence that it needs.
+  if (subject && diagnosis?.findings.length === 0 && !diagnosis.starting?.length && gaps.length === 0 && !notExamined) {
+    const name = formatResource(subject);
+    const hasPods = isApplicationResource(subject) && subject.kind !== 'Service';
+    if (health === 'healthy' && hasPods) ruledOut.push(`Failing pods: none were found for ${name}.`);
+    ruledOut.push(`The causes that Mendgate has rules for: none of them matches ${name}.`);
+  }
+  if (isUnchanged) ruledOut.push('A recent change: none was recorded.');
+  const items = changes?.items.map((item) =>
+    canQuote ? item : { ...item, message: 'changed', fields: item.fields.map(({ name }) => ({ name })) },
+  );
+  return {
+    changes: changes && items?.length ? summarizeChanges({ ...changes, items, gaps: [] }) : [],
+    ruledOut,
+    notChecked: [
+      ...gaps
+        .slice(0, maxGaps)
+        .map(({ source, reason }) => truncateText(reason.startsWith(source) ? reason : `${source}: ${reason}`, 300)),
+      ...(gaps.length > maxGaps ? [`${gaps.length - maxGaps} more evidence gaps.`] : []),
+      ...(changes?.gaps.slice(0, 1).map((gap) => `Changes may be missing: ${gap}`) ?? []),
+    ],
+  };
+}
+
+const awsCommands: Readonly<Record<string, string>> = {
+  [awsKinds.database]: 'rds describe-db-instances --db-instance-identifier',
+  [awsKinds.databaseCluster]: 'rds describe-db-clusters --db-cluster-identifier',
+  [awsKinds.queue]: 'sqs get-queue-url --queue-name',
+  [awsKinds.function]: 'lambda get-function-configuration --function-name',
+  [awsKinds.service]: 'ecs describe-services --services',
+  [awsKinds.autoScalingGroup]: 'autoscaling describe-scaling-activities --auto-scaling-group-name',
+  [awsKinds.nodeGroup]: 'eks describe-nodegroup --nodegroup-name',
+  [awsKinds.instance]: 'ec2 describe-instance-status --include-all-instances --instance-ids',
+  [awsKinds.cache]: 'elasticache describe-cache-clusters --cache-cluster-id',
+  [awsKinds.cacheGroup]: 'elasticache describe-replication-groups --replication-group-id',
+};
+const awsParentOptions: Readonly<Record<string, string>> = {
+  [awsKinds.service]: '--cluster',
+  [awsKinds.nodeGroup]: '--cluster-name',
+};
+const kindsWithLogs = new Set(['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job', 'Pod']);
+
+/** Quoting is not enough: a name could still be read as an option, or by the AWS CLI as a `file://` to load. */
+const isPlainName = (name: string | undefined): boolean => name === undefined || /^\w[\w.-]{0,252}$/.test(name);
+
+/** Lists read-only commands that show the broken resource. The kubectl context is assumed to have the cluster's ID. */
+function listInspections(incident: Incident): string[] {
+  const subject = findSubject(incident);
+  if (subject === undefined) return [];
+  const { kind, name, region } = subject;
+  const { cluster, diagnosis } = incident;
+  const namespace = kind === 'Namespace' ? name : subject.namespace;
+  if (![name, namespace, region].every(isPlainName)) return [];
+  if (isAwsResource(subject)) {
+    const [command, parent] = [awsCommands[kind], awsParentOptions[kind]];
+    const options = [...(parent && namespace ? [parent, namespace] : []), ...(region ? ['--region', region] : [])];
+    return command ? [formatCommand(`aws ${command}`, name, ...options)] : [];
+  }
+  const isKnownKind = Kind.safeParse(kind).success && kind !== 'Namespace' && kind !== 'Secret';
+  if (cluster === undefined || !isPlainName(cluster) || (namespace === undefined && kind !== 'Node')) return [];
+  const kubectl = formatCommand('kubectl --context', cluster, ...(namespace ? ['-n', namespace] : []));
+  const object = `${kind.toLowerCase()}/${name}`;
+  const hasCrashed = diagnosis?.findings[0]?.evidence.some(({ from }) => parseEvidenceSource(from).isPrevious);
+  return [
+    ...(namespace ? [`${kubectl} get pods -o wide`] : []),
+    ...(isKnownKind ? [`${kubectl} describe ${object}`] : []),
+    ...(kindsWithLogs.has(kind)
+      ? [`${kubectl} logs ${object} --all-containers --tail=100${hasCrashed ? ' --previous' : ''}`]
+      : []),
+    ...(namespace && !isKnownKind ? [`${kubectl} events --types=Warning`] : []),
+  ];
+}

@@ -1,0 +1,156 @@
+import type { ApprovalRequestView } from '../../../contracts/api/incidents.ts';
+import { toSentence } from '../../../contracts/common/text.ts';
+import { formatUtcMinute } from '../../../contracts/common/time.ts';
+import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
+import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
+import { formatSchedule } from '../../../contracts/remediation/timing.ts';
+import { isOpen } from '../../approvals/requests.ts';
+import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
+import { describeHandover, formatCommand } from './handover.ts';
+
+/** Where an incident stands, and what a user should do about it. */
+export interface Progress extends Pick<IncidentOverview, 'state' | 'label'> {
+  text: string;
+  commands?: string[];
+}
+
+const noAction = 'No action is needed.';
+
+/** Derives an incident's state and the next step, with anything that a user must know before taking it. */
+export function describeProgress(facts: OverviewFacts): Progress {
+  let progress = describeState(facts);
+  const addNotice = (notice: string, command: string) => {
+    progress = { ...progress, text: `${notice} ${progress.text}`, commands: [command, ...(progress.commands ?? [])] };
+  };
+  const [other] = facts.related;
+  if (other)
+    addNotice(`Incident ${other} is already open for the same cause.`, formatCommand('mendgate incidents show', other));
+  if (facts.isKillSwitchOn) {
+    // The other texts say that the plan proceeds by itself.
+    if (!facts.approvalRequests.some(isOpen) && progress.state !== 'verifying')
+      progress.text = 'Check why it was turned on.';
+    addNotice('The kill switch is on, so Mendgate changes nothing.', 'mendgate kill-switch status');
+  }
+  return progress;
+}
+
+function describeState(facts: OverviewFacts): Progress {
+  switch (facts.incident.status) {
+    case 'recovered':
+      return { state: 'recovered', label: 'Recovered', text: describeFollowUp(facts) };
+    case 'closed':
+      return describeClosed(facts);
+    case 'escalated':
+      return describeHandover(facts);
+    default:
+      return describeActive(facts);
+  }
+}
+
+/** Of several plans, the one that needs a user decides the state. */
+function describeActive(facts: OverviewFacts): Progress {
+  const plans = listCurrentPlans(facts).filter(({ remediation }) => remediation.status !== 'ended');
+  const requests = facts.approvalRequests.filter(isOpen);
+  const [request] = requests;
+  const asked = facts.proposals.find(({ id }) => id === request?.proposal);
+  if (request && asked) {
+    const { label, text } = describeRequest(request, asked.plan);
+    const others = requests.length > 1 ? ` ${requests.length} requests are waiting in total.` : '';
+    const commands = requests.slice(0, 3).map(({ code }) => formatCommand('mendgate approvals show', code));
+    return { state: 'pending', label, text: (request.blocker ?? text) + others, commands };
+  }
+  if (facts.incident.review)
+    return { state: 'pending', label: 'Waiting for review', text: 'Confirm or correct the triage to continue.' };
+  const find = (status: CurrentPlan['remediation']['status']) =>
+    plans.find(({ remediation }) => remediation.status === status);
+  const [running, verifying, waiting] = [find('running'), find('verifying'), find('waiting') ?? find('planning')];
+  if (running) return describeRunning(facts, running);
+  if (verifying) {
+    const check = facts.canQuote ? facts.verifications.get(verifying.proposal.id) : undefined;
+    const text = check?.checks ? check.message : 'Mendgate is checking whether the fix worked.';
+    return { state: 'verifying', label: 'Verifying recovery', text: `${text} No action is needed yet.` };
+  }
+  const approved = facts.approvalRequests.find(
+    (item) =>
+      item.proposal === waiting?.proposal.id && item.status === 'approved' && waiting.remediation.status === 'waiting',
+  );
+  if (approved?.schedule) {
+    const text = `The plan starts ${formatSchedule(approved.schedule)}. Until then, it can be canceled.`;
+    return { state: 'pending', label: 'Scheduled', text };
+  }
+  if (waiting?.remediation.blockedSince)
+    return {
+      state: 'pending',
+      label: 'Queued',
+      text: `The plan starts when another change to the same resource has ended. ${noAction}`,
+    };
+  if (
+    waiting &&
+    (approved || (waiting.proposal.policy?.verdict === 'allow' && !facts.verifications.has(waiting.proposal.id)))
+  )
+    return {
+      state: 'pending',
+      label: 'Approved',
+      text: `"${waiting.proposal.plan.title}" starts as soon as maintenance windows and freezes allow. ${noAction}`,
+    };
+  return plans.length > 0
+    ? {
+        state: 'investigating',
+        label: 'Preparing a fix',
+        text: 'Mendgate is checking a plan. No action is needed yet.',
+      }
+    : { state: 'investigating', label: 'Investigating', text: 'Mendgate is investigating. No action is needed yet.' };
+}
+
+function describeRequest(request: ApprovalRequestView, plan: Plan): Pick<Progress, 'label' | 'text'> {
+  const { confirmation, approvals, requiredApprovals, expiresAt } = request;
+  const name = `"${plan.title}"`;
+  if (confirmation) {
+    const fallback = `Without an answer by ${formatUtcMinute(expiresAt)}, the default applies: "${confirmation.expired.label}".`;
+    return { label: 'Waiting for a decision', text: `Decide how ${name} continues. ${fallback}` };
+  }
+  if (plan.inputs) return { label: 'Waiting for input', text: `Enter the values that ${name} needs.` };
+  if (request.status === 'info_needed')
+    return { label: 'Waiting for an answer', text: `Answer the approver's question about ${name}.` };
+  const votes = requiredApprovals > 1 ? ` It has ${approvals.length} of ${requiredApprovals} approvals.` : '';
+  return { label: 'Waiting for approval', text: `Approve or reject ${name}.${votes}` };
+}
+
+function describeRunning({ operations }: OverviewFacts, { proposal }: CurrentPlan): Progress {
+  const own = operations.filter((operation) => operation.proposal === proposal.id);
+  // A change in Git waits for a human to commit or merge it.
+  const waiting = own.find(
+    ({ outcome, step }) => outcome === 'pending' && proposal.plan.steps[step]?.type === 'git.change',
+  );
+  if (waiting) {
+    const label = getPullRequestUrl(waiting.output) ? 'Waiting for a pull request' : 'Waiting for a commit';
+    const text = /^https?:/.test(waiting.message) ? `The pull request ${waiting.message}` : waiting.message;
+    return { state: 'running', label, text: toSentence(text) };
+  }
+  return own.some(({ direction }) => direction === 'rollback')
+    ? { state: 'running', label: 'Rolling back', text: 'Mendgate is undoing the change. No action is needed yet.' }
+    : { state: 'running', label: 'Applying the fix', text: 'Mendgate is running the plan. No action is needed yet.' };
+}
+
+function describeClosed({ incident: { mergedInto, closedAs } }: OverviewFacts): Progress {
+  if (mergedInto === undefined)
+    return { state: 'closed', label: closedAs === 'false_positive' ? 'False positive' : 'Closed', text: noAction };
+  const text = `Follow incident ${mergedInto}, which has taken over the alerts.`;
+  return { state: 'closed', label: 'Merged', text, commands: [formatCommand('mendgate incidents show', mergedInto)] };
+}
+
+/** A patch of a live object lasts only until its manifest is applied again. A restart leaves nothing to keep. */
+function describeFollowUp(facts: OverviewFacts): string {
+  const isTemporary = listCurrentPlans(facts)
+    .flatMap(({ proposal }) => proposal.plan.steps)
+    .some(
+      (step) =>
+        step.type === 'kubernetes.patch' &&
+        step.ref.namespace !== undefined &&
+        step.changes.some(({ path }) => !/template.metadata.annotations/.test(path)),
+    );
+  return isTemporary
+    ? 'Make the same change in your manifests. It was made in the cluster, so the next deployment can undo it.'
+    : noAction;
+}

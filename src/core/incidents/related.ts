@@ -1,0 +1,36 @@
+import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { isUnresolved } from '../alerts/incoming.ts';
+import { toTargetKey } from '../model/format.ts';
+import type { Store } from '../ports.ts';
+import { hashJson } from '../store/hash.ts';
+import { keys } from '../store/keys.ts';
+import { loadItem } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+
+/** Whether an incident has the same cause on the same object. */
+export const hasFinding = ({ diagnosis }: Incident, finding: Finding): boolean =>
+  (diagnosis?.findings ?? []).some((other) => toCauseKey(other) === toCauseKey(finding));
+
+/** Identifies a cause on an object. */
+export const toCauseKey = ({ object, cause }: Finding): string => `${cause.id}/${toTargetKey(object)}`;
+
+/** Returns the correlation key under which an incident owns a root cause. */
+export const hashCause = ({ cluster = '', project = '' }: Incident, finding: Finding): string =>
+  hashJson([cluster, finding.object.account ?? '', finding.object.region ?? '', project, toCauseKey(finding)]);
+
+/** Lists the IDs of the other active incidents whose root cause is a finding of this one. */
+export async function listRelatedIncidents(store: Store, incident: Incident): Promise<string[]> {
+  const { id, tenant, diagnosis } = incident;
+  const related = new Set<string>();
+  for (const finding of diagnosis?.findings ?? []) {
+    const key = await loadItem(
+      store,
+      schemas.correlationKey,
+      keys.correlationKey(tenant, hashCause(incident, finding)),
+    );
+    const other = key && (await loadItem(store, schemas.incident, keys.incident(tenant, key.value.incident)))?.value;
+    if (other && other.id !== id && isUnresolved(other) && hasFinding(other, finding)) related.add(other.id);
+  }
+  return [...related];
+}

@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { cart, startLifecycleServer, unexplained } from './support/lifecycle.ts';
+
+async function start() {
+  const server = await startLifecycleServer({
+    config: (config) => ({ ...config, recovery: { ...config.recovery, alertResolveSeconds: 900 } }),
+  });
+  const readOverview = async (id: string) => IncidentDetails.parse(await server.get(`incidents/${id}`)).overview;
+  return { ...server, readOverview };
+}
+
+test('follows a fix from its approval to the recovery', async () => {
+  const server = await start();
+  await server.fire(cart);
+  const { id } = await server.reach('waiting');
+  const request = await server.approvalRequest();
+  expect(await server.readOverview(id)).toMatchObject({
+    state: 'pending',
+    title: 'cart: OOMKilled: memory limit too low',
+    where: 'Deployment shop/cart in demo',
+    done: [],
+    next: {
+      text: expect.stringMatching(/^Approve or reject "/),
+      commands: [`mendgate approvals show ${request.code}`],
+    },
+  });
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  const verifying = await server.until('stable checks', async () => {
+    const overview = await server.readOverview(id);
+    return overview.next.text.startsWith('Checks pass; waiting for') ? overview : undefined;
+  });
+  expect(verifying).toMatchObject({ state: 'verifying', done: [expect.stringMatching(/^Applied .*approved by ada/)] });
+  await server.resolve(cart);
+  await server.reach('recovered');
+  expect(await server.readOverview(id)).toMatchObject({
+    state: 'recovered',
+    done: [expect.stringMatching(/^Fixed by ".*", approved by ada, at .* UTC\.$/)],
+    next: { text: expect.stringContaining('the next deployment can undo it') },
+  });
+});
+
+test('without a cause, claims only what was checked, and trusts neither names nor links', async () => {
+  const server = await start();
+  const annotations = { dashboard_url: 'https://grafana.test/d/1', runbook_url: 'javascript:alert(1)' };
+  const overviews = [];
+  for (const labels of [unexplained, { ...unexplained, namespace: '--kubeconfig=x;$(id)', deployment: "a'b" }]) {
+    await server.deliver({ version: '4', alerts: [{ status: 'firing', labels, annotations, startsAt: server.now() }] });
+    const { id } = await server.until('the escalation', async () =>
+      (await server.incidents()).find(
+        ({ status, workload }) => status === 'escalated' && workload === labels.deployment,
+      ),
+    );
+    overviews.push(await server.readOverview(id));
+  }
+  const [missing, hostile] = overviews;
+  expect(missing).toMatchObject({
+    state: 'unexplained',
+    why: expect.stringContaining('was not examined'),
+    links: [{ label: 'Dashboard', url: annotations.dashboard_url }],
+  });
+  expect(missing).not.toHaveProperty('confidence');
+  expect(missing?.ruledOut.join()).not.toMatch(/pods|rules/);
+  expect(missing?.next.commands).toContain('kubectl --context demo -n payments get pods -o wide');
+  expect(hostile?.next.commands).toEqual([expect.stringMatching(/^mendgate incidents evidence \w+$/)]);
+});
