@@ -114,12 +114,6 @@ export function allowPageErrors(page: Page, ...patterns: RegExp[]): void {
   allowedErrors.set(page, [...(allowedErrors.get(page) ?? []), ...patterns]);
 }
 
-/** Asserts that the page has logged no errors so far, other than the expected ones. */
-export function expectNoPageErrors({ page, errors }: MonitoredPage, ...expected: RegExp[]): void {
-  allowPageErrors(page, ...expected);
-  expect(errors.filter((text) => !expected.some((pattern) => pattern.test(text)))).toEqual([]);
-}
-
 /** Fills in the open dialog, submits it with the button `name`, and waits until it closes. */
 export async function submitDialog(page: Page, name: string, values: Record<string, string> = {}): Promise<void> {
   const dialog = page.getByRole('dialog', { name });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ApprovalList } from '../../src/contracts/api/approvals.ts';
-import { setUpBrowser } from './browser.ts';
+import { allowPageErrors, failedRequest, setUpBrowser } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -11,6 +11,7 @@ test('Approve all submits the displayed hash of each plan and reports a changed 
   const view = await browser.open();
   const { page } = view;
   await signInToConsole(page, server);
+  allowPageErrors(page, failedRequest(412));
   // Add a second plan whose hash does not match the server's.
   const changed = {
     ...approvalRequest,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { startSmtpServer, type TestSmtpServer } from '../port-contracts/support/smtp-server.ts';
-import { expectNoPageErrors, findAccessibilityViolations, getScreenshotDir, phone, setUpBrowser } from './browser.ts';
+import { findAccessibilityViolations, getScreenshotDir, phone, setUpBrowser } from './browser.ts';
 import { type DemoServer, signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -66,8 +66,7 @@ async function checkAccessibility(page: Page, name: string): Promise<void> {
 describe('approval by email link on a phone', () => {
   test('shows the plan while signed out and lets the recipient approve after signing in', async () => {
     const { server, address } = await sendApprovalEmail();
-    const view = await browser.open(phone);
-    const { page } = view;
+    const { page } = await browser.open(phone);
     await page.goto(address);
     await page.getByRole('heading', { name: 'Raise the memory limit of cart/app to 128Mi' }).waitFor();
     await waitForPlan(page);
@@ -99,7 +98,6 @@ describe('approval by email link on a phone', () => {
     await page.getByText('By ada.').waitFor();
     expect(await page.getByRole('main').textContent()).not.toMatch(/Already|pending|waiting for approval/);
     expect(await listDecisions(server)).toEqual([expect.objectContaining({ by: 'ada', verdict: 'approved' })]);
-    expectNoPageErrors(view, /401/);
   });
 
   test('shows another user who the recipient is and offers no decision', async () => {
@@ -119,15 +117,13 @@ describe('approval by email link on a phone', () => {
     ['malformed', () => '<img src=x onerror=alert(1)>', /This link is invalid or incomplete/],
   ])('shows an error and keeps the session when the link is %s', async (_, corrupt, message) => {
     const { server, address } = await sendApprovalEmail();
-    const view = await browser.open(phone);
-    const { page } = view;
+    const { page } = await browser.open(phone);
     await signInToConsole(page, server);
     const [baseUrl = '', link = ''] = address.split('#');
     await page.goto(`${baseUrl}#${corrupt(link)}`);
     await page.getByText(message).waitFor();
     await page.getByRole('link', { name: /pending approvals/ }).click();
     await page.getByRole('heading', { name: 'Approvals' }).waitFor();
-    expectNoPageErrors(view, /401/);
   });
 });
 
@@ -175,8 +171,7 @@ test('a signed-out link scanner that clicks everything changes nothing', async (
   const { server, address, html } = await sendApprovalEmail();
   const before = await server.get<{ items: unknown[] }>('/api/v1/approvals');
   const logBefore = await fetchLog(server);
-  const view = await browser.open(phone);
-  const { page, writeRequests } = view;
+  const { page, writeRequests } = await browser.open(phone);
   await page.clock.install();
 
   // Follow every link in the email.

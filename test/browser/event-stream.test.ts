@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import {
   allowPageErrors,
   blockWebSocket,
-  expectNoPageErrors,
   failedRequest,
   type MonitoredPage,
   setUpBrowser,
@@ -43,8 +42,6 @@ test('pushes a decision and the kill switch state to a second browser', async ()
   await first.page.getByRole('button', { name: 'Stop all execution' }).click();
   await first.page.getByRole('dialog').getByRole('button', { name: 'Stop all' }).click();
   await second.page.getByText('Execution is stopped').waitFor();
-  expectNoPageErrors(first);
-  expectNoPageErrors(second);
 });
 
 test('falls back to polling when the WebSocket is blocked', async () => {

@@ -57,6 +57,7 @@ test('creates, merges, splits, corrects and closes an incident, and manages a si
   await submit('Close incident', { Reason: 'Fixed by the vendor' });
   await waitForIncidentState(page, 'closed');
 
+  await page.getByRole('link', { name: 'Incidents' }).first().click();
   await page.getByRole('link', { name: 'Silences' }).click();
   await click('Create silence');
   await submit('Create silence', { Matchers: 'namespace=payments', Comment: 'Load test' });

@@ -3,7 +3,13 @@ import { expect, onTestFinished, test } from 'vitest';
 import { createSignInCode } from '../../src/core/access/auth/tokens.ts';
 import { startHttpServer } from '../../src/runtime/local/http/server.ts';
 import { createTestServer, tenant } from '../server/support/test-server.ts';
-import { expectNoPageErrors, findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
+import {
+  allowPageErrors,
+  failedRequest,
+  findAccessibilityViolations,
+  getScreenshotDir,
+  setUpBrowser,
+} from './browser.ts';
 import { seedIncidents } from './seed-incidents.ts';
 
 /** Starts an HTTP server with `count` incidents and returns its address and a sign-in link. */
@@ -28,8 +34,7 @@ function scrollToEnd(element: unknown): void {
 
 test('scrolls through 10,000 incidents with fewer than 60 rows rendered at a time', async () => {
   const server = await startServerWithIncidents(count);
-  const view = await browser.open();
-  const { page } = view;
+  const { page } = await browser.open();
   const rowCounts: number[] = [];
   await page.goto(server.signIn);
   const table = page.getByRole('table', { name: 'Incidents' });
@@ -64,7 +69,7 @@ test('scrolls through 10,000 incidents with fewer than 60 rows rendered at a tim
   await page.goBack();
   await table.getByText('KubePodCrashLooping 4711', { exact: true }).waitFor();
   // Seeded incidents have no audit log, so that request returns 404.
-  expectNoPageErrors(view, /404/);
+  allowPageErrors(page, failedRequest(404));
 });
 
 test('filters across all pages, including those not yet loaded', async () => {

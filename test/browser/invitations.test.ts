@@ -8,11 +8,18 @@ import { root } from '../architecture/source-files.ts';
 import { startFakeGateway } from '../functions/fake-gateway.ts';
 import { createTestDeployment, tenant } from '../functions/test-deployment.ts';
 import { dynoxideSkipReason } from '../port-contracts/support/dynoxide.ts';
-import { expectNoPageErrors, setUpBrowser, tryOperation } from './browser.ts';
+import { allowPageErrors, failedRequest, setUpBrowser, tryOperation } from './browser.ts';
 import { openSettings } from './demo-server.ts';
 import { startOidcIssuer } from './oidc-issuer.ts';
 
 const browser = setUpBrowser();
+
+/** Opens a page for the test's gateway, which has no WebSocket endpoint and refuses unknown users. */
+async function openPage() {
+  const { page } = await browser.open();
+  allowPageErrors(page, /live/, failedRequest(403), failedRequest(404));
+  return page;
+}
 const contentTypes = {
   html: 'text/html',
   js: 'text/javascript',
@@ -56,8 +63,7 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'OIDC in
     const { server, issuer, address, invite } = await startDeployment();
     await invite('ada', 'ada@example.com');
     issuer.claims = { sub: '5f0a', email: 'Ada@example.com', email_verified: true };
-    const view = await browser.open();
-    const { page } = view;
+    const page = await openPage();
     await page.goto(`${address}/approvals`);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByText('ada (test user)').filter({ visible: true }).first().waitFor();
@@ -74,14 +80,13 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'OIDC in
     const other = await browser.open();
     await other.page.goto(`${address}/approvals`);
     await other.page.getByRole('button', { name: 'Sign in' }).waitFor();
-    expectNoPageErrors(view, /40[134]|live/);
   });
 
   test('the API docs page uses the OIDC session without displaying its token', async () => {
     const { issuer, address, invite } = await startDeployment();
     await invite('ada', 'ada@example.com');
     issuer.claims = { sub: '5f0a', email: 'ada@example.com', email_verified: true };
-    const { page } = await browser.open();
+    const page = await openPage();
     await page.goto(address);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await openSettings(page, 'API');
@@ -96,7 +101,7 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'OIDC in
     const { server, issuer, address, invite } = await startDeployment();
     await invite('ada', 'ada@example.com');
     issuer.claims = { sub: 'mallory', ...claims };
-    const { page } = await browser.open();
+    const page = await openPage();
     await page.goto(`${address}/incidents`);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { uploadPartBytes } from '../../src/contracts/knowledge/ingestion.ts';
-import { dropFiles, expectNoPageErrors, setUpBrowser } from './browser.ts';
+import { allowPageErrors, dropFiles, failedRequest, setUpBrowser } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 import { markup } from './scripted-model.ts';
 
@@ -49,7 +49,6 @@ test('dropped files of every format are stored, and duplicates and bad files are
   await page.getByRole('row', { name: /copy.md duplicate .*Same content as notes.md/ }).waitFor();
   await page.getByRole('row', { name: 'binary.md error' }).waitFor();
   await page.getByText('empty.md: It is empty').waitFor();
-  expectNoPageErrors(view);
 });
 
 test('a search result opens a long document at its passage, until the document is deleted', async () => {
@@ -87,7 +86,7 @@ test('a search result opens a long document at its passage, until the document i
   await page.getByText('shards.md').first().waitFor({ state: 'detached' });
   await page.goto(link);
   await page.getByText('Document not found').waitFor();
-  expectNoPageErrors(view, /404/);
+  allowPageErrors(page, failedRequest(404));
 });
 
 test('without an LLM, the plan cites a past incident', async () => {

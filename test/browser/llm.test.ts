@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { ApprovalList } from '../../src/contracts/api/approvals.ts';
-import { expectNoPageErrors, setUpBrowser } from './browser.ts';
+import { setUpBrowser } from './browser.ts';
 import { openSettings, signInToConsole, startDemoServer } from './demo-server.ts';
 import { answering, markup, startDemoServerWithLlm } from './scripted-model.ts';
 
@@ -16,8 +16,7 @@ async function expectLabeledPlainText(page: Page, text: string): Promise<void> {
 test('model output is labeled and shown as plain text, with its prompts and cost', async () => {
   const server = await startDemoServerWithLlm();
   const { incident } = await server.waitForApprovalRequest();
-  const view = await browser.open();
-  const { page } = view;
+  const { page } = await browser.open();
   await signInToConsole(page, server);
   await page.goto(`${server.address}/incidents/${incident}/timeline`);
   await expectLabeledPlainText(page, 'The cart pods keep restarting.');
@@ -59,14 +58,12 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   await expectLabeledPlainText(page, 'The container ran out of memory.');
   await page.goto(`${server.address}/analytics/fixes`);
   await page.getByRole('row', { name: /memory limit too low.*1 of 1 \(100%\)/ }).waitFor();
-  expectNoPageErrors(view);
 }, 300_000);
 
 test('a question ends in a plan that its asker cannot approve, and whose claims link to their evidence', async () => {
   const server = await startDemoServerWithLlm();
   const { incident } = await server.waitForApprovalRequest();
-  const view = await browser.open();
-  const { page } = view;
+  const { page } = await browser.open();
   await signInToConsole(page, server);
   await page.goto(`${server.address}/incidents/${incident}`);
   await page.getByLabel('Your question').fill('Fix it with more memory');
@@ -78,7 +75,6 @@ test('a question ends in a plan that its asker cannot approve, and whose claims 
   await page.getByRole('link', { name: 'See the plan' }).click();
   await page.getByRole('button', { name: 'Show in context' }).first().click();
   expect(await page.getByRole('dialog').locator('mark').textContent()).toContain('64Mi');
-  expectNoPageErrors(view);
 }, 300_000);
 
 test('a model that replies with prose leaves the rule-based plan and a note', async () => {

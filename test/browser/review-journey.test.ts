@@ -76,6 +76,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
     .waitFor();
 
   await button('Edit').click();
+  allowPageErrors(page, failedRequest(400), failedRequest(422));
   await page.getByLabel('memoryLimit').fill('lots');
   await page.locator('input[aria-invalid=true]').waitFor();
   await capture('plan');
@@ -106,7 +107,6 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await waitForIncidentState(page, 'escalated');
   await page.goto(`${restarted.address}/settings/advanced/policy`);
   await button('Edit').click();
-  allowPageErrors(page, failedRequest(400));
   const policy = page.getByLabel('Document (JSON)');
   const draft = JSON.stringify(defaultPolicy, null, 2).replaceAll(/PROPOSE|REVIEW/g, 'ON_CALL_$&');
   // The editor renders only the visible lines, so `fill` would not replace all of them.

@@ -10,8 +10,9 @@ import { createItem, schemas } from '../../src/core/store/schemas.ts';
 import { startPostgres } from '../connectors/servers.ts';
 import { runCli } from '../process/server-process.ts';
 import {
+  allowPageErrors,
   dropFiles,
-  expectNoPageErrors,
+  failedRequest,
   findAccessibilityViolations,
   getScreenshotDir,
   setUpBrowser,
@@ -122,8 +123,7 @@ async function editAndActivate(page: Page): Promise<void> {
 test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after review', async () => {
   const server = await startDemoServer();
   const sql = await connectDatabase(server);
-  const view = await browser.open();
-  const { page } = view;
+  const { page } = await browser.open();
   await signInToConsole(page, server);
   await page.goto(`${server.address}/knowledge/upload`);
   await dropFiles(page, files);
@@ -184,9 +184,9 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await page.getByRole('link', { name: 'Runbooks', exact: true }).click();
   await page.getByRole('row', { name: 'active v2' }).waitFor();
   await capture(page, 'list');
-  expectNoPageErrors(view);
 
   const { page: stranger } = await browser.open({ extraHTTPHeaders: await addOtherTenant(server) });
+  allowPageErrors(stranger, failedRequest(404));
   const emptyPages = {
     '/runbooks': 'No runbooks found',
     '/knowledge/documents': 'No documents',

@@ -4,11 +4,18 @@ import { Readable } from 'node:stream';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import { loadConsoleFiles } from '../../src/runtime/local/http/console-files.ts';
-import { expectNoPageErrors, setUpBrowser } from './browser.ts';
+import { allowPageErrors, setUpBrowser } from './browser.ts';
 import { type DemoServer, startDemoServer } from './demo-server.ts';
 import { type OidcIssuer, startOidcIssuer } from './oidc-issuer.ts';
 
 const browser = setUpBrowser();
+
+/** Opens a page for the test's gateway, which has no WebSocket endpoint. */
+async function openPage() {
+  const { page } = await browser.open();
+  allowPageErrors(page, /live/);
+  return page;
+}
 
 const startIssuer = async (): Promise<OidcIssuer> => {
   const issuer = await startOidcIssuer();
@@ -62,8 +69,7 @@ describe('OIDC sign-in', () => {
     const approvalRequest = await server.waitForApprovalRequest();
     const issuer = await startIssuer();
     const gatewayUrl = await startGateway(server, issuer);
-    const view = await browser.open();
-    const { page } = view;
+    const page = await openPage();
     const addresses: string[] = [];
     page.on('framenavigated', (frame) => addresses.push(frame.url()));
     await page.goto(`${gatewayUrl}/incidents/${approvalRequest.incident}/resolution`);
@@ -76,7 +82,6 @@ describe('OIDC sign-in', () => {
     await page.getByRole('button', { name: 'Approve' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
     await page.getByText(/^Approved: /).waitFor();
-    expectNoPageErrors(view, /401|live/);
   });
 
   test('renews an expiring token once for concurrent requests without navigating', async () => {
@@ -86,7 +91,7 @@ describe('OIDC sign-in', () => {
     // Shorter than the 60-second renewal margin, so that every request triggers a renewal.
     issuer.lifetime = 30;
     const gatewayUrl = await startGateway(server, issuer);
-    const { page } = await browser.open();
+    const page = await openPage();
     await page.goto(gatewayUrl);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByRole('table', { name: 'Incidents' }).waitFor();
@@ -108,7 +113,7 @@ describe('OIDC sign-in', () => {
     const server = await startDemoServer();
     const issuer = await startIssuer();
     const gatewayUrl = await startGateway(server, issuer);
-    const { page } = await browser.open();
+    const page = await openPage();
     await page.goto(`${gatewayUrl}/approvals`);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByRole('heading', { name: 'Approvals' }).waitFor();
@@ -124,7 +129,7 @@ describe('OIDC sign-in', () => {
     const issuer = await startIssuer();
     const pool = 'https://cognito-idp.eu-west-1.amazonaws.com/eu-west-1_a1B2c3';
     const gatewayUrl = await startGateway(await startDemoServer(), issuer, pool);
-    const { page } = await browser.open();
+    const page = await openPage();
     const discovery = await (await fetch(`${issuer.url}/.well-known/openid-configuration`)).json();
     await page.route(`${pool}/.well-known/openid-configuration`, (route) =>
       route.fulfill({ json: discovery, headers: { 'access-control-allow-origin': '*' } }),
@@ -149,7 +154,7 @@ describe('OIDC sign-in', () => {
     const issuer = await startIssuer();
     issuer.deniesAccess = deniesAccess;
     const gatewayUrl = await startGateway(server, issuer);
-    const { page } = await browser.open();
+    const page = await openPage();
     await page.goto(`${gatewayUrl}${path ?? '/'}`);
     if (path === undefined) await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByText(/^Sign-in failed/).waitFor();

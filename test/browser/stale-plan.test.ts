@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import { allowPageErrors, blockWebSocket, expectNoPageErrors, failedRequest, setUpBrowser } from './browser.ts';
+import { allowPageErrors, blockWebSocket, failedRequest, setUpBrowser } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -9,8 +9,7 @@ const staleHash = 'f'.repeat(64);
 test('rejects a decision on a stale plan and shows the new plan', async () => {
   const server = await startDemoServer();
   const approvalRequest = await server.waitForApprovalRequest();
-  const view = await browser.open();
-  const { page } = view;
+  const { page } = await browser.open();
   await signInToConsole(page, server);
   // Simulate a page that loaded before the plan was replaced.
   let serveStalePlan = true;
@@ -41,7 +40,7 @@ test('rejects a decision on a stale plan and shows the new plan', async () => {
     approvals: [],
     planHash: approvalRequest.planHash,
   });
-  expectNoPageErrors(view, /412/);
+  allowPageErrors(page, failedRequest(412));
 });
 
 test('disables submission if the plan changes while the dialog is open', async () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { runCli } from '../process/server-process.ts';
-import { expectNoPageErrors, setUpBrowser } from './browser.ts';
+import { allowPageErrors, failedRequest, setUpBrowser } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
@@ -13,8 +13,7 @@ test('an approver enters a missing value, then reviews and approves the complete
   const findRequest = async () =>
     (await server.get<{ items: ApprovalDetails[] }>('/api/v1/approvals')).items.find(({ plan }) => plan.inputs);
   await expect.poll(findRequest, { timeout: 100_000, interval: 500 }).toBeDefined();
-  const view = await browser.open();
-  const { page } = view;
+  const { page } = await browser.open();
   await signInToConsole(page, server);
   await page.goto(`${server.address}/incidents/${(await findRequest())?.incident}`);
   const field = page.getByRole('textbox', { name: 'value' });
@@ -41,5 +40,5 @@ test('an approver enters a missing value, then reviews and approves the complete
   await page.reload();
   expect(await page.getByRole('link', { name: 'Open the pull request' }).getAttribute('href')).toBe(pullRequest);
   await page.unrouteAll({ behavior: 'ignoreErrors' });
-  expectNoPageErrors(view, /400/);
+  allowPageErrors(page, failedRequest(400));
 });
