@@ -7,7 +7,7 @@ import SegmentedControl from '@cloudscape-design/components/segmented-control';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import type { LlmUsageReport } from '../../src/contracts/api/llm.ts';
-import type { LlmTotals } from '../../src/contracts/llm/call.ts';
+import { connectionTestId, type LlmTotals } from '../../src/contracts/llm/call.ts';
 import { useLlmUsage } from '../api/llm.ts';
 import { DataTable } from '../components/data-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -113,9 +113,12 @@ function Report({ report: { usage, budget, days, incidents } }: { report: LlmUsa
         title="Most expensive incidents"
         heading="Incident"
         rows={incidents.map((item) => ({
-          name: (
-            <RouterLink href={`/incidents/${encodeURIComponent(item.incident)}/timeline`}>{item.incident}</RouterLink>
-          ),
+          name:
+            item.incident === connectionTestId ? (
+              'Connection tests'
+            ) : (
+              <RouterLink href={`/incidents/${encodeURIComponent(item.incident)}/timeline`}>{item.incident}</RouterLink>
+            ),
           ...item.usage.total,
         }))}
       />

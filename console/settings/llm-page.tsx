@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { LlmSettings } from '../../src/contracts/config/llm.ts';
-import { LlmTask } from '../../src/contracts/llm/call.ts';
+import { LlmTask, LlmTier } from '../../src/contracts/llm/call.ts';
 import { api } from '../api/client.ts';
 import { isOwner, useCurrentUser, useSiteConfig } from '../app/session.ts';
 import { splitChoices } from '../components/form-dialog.tsx';
@@ -65,7 +65,10 @@ function Models(): ReactNode {
       query={query}
       getName={({ tier }) => tier}
       columns={{ Model: ({ model }) => model, Tier: ({ tier }) => tier, Provider: ({ provider }) => provider ?? '-' }}
-      test={isOwner(useCurrentUser()) && (async (tier) => [await api.call('test-llm-model', { params: { tier } })])}
+      test={
+        isOwner(useCurrentUser()) &&
+        (async (tier) => [await api.call('test-llm-model', { body: { tier: LlmTier.parse(tier) } })])
+      }
     />
   );
 }

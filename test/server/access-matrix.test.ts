@@ -89,7 +89,6 @@ async function seed(server: HttpTestServer) {
     user: 'ada',
     webhook: 'alertmanager',
     channel: 'ops',
-    tier: 'cheap',
     tenant: 'acme',
     repository: await addRepository(server),
   };
@@ -118,6 +117,7 @@ const sampleFields = {
   triage: {},
   version: 1,
   granted: true,
+  tier: 'cheap',
   roles: [],
 };
 

@@ -124,7 +124,7 @@ test('every route returns its declared response, and every change is audited', a
     await call('get-incident-durations', { incident });
     await call('get-llm-usage');
     await call('list-llm-models');
-    await call('test-llm-model', { tier: 'cheap' });
+    await call('test-llm-model', {}, { body: { tier: 'cheap' } });
     await call('get-incident-approvals', { incident });
     await call('get-incident-state', { incident });
     await call('get-incident-proposals', { incident });

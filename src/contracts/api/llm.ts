@@ -102,6 +102,9 @@ const LlmModelList = z.strictObject({
 });
 nameSchema({ LlmModelList }, 'The model of each tier. It is empty if no LLM is configured.');
 
+const LlmTestRequest = z.strictObject({ tier: LlmTier });
+nameSchema({ LlmTestRequest }, 'The tier whose model is tested.');
+
 /** Routes for the configured models. On AWS, no function that serves the API may call a model. */
 export const llmModelRoutes = defineRoutes('llm-models', ['clock', 'store', 'settings', 'llm'], {
   'list-llm-models': {
@@ -112,14 +115,14 @@ export const llmModelRoutes = defineRoutes('llm-models', ['clock', 'store', 'set
     response: LlmModelList,
   },
   'test-llm-model': {
-    endpoint: 'POST /api/v1/llm/models/:tier/test',
+    endpoint: 'POST /api/v1/llm/tests',
     summary: "Send a test prompt to a tier's model. It counts toward the budget",
     access: { role: 'owner' },
     only: 'local',
-    maxBodyBytes: 0,
+    body: LlmTestRequest,
+    maxBodyBytes: 1024,
     idempotency: 'inherent',
     response: ConnectionTest,
-    errors: ['NotFound'],
   },
 });
 

@@ -118,3 +118,6 @@ export type LlmCounter = z.infer<typeof LlmCounter>;
 /** Whether the provider answered the most recent call. */
 export const LlmHealth = z.object({ status: z.enum(['ok', ...LlmFailure.shape.reason.options]) });
 export type LlmHealth = z.infer<typeof LlmHealth>;
+
+/** Stands in for an incident's ID in the usage of connection tests. */
+export const connectionTestId = 'check';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { SettingName, SettingValue } from '../../contracts/config/settings.ts';
-import type { LlmTier } from '../../contracts/llm/call.ts';
+import { connectionTestId, type LlmTier } from '../../contracts/llm/call.ts';
 import type { Settings } from '../ports.ts';
 import { callLlm, type LlmPorts, type LlmResult } from './client.ts';
 
@@ -21,6 +21,12 @@ export function checkTier(ports: LlmPorts, tenant: string, tier: LlmTier): Promi
   };
   return callLlm(
     { ...ports, settings },
-    { tenant, incident: 'check', task: 'question', schema: z.object({ ready: z.boolean() }), input: 'Are you ready?' },
+    {
+      tenant,
+      incident: connectionTestId,
+      task: 'question',
+      schema: z.object({ ready: z.boolean() }),
+      input: 'Are you ready?',
+    },
   );
 }
