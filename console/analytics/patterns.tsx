@@ -34,9 +34,9 @@ export function RecurringCauses({ dataset, days }: { dataset: Dataset; days: str
             const found = patterns.find((item) => item.cause === cause && item.kind !== 'strategy');
             return (
               found && (
-                <StatusIndicator type="info">
+                <span className="mg-secondary">
                   <InlineText text={found.message} />
-                </StatusIndicator>
+                </span>
               )
             );
           }}

@@ -1,5 +1,5 @@
 import Flashbar from '@cloudscape-design/components/flashbar';
-import { type ReactNode, Suspense } from 'react';
+import { type ReactNode, Suspense, useEffect } from 'react';
 import { useLocation } from 'wouter';
 import { ErrorBoundary } from '../components/error-boundary.tsx';
 import { LoadingSkeleton } from '../components/section.tsx';
@@ -39,7 +39,10 @@ export function Shell(): ReactNode {
 }
 
 function Layout(): ReactNode {
-  const [path] = useLocation();
+  const page = findPage(useLocation()[0]);
+  useEffect(() => {
+    if (page) window.scrollTo(0, 0);
+  }, [page]);
   const { items } = useNotifications();
   return (
     <>
@@ -58,7 +61,7 @@ function Layout(): ReactNode {
             {items.length > 0 && <Flashbar items={items} />}
           </div>
           <ParentLink />
-          <ErrorBoundary key={findPage(path)?.href} label="This page">
+          <ErrorBoundary key={page?.href} label="This page">
             <Suspense fallback={<LoadingSkeleton label="the page" lines={8} />}>
               <Routes />
             </Suspense>

@@ -23,17 +23,20 @@ const modeField = (initial: OperatingMode): Field => ({
   choices: OperatingMode.options.map((value) => ({ value, ...modes[value] })),
 });
 
-const listFields = (current?: Override): Field[] => [
-  { name: 'cluster', label: 'Cluster', description: 'Leave it empty for all clusters.', initial: current?.cluster },
-  {
-    name: 'namespace',
-    label: 'Namespace',
-    description: 'Leave it empty for all namespaces.',
-    initial: current?.namespace,
-  },
-  { name: 'name', label: 'Resource name', description: 'Leave it empty for all resources.', initial: current?.name },
-  modeField(current?.mode ?? 'supervised'),
-];
+const listFields =
+  (current?: Override) =>
+  (edits: FormValues): Field[] => [
+    { name: 'cluster', label: 'Cluster', description: 'Leave it empty for all clusters.', initial: current?.cluster },
+    {
+      name: 'namespace',
+      label: 'Namespace',
+      initial: current?.namespace,
+      // Without any value, the exception would change the mode of everything.
+      required: (['cluster', 'name'] as const).every((key) => !(edits[key] ?? current?.[key])?.trim()),
+    },
+    { name: 'name', label: 'Resource name', description: 'Leave it empty for all resources.', initial: current?.name },
+    modeField(current?.mode ?? 'supervised'),
+  ];
 const toOverride = ({ mode, ...matcher }: FormValues): Override => ({ ...matcher, mode: OperatingMode.parse(mode) });
 
 /** Edits the operating mode and its exceptions. */
@@ -81,11 +84,7 @@ const Overrides = ({ document: { overrides }, edit, refetch }: SettingForm<'auto
     create={{
       'Add exception': edit({
         title: 'Add exception',
-        // Without a value, the exception would change the mode of everything.
-        fields: (edits) =>
-          listFields().map((field) =>
-            field.name === 'namespace' ? { ...field, required: !edits.cluster?.trim() && !edits.name?.trim() } : field,
-          ),
+        fields: listFields(),
         toChanges: (values) => ({ overrides: addOverride(overrides, toOverride(values)) }),
       }),
     }}

@@ -9,6 +9,7 @@ import { isOwner, useCurrentUser } from '../app/session.ts';
 import { type Field, FormDialog, type FormValues, splitChoices } from '../components/form-dialog.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
+import { formatCount } from '../view-models/format.ts';
 import { PolicyReplay, usePolicyReplay } from './policy-replay.tsx';
 import { InvalidSettingAlert, useSaveSetting } from './save-setting.tsx';
 
@@ -111,15 +112,15 @@ export function FieldSection({ form, title, description, fields, toChanges }: Se
   const items = fields.map((field) => ({ label: field.label, value: formatValue(field) }));
   return (
     <Section title={title} description={description} actions={button}>
-      <KeyValuePairs columns={Math.min(4, items.length)} minColumnWidth={140} items={items} />
+      <KeyValuePairs columns={Math.min(4, items.length)} minColumnWidth={items.length > 2 ? 140 : 260} items={items} />
       {isOpen && dialog ? dialog(() => setOpen(false)) : null}
     </Section>
   );
 }
 
-function formatValue({ initial, choices, multiple }: Field): ReactNode {
+function formatValue({ initial, type, choices, multiple }: Field): ReactNode {
   const chosen = choices?.filter(({ value }) => splitChoices(initial).includes(value));
-  if (chosen === undefined) return initial;
+  if (chosen === undefined) return type === 'number' ? formatCount(Number(initial)) : initial;
   if (multiple) return chosen.map(({ label }) => label).join(', ') || 'None';
   return (
     <>

@@ -70,7 +70,7 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
         await page.getByRole('dialog').getByText('Plan hash').waitFor();
       },
     },
-    { name: 'runbooks', path: '/runbooks', ready: /Run by hand|Draft|draft/ },
+    { name: 'runbooks', path: '/runbooks', ready: /No runbooks found/ },
     { name: 'runbook-editor', path: '/runbooks/_new', ready: /No errors/ },
     { name: 'palette', path: '/approvals', ready: /pending for/, after: (page) => page.keyboard.press('Control+k') },
     { name: 'clusters', path: '/settings/clusters', ready: /^demo$/ },

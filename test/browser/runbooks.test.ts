@@ -183,6 +183,9 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await capture(page, 'recovered');
   await page.getByRole('link', { name: 'Runbooks', exact: true }).click();
   await page.getByRole('row', { name: 'active v2' }).waitFor();
+  await page.setViewportSize({ width: 390, height: 844 });
+  const status = await page.getByRole('cell', { name: 'active v2' }).boundingBox();
+  expect(status && status.x + status.width).toBeLessThan(390);
   await capture(page, 'list');
 
   const { page: stranger } = await browser.open({ extraHTTPHeaders: await addOtherTenant(server) });
