@@ -14,7 +14,7 @@ import { ErrorAlert } from './section.tsx';
 import { InlineText } from './untrusted-text.tsx';
 
 /** A radio button or checkbox. */
-export interface Choice {
+interface Choice {
   value: string;
   label: string;
   description?: string;

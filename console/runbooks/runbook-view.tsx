@@ -85,12 +85,17 @@ export function RunbookView({ version: { definition, citations } }: { version: R
           </ol>
         </Section>
       ))}
-      {leftOut && (
+      {leftOut !== undefined && leftOut.length > 0 && (
         <Section title="Left out" description="The source does not clearly prescribe these. None of them runs.">
           <ul className="mg-evidence mg-spaced">
             {leftOut.map(({ text, heading, reason }) => (
               <li key={`${heading} ${text} ${reason}`}>
-                <InlineText text={`${heading}: ${reason}`} maxLength={500} />
+                <strong>
+                  <InlineText text={heading} />
+                </strong>
+                <span className="mg-secondary">
+                  Reason: <InlineText text={reason} maxLength={500} />
+                </span>
                 <TextBlock text={text} label={`Left out of ${heading}`} />
               </li>
             ))}

@@ -109,8 +109,9 @@ async function editAndActivate(page: Page): Promise<void> {
   await page.locator('.cm-lintRange-error').first().waitFor();
   await capture(page, 'editor');
   await page.getByLabel('Runbook YAML').press('ControlOrMeta+End');
-  await page.keyboard.insertText('    expect: result.rowCount == 0\n');
-  await page.keyboard.type('connection: billing');
+  // The verification ends above the four lines of `leftOut`.
+  for (let line = 0; line < 4; line++) await page.keyboard.press('ArrowUp');
+  await page.keyboard.insertText('    expect: result.rowCount == 0\nconnection: billing\n');
   await page.getByText('No errors').waitFor();
   await page.getByRole('button', { name: 'Save draft' }).click();
   await page.getByRole('tab', { name: 'Versions' }).click();
