@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import { loadConsoleFiles } from '../../src/runtime/local/http/console-files.ts';
-import { allowPageErrors, setUpBrowser } from './browser.ts';
+import { allowPageErrors, failedRequest, setUpBrowser } from './browser.ts';
 import { type DemoServer, startDemoServer } from './demo-server.ts';
 import { type OidcIssuer, startOidcIssuer } from './oidc-issuer.ts';
 
@@ -138,6 +138,8 @@ describe('OIDC sign-in', () => {
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByRole('table', { name: 'Incidents' }).waitFor();
     await page.getByRole('banner').getByRole('button').last().click();
+    // The test's issuer has no logout page.
+    allowPageErrors(page, failedRequest(404));
     await page.getByRole('menuitem', { name: 'Sign out' }).click();
     await page.waitForURL(`${issuer.url}/logout?*`);
     const parameters = Object.fromEntries(new URL(page.url()).searchParams);
