@@ -17,7 +17,7 @@ import { isBarredAuthor } from '../view-models/approvals.ts';
 
 interface ApprovalPanelProps {
   approvalRequest: ApprovalDetails;
-  /** Leaves out the cause, severity and confidence, which the incident's summary shows. */
+  /** Leaves out the cause and severity, which the incident's summary shows. */
   isInIncident?: boolean;
 }
 
@@ -34,7 +34,7 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
       <SpaceBetween size="s">
         <PlanFacts
           plan={plan}
-          description={isInIncident ? { ...description, facts, confidence: undefined } : description}
+          description={isInIncident ? { ...description, facts } : description}
           title={
             <RouterLink href={`/incidents/${approvalRequest.incident}/resolution`} fontSize="heading-m">
               <InlineText text={plan.title} />

@@ -38,6 +38,9 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
   const now = useNowInstant();
   const canEdit = canApprove(useCurrentUser());
   const { incident, overview } = details;
+  const approvals = listPendingApprovals(details, now);
+  // The command that shows a plan is of no use above the plan itself.
+  const next = approvals.length > 0 ? { ...overview.next, commands: [] } : overview.next;
   const warnings = details.reasoning?.notes.filter(({ level }) => level === 'warning') ?? [];
   return (
     <Container>
@@ -56,12 +59,12 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
           </span>
           <Links details={details} />
         </div>
-        <Answers overview={overview} isFromLlm={incident.diagnosis?.findings[0]?.origin === 'llm'} />
+        <Answers overview={{ ...overview, next }} isFromLlm={incident.diagnosis?.findings[0]?.origin === 'llm'} />
         {incident.review && <TriageReviewCard incident={incident} />}
         {listWaitingPlans(details).map((request) => (
           <WaitingPlanCard key={request.id} details={details} request={request} />
         ))}
-        {listPendingApprovals(details, now).map((approvalRequest) => (
+        {approvals.map((approvalRequest) => (
           <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} isInIncident />
         ))}
         {warnings.length > 0 && <ReasoningNotes notes={warnings} />}

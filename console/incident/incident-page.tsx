@@ -3,7 +3,7 @@ import Skeleton from '@cloudscape-design/components/skeleton';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Tabs from '@cloudscape-design/components/tabs';
 import type { ReactNode } from 'react';
-import { useLocation, useParams } from 'wouter';
+import { Redirect, useLocation, useParams } from 'wouter';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { toApiError } from '../api/client.ts';
 import { useIncident } from '../api/queries.ts';
@@ -36,6 +36,9 @@ export function IncidentPage(): ReactNode {
   const query = useIncident(id, usePollIntervalMs());
   const [, navigate] = useLocation();
   useShortcuts({ escape: () => hasUnsavedInput() || navigate('/incidents') });
+  // The address can have a prefix of the ID, but events name the full one.
+  const fullId = query.data?.incident.id ?? id;
+  if (fullId !== id) return <Redirect to={`/incidents/${fullId}/${tab}`} replace />;
   return (
     <SpaceBetween size="m">
       {query.error !== null &&

@@ -8,7 +8,7 @@ import { ConversationSection } from '../llm/steps.tsx';
 import { formatTimestamp } from '../view-models/format.ts';
 
 /** Shows the agent's steps and every LLM call of an incident, and why a stage was skipped. */
-export function LlmActivity({ details: { incident, overview, reasoning } }: { details: IncidentDetails }): ReactNode {
+export function LlmActivity({ details: { incident, reasoning } }: { details: IncidentDetails }): ReactNode {
   const isInvestigating = incident.status === 'open';
   const { data } = useConversations(incident.id, isInvestigating, usePollIntervalMs());
   const conversations = data?.filter(({ kind }) => kind !== 'question');
@@ -18,8 +18,7 @@ export function LlmActivity({ details: { incident, overview, reasoning } }: { de
   return (
     <>
       {notes.length > 0 && <ReasoningNotes notes={notes} />}
-      {/* Until there is a cause, the Overview tab shows it. */}
-      {overview.confidence !== undefined && reasoning?.triage && <LlmTriageSection triage={reasoning.triage} />}
+      {reasoning?.triage && <LlmTriageSection triage={reasoning.triage} />}
       {conversations?.map((conversation) => (
         <ConversationSection
           key={conversation.id}

@@ -28,6 +28,9 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
   const passages = [reasoning?.page, ...(reasoning?.citations ?? [])];
   const page = overview.page && passages.find((passage) => passage?.document.id === overview.page?.id);
   const isEscalated = incident.status === 'escalated';
+  const { items = [], commits = [], gaps = [] } = details.changes ?? {};
+  // For an escalated incident, the gaps are listed with everything else that was not checked.
+  const hasOnlyGaps = items.length + commits.length === 0 && gaps.length > 0;
   const changes = details.changes && <ChangesSection report={details.changes} />;
   return (
     <div className="mg-columns">
@@ -45,8 +48,10 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
         )}
         {incident.status === 'open' && <RunningInvestigation incident={incident.id} />}
         {incident.diagnosis === undefined && <TriageSection incident={incident} />}
-        {overview.confidence === undefined && reasoning?.triage && <LlmTriageSection triage={reasoning.triage} />}
-        {isEscalated && changes}
+        {(incident.diagnosis === undefined || overview.state === 'unexplained') && reasoning?.triage && (
+          <LlmTriageSection triage={reasoning.triage} />
+        )}
+        {isEscalated && !hasOnlyGaps && changes}
         <Checks details={details} />
         <FindingsSection details={details} />
         <AlertQuerySection details={details} />

@@ -25,7 +25,6 @@ const sortingOptions: (SelectProps.Option & { value: SortOrder })[] = [
   { value: 'oldest', label: 'Oldest first' },
   { value: 'severity', label: 'Most severe first' },
   { value: 'updated', label: 'Recently updated first' },
-  { value: 'confidence', label: 'Highest confidence first' },
 ];
 
 /** Search, filter and sort controls for the incident list. */

@@ -6,7 +6,7 @@ import { type KeyboardEvent, memo, type ReactNode, useEffect, useRef } from 'rea
 import { navigate } from 'wouter/use-browser-location';
 import { formatStatus } from '../components/labels.tsx';
 import { useNow } from '../components/time.tsx';
-import { formatAge, formatPercent, formatTimestamp, pluralize } from '../view-models/format.ts';
+import { formatAge, formatTimestamp, pluralize } from '../view-models/format.ts';
 import type { IncidentRow } from '../view-models/incident-rows.ts';
 
 const narrowScreen = matchMedia('(max-width: 799px)');
@@ -66,7 +66,7 @@ export function IncidentTable({
     >
       <div role="rowgroup">
         <div className="mg-list-header" role="row" aria-rowindex={1}>
-          {['Severity', 'Incident', 'Location', 'Status', 'Confidence', 'Age'].map((heading) => (
+          {['Severity', 'Incident', 'Location', 'Status', 'Age'].map((heading) => (
             <span key={heading} role="columnheader">
               {heading}
             </span>
@@ -157,9 +157,6 @@ const Row = memo(function Row({ row, pendingPlan, isSelected, onToggle, index, t
             <bdi>{pendingPlan}</bdi>
           </small>
         )}
-      </span>
-      <span className="mg-cell mg-cell-confidence" role="cell">
-        {row.confidence === undefined ? '–' : formatPercent(row.confidence)}
       </span>
       <span className="mg-cell mg-cell-age" role="cell" title={formatTimestamp(row.openedAt)}>
         {formatAge(row.openedAt, now)}

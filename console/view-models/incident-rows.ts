@@ -12,7 +12,6 @@ export interface IncidentRow {
   title: string;
   status: IncidentStatus;
   severity: Severity | undefined;
-  confidence: number | undefined;
   location: string;
   cluster: string;
   /** The alert's title once the cause has replaced it, and until then the reason for the status. */
@@ -42,7 +41,6 @@ export function toIncidentRow(incident: Incident): IncidentRow {
     title: toDisplayLine(formatIncidentTitle(incident), 200),
     status: incident.status,
     severity: incident.triage?.severity,
-    confidence: finding?.confidence,
     location,
     cluster: toDisplayLine(formatLocation(incident) ?? 'No cluster', 80),
     subtitle: toDisplayLine(
@@ -92,10 +90,9 @@ export function mergePage(
   return { rows: merged, cursor: nextCursor };
 }
 
-const hasChanged = (a: IncidentRow, b: IncidentRow): boolean =>
-  a.searchText !== b.searchText || a.alerts !== b.alerts || a.confidence !== b.confidence;
+const hasChanged = (a: IncidentRow, b: IncidentRow): boolean => a.searchText !== b.searchText || a.alerts !== b.alerts;
 
-export const sortOrders = ['priority', 'newest', 'oldest', 'severity', 'updated', 'confidence'] as const;
+export const sortOrders = ['priority', 'newest', 'oldest', 'severity', 'updated'] as const;
 /** A sort order for the incident list. */
 export type SortOrder = (typeof sortOrders)[number];
 /** Criteria for the incident list. `active` matches incidents that are neither recovered nor closed. */
@@ -120,7 +117,6 @@ const comparators: Readonly<Record<SortOrder, (a: IncidentRow, b: IncidentRow) =
   oldest: (a, b) => compareNewest(b, a),
   severity: (a, b) => getSeverityRank(b) - getSeverityRank(a) || compareNewest(a, b),
   updated: (a, b) => (a.updatedAt < b.updatedAt ? 1 : a.updatedAt > b.updatedAt ? -1 : compareNewest(a, b)),
-  confidence: (a, b) => (b.confidence ?? -1) - (a.confidence ?? -1) || compareNewest(a, b),
 };
 
 /**

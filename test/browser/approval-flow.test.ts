@@ -51,7 +51,7 @@ describe('approval flow for the demo incident', () => {
 
     await waitForIncidentState(page, 'recovered');
     await page.getByRole('tab', { name: 'Timeline' }).click();
-    await page.getByText('Approved by owner').waitFor();
+    await page.getByText('Approved by owner', { exact: true }).waitFor();
     await page.getByText('seen in the browser').first().waitFor();
     await page.getByLabel('Full audit log').check();
     await page.getByText('reason: seen in the browser').waitFor();

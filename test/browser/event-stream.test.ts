@@ -74,6 +74,7 @@ test('reconnects and shows missed entries without duplicates', async () => {
   await signInToConsole(page, server);
   await page.goto(`${server.address}/incidents/${approvalRequest.incident}/timeline`);
   await connectionIndicator(view, 'Live').waitFor();
+  await page.getByLabel('Full audit log').check();
   await page.getByText('Approval requested', { exact: true }).waitFor();
 
   // Block both the WebSocket and polling while the decision is made.

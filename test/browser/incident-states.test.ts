@@ -107,7 +107,7 @@ test('the first screen answers the four questions from the alert to the recovery
   await expectAnswers(id, 'recovered');
 
   await page.getByRole('tab', { name: 'Timeline' }).click();
-  await page.getByText('Approved by ada').waitFor();
+  await page.getByText('Approved by ada', { exact: true }).waitFor();
   expect(await page.getByRole('list', { name: 'Timeline' }).getByRole('listitem').count()).toBeLessThan(12);
   await inspect('timeline');
 

@@ -70,6 +70,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await triage.waitFor({ state: 'hidden' });
   await page.getByText('according to a user: The cache grew').first().waitFor();
   // A severity that a user lowered does not relax the band.
+  await button('Additional details').click();
   await page
     .getByText(/^REVIEW: /)
     .first()
@@ -124,6 +125,8 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   expect(JSON.stringify(simulation.body)).toContain('ON_CALL_PROPOSE');
   await page.goto(restarted.address + pathname);
   await button('Generate plan').click();
+  await button('Approve').waitFor();
+  await button('Additional details').first().click();
   await page.getByText('band "ON_CALL_').first().waitFor();
   await button('Approve').click();
   await confirm('Approve');

@@ -17,7 +17,6 @@ const row = (overrides: Partial<IncidentRow> & { id: string }): IncidentRow => (
   title: 'KubePodCrashLooping',
   status: 'waiting',
   severity: 'critical',
-  confidence: 0.9,
   location: 'shop/cart',
   cluster: 'prod',
   subtitle: '',
@@ -61,8 +60,8 @@ describe('mergePage', () => {
 describe('selectRows', () => {
   const rows = [
     row({ id: '01', severity: 'low', status: 'closed', searchText: 'disk full shop/db' }),
-    row({ id: '02', severity: undefined, status: 'open', confidence: undefined, searchText: 'disk full shop/cart' }),
-    row({ id: '03', severity: 'high', status: 'running', confidence: 0.5 }),
+    row({ id: '02', severity: undefined, status: 'open', searchText: 'disk full shop/cart' }),
+    row({ id: '03', severity: 'high', status: 'running' }),
   ];
   test.each([
     [{ text: 'DISK cart' }, ['02']],
@@ -79,7 +78,6 @@ describe('selectRows', () => {
     ['newest', ['03', '02', '01']],
     ['oldest', ['01', '02', '03']],
     ['severity', ['03', '01', '02']],
-    ['confidence', ['01', '03', '02']],
   ] as const)('sorts by %s', (sorting, order) => {
     expect(ids(selectRows(rows, noFilter, sorting))).toEqual(order);
   });
