@@ -64,3 +64,13 @@ test('without a cause, claims only what was checked, and trusts neither names no
   expect(missing?.next.commands).toContain('kubectl --context demo -n payments get pods -o wide');
   expect(hostile?.next.commands).toEqual([expect.stringMatching(/^mendgate incidents evidence \w+$/)]);
 });
+
+test('a scan does not call a missing namespace healthy', async () => {
+  const server = await start();
+  const { body } = await server.send('POST', '/api/v1/investigations', { as: 'ada', body: { namespace: 'absent' } });
+  await server.reach('escalated');
+  expect(await server.readOverview(body.id)).toMatchObject({
+    why: expect.stringContaining('check that it exists'),
+    ruledOut: [],
+  });
+});

@@ -76,8 +76,13 @@ const interpretProbes = ({ services, issues, gaps }: ProbeEvidence): TargetEvide
 function locateInCluster(inventory: Inventory, resource: Resource): Subject {
   if (isAwsResource(resource)) return locateOutside('the Kubernetes cluster');
   if (resource.kind !== 'Namespace') return locateSubject(inventory, resource);
+  // The API server lists nothing in a namespace that does not exist, which would look healthy.
+  const isEmpty = !inventory.workloads.some(({ metadata }) => metadata.namespace === resource.name);
   return {
     isExplainedBy: ({ object, affected }) => [object, ...affected].some(({ namespace }) => namespace === resource.name),
+    ...(isEmpty && {
+      notExamined: `no workloads were found in it, so check that it exists in cluster ${inventory.record.source}`,
+    }),
   };
 }
 

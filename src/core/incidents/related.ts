@@ -4,9 +4,11 @@ import { isUnresolved } from '../alerts/incoming.ts';
 import { toTargetKey } from '../model/format.ts';
 import type { Store } from '../ports.ts';
 import { hashJson } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
+import { indexes, keys } from '../store/keys.ts';
+import { loadItem, parseList } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
+
+const maxNeighborsRead = 50;
 
 /** Whether an incident has the same cause on the same object. */
 export const hasFinding = ({ diagnosis }: Incident, finding: Finding): boolean =>
@@ -19,9 +21,13 @@ export const toCauseKey = ({ object, cause }: Finding): string => `${cause.id}/$
 export const hashCause = ({ cluster = '', project = '' }: Incident, finding: Finding): string =>
   hashJson([cluster, finding.object.account ?? '', finding.object.region ?? '', project, toCauseKey(finding)]);
 
-/** Lists the IDs of the other active incidents whose root cause is a finding of this one. */
+/**
+ * Lists the IDs of the other active incidents whose root cause is a finding of this one. If it has no finding, lists
+ * the recent ones in its namespace, because a fault can be invisible for a while after a restart.
+ */
 export async function listRelatedIncidents(store: Store, incident: Incident): Promise<string[]> {
   const { id, tenant, diagnosis } = incident;
+  if (diagnosis?.findings.length === 0) return listNeighbors(store, incident);
   const related = new Set<string>();
   for (const finding of diagnosis?.findings ?? []) {
     const key = await loadItem(
@@ -33,4 +39,18 @@ export async function listRelatedIncidents(store: Store, incident: Incident): Pr
     if (other && other.id !== id && isUnresolved(other) && hasFinding(other, finding)) related.add(other.id);
   }
   return [...related];
+}
+
+async function listNeighbors(store: Store, { id, tenant, project, cluster, namespace }: Incident): Promise<string[]> {
+  if (namespace === undefined) return [];
+  const { items } = await store.queryIndex({
+    list: indexes.incidents(tenant),
+    newestFirst: true,
+    limit: maxNeighborsRead,
+  });
+  return parseList(schemas.incident, items)
+    .map(({ value }) => value)
+    .filter((other) => other.project === project && other.cluster === cluster && other.namespace === namespace)
+    .filter((other) => other.id !== id && isUnresolved(other) && other.diagnosis?.findings.length)
+    .map((other) => other.id);
 }

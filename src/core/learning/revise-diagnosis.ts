@@ -12,7 +12,8 @@ import {
 import { getDataset, toProblem } from './fixes.ts';
 import { loadStrategies } from './memory.ts';
 
-const evidenceSource = 'earlier fixes';
+/** The source of the evidence that failed fixes provide. */
+export const earlierFixes = 'earlier fixes';
 
 /**
  * Adds what repeated failures show to the findings of an incident: if more of something never helped, its lack is not
@@ -37,7 +38,7 @@ export async function reviseDiagnosis(
 }
 
 function reviseFinding(finding: Finding, exhausted: ExhaustedField): Finding {
-  if (finding.evidence.some(({ from }) => from === evidenceSource)) return finding;
+  if (finding.evidence.some(({ from }) => from === earlierFixes)) return finding;
   const message = describeExhaustion(exhausted);
   const isLeak = isMemoryLimit(exhausted.path);
   const advice = isLeak
@@ -49,7 +50,7 @@ function reviseFinding(finding: Finding, exhausted: ExhaustedField): Finding {
       ...finding.cause,
       title: isLeak ? 'Memory leak: larger limits fill up too' : `${finding.cause.title}, for an unknown reason`,
     },
-    evidence: [...finding.evidence, { id: `h${finding.rank}`, from: evidenceSource, message }],
+    evidence: [...finding.evidence, { id: `h${finding.rank}`, from: earlierFixes, message }],
     actions: [
       ...finding.actions.filter(({ id }) => id !== exhausted.action),
       { id: 'escalate', params: {}, risk: 'low', message: advice, executable: false, refusal: message },

@@ -109,7 +109,7 @@ function applyDiagnosis(incident: Incident, { diagnosis, unrelated }: IncidentFi
   const reason = {
     unhealthy: diagnosis.findings[0]?.cause.title ?? 'a problem was found',
     healthy: hasFiringAlerts(incident)
-      ? 'the alert is still firing, but no cause was found'
+      ? `${incident.source === 'manual' ? '' : 'the alert is still firing, but '}no cause was found`
       : 'no problems were found and the alert has resolved',
     unknown: starting ? `too early to tell: ${starting.message}` : gapReason,
   }[health];

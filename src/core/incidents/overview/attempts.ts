@@ -103,10 +103,17 @@ function describeRun(attempt: Attempt): Sentences {
     quote(attempt, failedRollback?.message),
     remaining.length > 0 && `Still in effect: ${remaining.join(', ')}.`,
   ];
+  const isSuperseded = facts.proposals.some(
+    (other) =>
+      other.remediation === proposal.remediation &&
+      other.attempt > proposal.attempt &&
+      facts.verifications.has(other.id),
+  );
   if (verification?.verdict === 'not_recovered')
     return [
       `${name} did not help${isUndone ? ' and was rolled back' : ''}.`,
-      quote(attempt, verification.message),
+      // The details of every attempt would not fit on a phone.
+      !isSuperseded && quote(attempt, verification.message),
       ...leftovers,
     ];
   const stop = describeStop(attempt);

@@ -5,7 +5,7 @@ import type { Proposal, Remediation, Verification } from '../../../contracts/rem
 export interface OverviewFacts extends IncidentRecords {
   /** By proposal ID, for the plans that have started. */
   verifications: ReadonlyMap<string, Verification>;
-  /** The IDs of other active incidents with the same cause. */
+  /** The IDs of other active incidents with the same cause or, without a cause, in the same namespace. */
   related: readonly string[];
   isKillSwitchOn: boolean;
   /** Whether the text may quote logs, command output and configuration values. Only users may read those. */

@@ -95,7 +95,7 @@ export function describeFindings({
     const name = formatResource(subject);
     const hasPods = isApplicationResource(subject) && subject.kind !== 'Service';
     if (health === 'healthy' && hasPods) ruledOut.push(`Failing pods: none were found for ${name}.`);
-    ruledOut.push(`The causes that Mendgate has rules for: none of them matches ${name}.`);
+    ruledOut.push(`The causes that Mendgate has rules for: none matched ${name} when it was examined.`);
   }
   if (isUnchanged) ruledOut.push('A recent change: none was recorded.');
   const items = changes?.items.map((item) =>

@@ -6,6 +6,7 @@ import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import { formatIncidentTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
+import { earlierFixes } from '../../learning/revise-diagnosis.ts';
 import { describeAttempts } from './attempts.ts';
 import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeFindings, findSubject } from './handover.ts';
@@ -52,6 +53,7 @@ function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
   const firing = alerts.filter(({ resolvedAt }) => resolvedAt === undefined);
   const shown = (firing.length > 0 ? firing : alerts).map(({ alert }) => alert);
   if (shown.length === 0) return toSentence(incident.title);
+  if (shown.every(({ source }) => source === 'manual')) return addPeriod(`Reported by a user: ${incident.title}`);
   const titles = [...new Set(shown.map(({ title }) => title))];
   const others = titles.length > maxAlertTitles ? ` and ${titles.length - maxAlertTitles} more` : '';
   const names = `${titles.length === 1 ? 'Alert' : 'Alerts'} ${titles.slice(0, maxAlertTitles).join(', ')}${others}`;
@@ -67,7 +69,8 @@ function describeCause(facts: OverviewFacts): string | undefined {
     const [current] = listCurrentPlans(facts);
     return current && toSentence(current.proposal.plan.rootCause);
   }
-  const [line] = facts.canQuote ? finding.evidence : [];
+  // What earlier fixes have shown outweighs the first observation.
+  const line = facts.canQuote && (finding.evidence.find(({ from }) => from === earlierFixes) ?? finding.evidence[0]);
   return [
     toSentence(`${finding.cause.title}${finding.origin === 'llm' ? ' (according to the LLM)' : ''}`),
     ...(line ? [toSentence(excerpt(line.message))] : []),

@@ -25,7 +25,10 @@ export function describeProgress(facts: OverviewFacts): Progress {
   };
   const [other] = facts.related;
   if (other)
-    addNotice(`Incident ${other} is already open for the same cause.`, formatCommand('mendgate incidents show', other));
+    addNotice(
+      `Incident ${other} is already open for this ${facts.incident.diagnosis?.findings.length ? 'cause' : 'namespace'}.`,
+      formatCommand('mendgate incidents show', other),
+    );
   if (facts.isKillSwitchOn) {
     // The other texts say that the plan proceeds by itself.
     if (!facts.approvalRequests.some(isOpen) && progress.state !== 'verifying')
