@@ -96,7 +96,7 @@ describe('a rejection', () => {
     await server.decide(request, { as: 'ada', body });
     await server.until('the next plan', () => findPendingApproval(server));
     expect(formatIncident(await server.details(request.incident), 'mendgate')).toMatch(
-      /ada rejected ".+":\s+wrong\s+queue/,
+      /"\s+was\s+rejected\s+by\s+ada:\s+wrong\s+queue/,
     );
   });
 

@@ -69,7 +69,7 @@ test('a scan does not call a missing namespace healthy', async () => {
   const server = await start();
   const { body } = await server.send('POST', '/api/v1/investigations', { as: 'ada', body: { namespace: 'absent' } });
   await server.reach('escalated');
-  expect(await server.readOverview(body.id)).toMatchObject({
+  expect(await server.readOverview(String(body.id))).toMatchObject({
     why: expect.stringContaining('check that it exists'),
     ruledOut: [],
   });

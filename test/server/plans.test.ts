@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { resolvePayload } from '../../src/adapters/demo/alerts.ts';
 import { buildAppTemplate, scenarios } from '../../src/adapters/demo/index.ts';
 import { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../src/contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../src/contracts/remediation/remediation.ts';
 import { buildPatchStep } from '../../src/core/actions/kubernetes-steps.ts';
@@ -90,7 +91,7 @@ describe('a plan with several steps', () => {
 
 test.each([
   ['approved', /^All checks passed/, 1],
-  ['rejected', /rolled back$/, 2],
+  ['rejected', /rolled back\.$/, 2],
   ['ignored', /Nobody answered.*Still in effect/, 1],
 ])('asks instead of repeating a non-idempotent step whose response was lost: %s', async (answer, reason, writes) => {
   let calls = 0;
@@ -113,7 +114,7 @@ test.each([
 
 test.each([
   ['approved', /not confirmed in time.*Still in effect/, 1],
-  ['rejected', /rolled back/, 2],
+  ['rejected', /"Roll back" was chosen by ada\. It was rolled back/, 2],
 ])('leaves a verification timeout to a human: %s', async (answer, reason, writes) => {
   const server = await approvePlan(async (steps) => steps);
   await server.drain();
@@ -123,7 +124,9 @@ test.each([
   expect(request.confirmation?.rejected.label).toBe('Roll back');
   expect(listWrites(server)).toHaveLength(1);
   await decide(server, request, answer);
-  expect((await finish(server)).reason).toMatch(reason);
+  const { body } = await server.send('GET', `/api/v1/incidents/${(await finish(server)).id}`, { as: 'ada' });
+  const { done, next } = IncidentDetails.parse(body).overview;
+  expect([...done, next.text].join(' ')).toMatch(reason);
   expect(listWrites(server)).toHaveLength(writes);
 });
 
