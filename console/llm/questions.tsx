@@ -41,7 +41,7 @@ export function Questions({ incident, isWaiting }: { incident: string; isWaiting
   return (
     <Section
       title="Follow-up questions"
-      description="The model reads live data with your rights, and quotes its evidence. If you ask for a fix, another user must approve it."
+      description="The model reads live data with your rights, and quotes its evidence. If you ask for a fix, another user must approve it, except in single-approver mode."
     >
       <QueryContent query={query} label="Questions" lines={2}>
         {(questions) => (

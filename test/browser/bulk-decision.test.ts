@@ -1,18 +1,26 @@
 import { expect, test } from 'vitest';
 import type { ApprovalList } from '../../src/contracts/api/approvals.ts';
-import { allowPageErrors, failedRequest, setUpBrowser } from './browser.ts';
+import { allowPageErrors, failedRequest, findAccessibilityViolations, setUpBrowser } from './browser.ts';
+import { runCli } from '../process/server-process.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();
 
-test('Approve all submits the displayed hash of each plan and reports a changed plan as skipped', async () => {
+test('one user approves all plans in single-approver mode, and a changed plan is reported as skipped', async () => {
   const server = await startDemoServer();
   const approvalRequest = await server.waitForApprovalRequest();
   const view = await browser.open();
   const { page } = view;
   await signInToConsole(page, server);
   allowPageErrors(page, failedRequest(412));
-  // Add a second plan whose hash does not match the server's.
+  await runCli(['--data', server.data, 'approvals', 'submit', 'examples/proposals.yaml']);
+  await page.goto(`${server.address}/approvals`);
+  const own = page.getByRole('region', { name: 'Pending approval' }).filter({ hasText: 'submitted by owner' });
+  await own.getByText('Nobody can approve this plan').waitFor();
+  expect(await own.getByRole('button', { name: 'Approve' }).count()).toBe(0);
+  await runCli(['--data', server.data, 'config', 'set', 'workflow', 'singleApprover=true']);
+
+  // Add a plan whose hash does not match the server's.
   const changed = {
     ...approvalRequest,
     id: 'changed',
@@ -24,14 +32,18 @@ test('Approve all submits the displayed hash of each plan and reports a changed 
     const body = (await response.json()) as ApprovalList;
     await route.fulfill({ response, json: { ...body, items: [changed, ...body.items] } });
   });
-  await page.goto(`${server.address}/approvals`);
+  await page.reload();
+  await own.getByText('Single-approver mode').waitFor();
   await page.getByRole('button', { name: 'Approve all' }).click();
-  const dialog = page.getByRole('dialog', { name: 'Approve these 2 plans?' });
-  await dialog.getByText('Outdated plan').waitFor();
-  await dialog.getByRole('button', { name: 'Approve 2 plans' }).click();
-  await page.getByText('Approved: 1 of 2').waitFor();
+  const dialog = page.getByRole('dialog', { name: 'Approve these 3 plans?' });
+  const text = await dialog.getByRole('listitem').filter({ hasText: approvalRequest.plan.title }).textContent();
+  for (const part of ['Clusterdemo', 'Severitycritical', 'memory: 128Mi', 'Single-approver mode'])
+    expect(text).toContain(part);
+  expect(await findAccessibilityViolations(page)).toEqual([]);
+  await dialog.getByRole('button', { name: 'Approve 3 plans' }).click();
+  await page.getByText('Approved: 2 of 3').waitFor();
   await page.getByText('Skipped: Outdated plan (the plan has changed since you reviewed it)').waitFor();
-  expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toHaveLength(2);
+  expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toHaveLength(3);
   const { decisions } = await server.get<{ decisions: unknown[] }>(`/api/v1/incidents/${approvalRequest.incident}`);
   expect(decisions).toEqual([expect.objectContaining({ verdict: 'approved', planHash: approvalRequest.planHash })]);
 });

@@ -69,7 +69,7 @@ test('a question ends in a plan that its asker cannot approve, and whose claims 
   await page.getByLabel('Your question').fill('Fix it with more memory');
   await page.getByLabel('replace the plan that is waiting').check();
   await page.getByRole('button', { name: 'Ask the LLM' }).click();
-  await page.getByText('You asked for this plan, so another user must approve it.').waitFor();
+  await page.getByText('owner asked for it and cannot approve it').first().waitFor();
   expect(await page.getByRole('button', { name: 'Approve', exact: true }).count()).toBe(0);
   await page.getByRole('link', { name: 'See the plan' }).waitFor();
   await page.getByRole('link', { name: 'See the plan' }).click();

@@ -168,6 +168,10 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await confirm(page, 'Investigate again', 'menuitem');
   await page.getByRole('link', { name: `Execution of ${name}` }).click();
   await page.getByText('At checkpoints').waitFor();
+  const request = page.getByRole('region', { name: 'Pending approval' });
+  await request.getByRole('region', { name: 'Commands' }).getByText('SET paused = false').waitFor();
+  expect(await request.textContent()).toMatch(/Host\S+@127\.0\.0\.1/);
+  expect(await request.textContent()).not.toMatch(/workload|replica|confidence/);
   await confirm(page, 'Approve');
   await page.getByRole('button', { name: 'Run this step' }).waitFor();
   await page
@@ -175,6 +179,11 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
     .getByText('invoices')
     .waitFor();
   expect(await sql('SELECT paused FROM queues')).toBe('t');
+  await request.getByRole('region', { name: 'Command' }).getByText('SET paused = false').waitFor();
+  await page
+    .getByText(/postgres on \S+@127\.0\.0\.1/)
+    .first()
+    .waitFor();
   await capture(page, 'checkpoint');
   await confirm(page, 'Run this step');
   await page.getByText('recovered', { exact: true }).first().waitFor();

@@ -8,6 +8,7 @@ import {
   listIssueFacts,
   type ProbeReport,
   ProbeStatus,
+  type ServiceFix,
   type ServiceResult,
 } from '../../contracts/probes/report.ts';
 import { colorize, getTerminalWidth, printLine, printTable, wrap } from './terminal.ts';
@@ -16,6 +17,14 @@ const statusColors = { failed: 'red', degraded: 'yellow', unknown: 'gray', healt
 const labelWidth = 12;
 /** The status and time columns, with the gaps between all columns. */
 const fixedColumnsWidth = 22;
+
+/** What a reviewer approves. No plan exists yet, because a review needs no server. */
+const fixEffects: Record<ServiceFix['action'], string> = {
+  'container.start': 'Runs on this Docker host, and can be rolled back.',
+  'container.restart': 'Runs on this Docker host, and cannot be rolled back.',
+  'container.set-memory': 'The limit is an estimate. Runs on this Docker host, and can be rolled back.',
+  'runbook.run': 'Its hosts, commands and risk are shown for approval when you apply it.',
+};
 
 function formatRow(label: string, text: string, width: number): string[] {
   return wrap(text, width - labelWidth - 2).map(
@@ -32,7 +41,7 @@ export function formatIssue(
   const facts = listIssueFacts(issue).flatMap(({ label, text }) => formatRow(label, text, width));
   const fixes = issue.fixes.flatMap((fix, index) => [
     ...formatRow(`Fix ${index + 1}`, formatFix(fix), width),
-    ...(directory === undefined ? [] : formatRow('', fix.reasoning, width)),
+    ...(directory === undefined ? [] : formatRow('', `${fix.reasoning} ${fixEffects[fix.action]}`, width)),
   ]);
   const details = directory === undefined ? [] : formatDetails(issue, directory, width);
   return [

@@ -68,7 +68,7 @@ export const planAnswer = defineStep({
       const obstacle = await findObstacle(store, stored.value, asked);
       if (obstacle !== undefined) return refuse(obstacle);
       const { remediation, plan } = draft.proposal;
-      const message = `Proposed for another user's approval: ${plan.title}`;
+      const message = `Proposed for approval: ${plan.title}`;
       const opening = await buildOpening(store, stored, draft, input, asked);
       return { output: null, ...combine(opening, { writes: [record({ status: 'proposed', message, remediation })] }) };
     });

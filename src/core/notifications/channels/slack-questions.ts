@@ -112,7 +112,7 @@ export async function askToConfirmQuestion(
   const lines = [
     `Confirm as ${sanitize(user.name)} only if you asked this, and every question before it that has your name in this thread:`,
     sanitize(origin.value.text),
-    'The fix replaces any plan that is waiting for approval. Another user must approve it.',
+    'The fix replaces any plan that is waiting for approval. Another user must approve it, except in single-approver mode.',
   ];
   return { text: lines.join('\n'), confirm: { label: 'Request approval', code } };
 }
