@@ -47,8 +47,10 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
         <Box color="text-body-secondary">
           {approvalRequest.requiredApprovals > 1 &&
             `${approvalRequest.approvals.length} of ${approvalRequest.requiredApprovals} approvals${approvalRequest.skipsStep ? ' to skip the step' : ''} · `}
-          code <span className="mg-code">{approvalRequest.code}</span> · expires <Time at={approvalRequest.expiresAt} />
-          .{approvalRequest.kind === 'plan_approval' && ' Expired plans do not run.'}
+          {approvalRequest.project !== undefined && `${approvalRequest.project} · `}
+          code <span className="mg-code">{approvalRequest.code}</span> · opened <Time at={approvalRequest.openedAt} /> ·
+          expires <Time at={approvalRequest.expiresAt} />.
+          {approvalRequest.kind === 'plan_approval' && ' Expired plans do not run.'}
         </Box>
       </SpaceBetween>
       {!plan.inputs && <PlanChanges description={description} diffLabel="Change to approve" />}

@@ -1,4 +1,3 @@
-import Box from '@cloudscape-design/components/box';
 import Container from '@cloudscape-design/components/container';
 import ExpandableSection from '@cloudscape-design/components/expandable-section';
 import FormField from '@cloudscape-design/components/form-field';
@@ -16,9 +15,7 @@ import { ErrorBoundary } from '../components/error-boundary.tsx';
 import { EvidenceIncident } from '../components/evidence-lines.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, LoadMore, QueryContent } from '../components/section.tsx';
-import { useNow } from '../components/time.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
-import { formatDuration } from '../view-models/format.ts';
 import { ApprovalPanel } from './approval-panel.tsx';
 import { BulkDecisionButtons } from './bulk-decision.tsx';
 
@@ -88,15 +85,10 @@ function ProjectFilter({ project, onChange }: { project: string; onChange(projec
 }
 
 function ApprovalCard({ approvalRequest }: { approvalRequest: ApprovalDetails }): ReactNode {
-  const pendingSeconds = (useNow() - Date.parse(approvalRequest.openedAt)) / 1000;
   return (
     <Container>
       <SpaceBetween size="s">
         <ApprovalPanel approvalRequest={approvalRequest} />
-        <Box color="text-body-secondary">
-          {approvalRequest.project !== undefined && `${approvalRequest.project} · `}
-          pending for {formatDuration(pendingSeconds)}
-        </Box>
         <ExpandableSection headerText="Plan details">
           <EvidenceIncident value={approvalRequest.incident}>
             <PlanDetails {...approvalRequest} />

@@ -10,7 +10,8 @@ import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
 
 /** Shows what an approver must know about a plan: where it runs, its warnings and what it changes. */
 export function PlanSummary({ context, title }: { context: PlanContext; title?: ReactNode }): ReactNode {
-  const description = describePlan(context);
+  // The page around it may show the confidence in the cause, and two numbers would compete.
+  const description = { ...describePlan(context), confidence: undefined };
   return (
     <SpaceBetween size="s">
       <PlanFacts plan={context.plan} description={description} title={title} />

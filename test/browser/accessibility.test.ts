@@ -60,11 +60,11 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
     },
     { name: 'fixes', path: '/analytics/fixes?dataset=sample', ready: /By cause/ },
     { name: 'unknown', path: '/incidents/01KNOTHING', ready: /Incident not found/ },
-    { name: 'approvals', path: '/approvals', ready: /pending for/ },
+    { name: 'approvals', path: '/approvals', ready: /Expired plans do not run/ },
     {
       name: 'dialog',
       path: '/approvals',
-      ready: /pending for/,
+      ready: /Expired plans do not run/,
       after: async (page) => {
         await page.getByRole('button', { name: 'Approve' }).click();
         await page.getByRole('dialog').getByText('Plan hash').waitFor();
@@ -72,7 +72,12 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
     },
     { name: 'runbooks', path: '/runbooks', ready: /No runbooks found/ },
     { name: 'runbook-editor', path: '/runbooks/_new', ready: /No errors/ },
-    { name: 'palette', path: '/approvals', ready: /pending for/, after: (page) => page.keyboard.press('Control+k') },
+    {
+      name: 'palette',
+      path: '/approvals',
+      ready: /Expired plans do not run/,
+      after: (page) => page.keyboard.press('Control+k'),
+    },
     { name: 'clusters', path: '/settings/clusters', ready: /^demo$/ },
     { name: 'projects', path: '/settings/projects', ready: /No projects/ },
     { name: 'users', path: '/settings/users', ready: /^owner$/ },

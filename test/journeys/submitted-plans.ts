@@ -98,7 +98,9 @@ export async function runSubmittedPlansJourney(target: JourneyTarget): Promise<v
   expect(pending).toMatchObject(['high', 'medium', 'low'].map((risk) => ({ risk, dryRun: { ok: true } })));
   const [high, ...rest] = pending as [ApprovalDetails, ...ApprovalDetails[]];
   const decision = `/approvals/${high.name}/decision`;
-  await expect(owner.call(decision, { verdict: 'approved', planHash: high.planHash })).rejects.toThrow('submitted');
+  // The owner is the approver only in single-approver mode.
+  if (target.approver.token !== target.ownerToken)
+    await expect(owner.call(decision, { verdict: 'approved', planHash: high.planHash })).rejects.toThrow('submitted');
   await approver.call(decision, { verdict: 'need_more_info', planHash: high.planHash, reason: 'Why this account?' });
   await approver.call(`/incidents/${incident}/decisions`, { verdict: 'approved', approvalRequests: toBatch(rest) });
 

@@ -11,6 +11,7 @@ import {
   findPendingApproval,
   type TestServerOptions,
   type TestUserName,
+  tenant,
   tokenFor,
 } from './support/test-server.ts';
 
@@ -27,8 +28,13 @@ async function approveNext(server: HttpTestServer, as: TestUserName = 'ada') {
   return server.decide(request, { as, body: { verdict: 'approved', planHash: request.planHash } });
 }
 
-test('submitted plans are reviewed, executed and audited by API and WebSocket', async () => {
+test.for(['ada', 'owner'] as const)('submitted plans are reviewed by %s, executed and audited', async (approver) => {
   const server = await startTestServer({ scenario: 'demo-healthy' });
+  if (approver === 'owner') {
+    for (const id of ['ada', 'bob']) await editUser(server, id, { roles: [] });
+    const body = { ...(await server.ports.settings.read(tenant, 'workflow')).value, singleApprover: true };
+    await server.send('PUT', '/api/v1/settings/workflow', { as: 'owner', body, headers: { 'if-match': '"0"' } });
+  }
   // The clock moves only while a plan runs, so that a slow socket cannot expire a request.
   const runWorkflows = () =>
     server.until('running plans', async () => (await server.incident()).status !== 'running' || undefined);
@@ -37,7 +43,7 @@ test('submitted plans are reviewed, executed and audited by API and WebSocket', 
     address: server.address,
     webSocketUrl: `${server.address.replace('http', 'ws')}/live`,
     ownerToken: tokenFor('owner'),
-    approver: { id: 'ada', token: tokenFor('ada') },
+    approver: { id: approver, token: tokenFor(approver) },
     until: (description, condition) =>
       pollUntil(description, () => runWorkflows().then(condition), { timeoutMs: 60_000 }),
   });

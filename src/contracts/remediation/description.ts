@@ -42,7 +42,7 @@ export interface PlanDescription {
   location: string;
   /** In the order in which they are shown. */
   facts: { label: FactLabel; text: string }[];
-  /** Absent if the number says nothing: every runbook starts with the same one. */
+  /** Absent if the number says nothing: every runbook starts with the same one, and a submitter may give none. */
   confidence: string | undefined;
   /** Most urgent first. */
   notices: Notice[];
@@ -59,6 +59,7 @@ export function describePlan(context: PlanContext): PlanDescription {
   const cluster = account === undefined || plan.steps.some(isInCluster) ? context.cluster : undefined;
   const hosts = [...new Set(plan.steps.flatMap((step) => getHost(step) ?? []))].join(', ');
   const container = target.container === undefined ? '' : `, container ${target.container}`;
+  const hasConfidence = plan.confidence > 0 && !plan.runbook && !plan.inputs;
   const facts: [FactLabel, string | undefined][] = [
     ['Cluster', cluster],
     ['Account', account],
@@ -67,13 +68,13 @@ export function describePlan(context: PlanContext): PlanDescription {
     ['Target', target.kind === 'Runbook' ? undefined : `${formatResource(target)}${container}`],
     ['Cause', plan.rootCause],
     ['Origin', describeOrigin(context)],
-    ['Values', describeSources(plan.sources)],
+    ['Values', plan.inputs ? undefined : describeSources(plan.sources)],
     ['Impact', describeImpact(plan)],
   ];
   return {
     location: [cluster, account, hosts].filter(Boolean).join(', '),
     facts: facts.flatMap(([label, text]) => (text ? { label, text } : [])),
-    confidence: plan.runbook || plan.inputs ? undefined : `${Math.round(plan.confidence * 100)}% confidence`,
+    confidence: hasConfidence ? `${Math.round(plan.confidence * 100)}% confidence` : undefined,
     notices: listNotices(context),
     steps: describeSteps(plan),
     changes: listChanges(context),

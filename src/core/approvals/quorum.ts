@@ -100,7 +100,8 @@ function countIndependentVotes(users: readonly User[], authors: readonly string[
 
 function suggestRemedy({ approvers, isSingleApproverOn }: Roster, terms: QuorumTerms, proposal: Proposal): string {
   const only = getOnlyApprover(approvers);
-  const turnOn = 'turn on single-approver mode with `mendgate config set workflow singleApprover=true`';
+  const turnOn =
+    'turn on single-approver mode under Settings > Approvers, or with `mendgate config set workflow singleApprover=true`';
   if (only !== undefined && only === terms.onlyApprover) return `To approve it alone, ${turnOn}.`;
   const again = `reject this plan and ${proposal.submission ? 'submit it' : 'investigate'} again`;
   if (only === undefined)

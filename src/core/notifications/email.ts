@@ -193,7 +193,10 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
       ...(omitted > 0 ? [`… (+${omitted})`] : []),
       ...(approvalRequest.citations ?? []).map(formatCitation),
     ],
-    facts: description.facts.map(({ label, text }) => `${label}: ${text}`),
+    facts: [
+      ...description.facts.map(({ label, text }) => `${label}: ${text}`),
+      [`Risk: ${approvalRequest.plan.action.risk}`, description.confidence].filter(Boolean).join(', '),
+    ],
     steps: description.steps,
     changes: context.changes,
     diff: excerptChanges(description),

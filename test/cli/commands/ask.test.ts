@@ -16,6 +16,6 @@ test('`incidents ask` prints the steps, and then the answer with its quotes and 
   await server.drain();
   const { code, stdout, stderr } = await running;
   expect({ code, stderr }).toEqual({ code: 0, stderr: '1. Read deployment/shop/cart\n2. Answer\n' });
-  for (const part of ['It runs out of memory. [1]', 'OOMKilled', "Proposed for approval"])
+  for (const part of ['It runs out of memory. [1]', 'OOMKilled', 'Proposed for approval'])
     expect(stdout).toContain(part);
 });
