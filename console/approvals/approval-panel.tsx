@@ -17,7 +17,7 @@ import { isBarredAuthor } from '../view-models/approvals.ts';
 
 interface ApprovalPanelProps {
   approvalRequest: ApprovalDetails;
-  /** Leaves out the cause and severity, which the incident's summary shows. */
+  /** Leaves out the cause, severity and blocker, which the incident's summary shows. */
   isInIncident?: boolean;
 }
 
@@ -27,6 +27,7 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
   const { plan, blocker } = approvalRequest;
   const description = describePlan(approvalRequest);
   const facts = description.facts.filter(({ label }) => label !== 'Cause' && label !== 'Severity');
+  const notices = description.notices.filter(({ text }) => text !== blocker);
   const isAuthor = isBarredAuthor(approvalRequest, me.id);
   const hasApproved = approvalRequest.approvals.includes(me.id);
   return (
@@ -34,7 +35,7 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
       <SpaceBetween size="s">
         <PlanFacts
           plan={plan}
-          description={isInIncident ? { ...description, facts } : description}
+          description={isInIncident ? { ...description, facts, notices } : description}
           title={
             <RouterLink href={`/incidents/${approvalRequest.incident}/resolution`} fontSize="heading-m">
               <InlineText text={plan.title} />

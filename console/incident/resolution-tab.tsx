@@ -99,7 +99,7 @@ function RemediationSection({
 function ProposalView({ details, proposal }: { details: IncidentDetails; proposal: Proposal }): ReactNode {
   return (
     <SpaceBetween size="l">
-      <PlanView {...proposal} confirmation={undefined} />
+      <PlanView {...proposal} />
       <Decisions details={details} proposal={proposal} />
       <Operations operations={details.operations.filter((item) => item.proposal === proposal.id)} />
     </SpaceBetween>

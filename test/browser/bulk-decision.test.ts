@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ApprovalList } from '../../src/contracts/api/approvals.ts';
-import { allowPageErrors, failedRequest, findAccessibilityViolations, setUpBrowser } from './browser.ts';
 import { runCli } from '../process/server-process.ts';
+import { allowPageErrors, failedRequest, findAccessibilityViolations, setUpBrowser } from './browser.ts';
 import { signInToConsole, startDemoServer } from './demo-server.ts';
 
 const browser = setUpBrowser();

@@ -2,7 +2,7 @@ import type { Severity } from '../alerts/alert.ts';
 import { formatAwsLocation, formatResource } from '../common/resource.ts';
 import { type DryRunResult, describeSteps, needsManualCommit, type Plan } from './plan.ts';
 import type { PolicyDecision } from './policy.ts';
-import type { Confirmation } from './remediation.ts';
+import type { ApprovalRequest, Confirmation } from './remediation.ts';
 import { isIrreversible, type PlanStep } from './step.ts';
 import { describeSources } from './value-source.ts';
 
@@ -13,6 +13,8 @@ export interface PlanContext {
   severity?: Severity | undefined;
   dryRun?: DryRunResult | null | undefined;
   policy?: PolicyDecision | null | undefined;
+  /** Only a request has a `kind`. The `confirmation` of a proposal may have been answered long ago. */
+  kind?: ApprovalRequest['kind'];
   confirmation?: Confirmation | undefined;
   submittedBy?: string | undefined;
   askedBy?: string[] | undefined;
@@ -127,8 +129,9 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanCont
   return notices.flatMap(([level, title, text]) => (text ? { level, title, text } : []));
 }
 
-function listChanges({ plan, confirmation }: PlanContext): Change[] {
-  if (confirmation?.command !== undefined) return [{ label: 'Command', text: confirmation.command }];
+function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
+  if (kind === 'confirmation' && confirmation?.command !== undefined)
+    return [{ label: 'Command', text: confirmation.command }];
   return [
     { label: 'Diff', text: plan.diff, isDiff: true },
     { label: 'Commands', text: plan.runbook ? plan.preview : '' },

@@ -61,7 +61,8 @@ function describeActive(facts: OverviewFacts): Progress {
     const { label, text } = describeRequest(request, asked.plan);
     const others = requests.length > 1 ? ` ${requests.length} requests are waiting in total.` : '';
     const commands = requests.slice(0, 3).map(({ code }) => formatCommand('mendgate approvals show', code));
-    return { state: 'pending', label, text: (request.blocker ?? text) + others, commands };
+    const blocker = requests.find((item) => item.blocker)?.blocker;
+    return { state: 'pending', label, text: (blocker ?? text) + others, commands };
   }
   if (facts.incident.review)
     return { state: 'pending', label: 'Waiting for review', text: 'Confirm or correct the triage to continue.' };

@@ -156,8 +156,8 @@ async function describeAnswer(
   return { title, facts, ...(plan?.status === 'unconfirmed' && { fix: { incident, question } }) };
 }
 
-function formatChange({ confirmation }: ApprovalRequest, plan: Plan): string {
-  const { steps, changes } = describePlan({ plan, confirmation });
+function formatChange({ kind, confirmation }: ApprovalRequest, plan: Plan): string {
+  const { steps, changes } = describePlan({ plan, kind, confirmation });
   const list = confirmation?.command === undefined ? steps.map(sanitizeLine).join('\n') : '';
   return redactText(sanitizeText([list, ...changes.map(({ text }) => text)].join('\n\n'))).trim();
 }
