@@ -49,8 +49,24 @@ const templateVariables = {
    */
   ended: ['name', 'location', 'cluster', 'namespace', 'object', 'plan', 'risk', 'code', 'incident', 'outcome'],
   outcome: ['by', 'at'],
-  /** The email about a change to an incident. `{event}` comes from `incident.events`, and `{reason}` can be empty. */
-  incident: ['name', 'event', 'title', 'alert', 'location', 'severity', 'reason', 'incident', 'overview', 'link'],
+  /**
+   * The email about a change to an incident. `{event}` comes from `incident.events`, and `{reason}` can be empty.
+   * `{overview}` includes the cause and the changes, so `{evidence}` and `{changes}` stand for it too.
+   */
+  incident: [
+    'name',
+    'event',
+    'title',
+    'alert',
+    'location',
+    'severity',
+    'reason',
+    'incident',
+    'overview',
+    'evidence',
+    'changes',
+    'link',
+  ],
 } as const;
 
 /** The changes to an incident that users are notified of. */

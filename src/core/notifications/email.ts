@@ -243,7 +243,10 @@ export function renderIncidentEmail(
   return renderEmail({
     language: templates.language,
     subject,
-    paragraphs: paragraphs.filter((paragraph) => paragraph !== '{reason}' || message !== ''),
+    paragraphs: paragraphs
+      .map((paragraph) => (paragraph === '{evidence}' || paragraph === '{changes}' ? '{overview}' : paragraph))
+      .filter((paragraph, index, all) => paragraph !== '{overview}' || all.indexOf(paragraph) === index)
+      .filter((paragraph) => paragraph !== '{reason}' || message !== ''),
     variables: {
       name: user.name,
       event: events[event],
