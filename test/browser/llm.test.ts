@@ -55,7 +55,10 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   await page.getByRole('tab', { name: 'Overview' }).click();
   await page.getByRole('button', { name: 'Approve' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
-  await expectLabeledPlainText(page, 'The container ran out of memory.');
+  // The summary is written after the recovery, and has the same text as the answer.
+  await page.getByRole('heading', { name: 'Summary' }).waitFor();
+  await page.getByText(`The container ran out of memory. ${markup}`).nth(1).waitFor();
+  expect(await page.locator('[src*="evil"], [href*="evil"]').count()).toBe(0);
   await page.goto(`${server.address}/analytics/fixes`);
   await page.getByRole('row', { name: /memory limit too low.*1 of 1 \(100%\)/ }).waitFor();
 }, 300_000);
