@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { DemoScenario } from '../../src/contracts/api/demo.ts';
 import { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { redactionSecretName } from '../../src/contracts/deployment/clusters.ts';
+import { withRedactionKey } from '../../src/core/common/evidence-redactor.ts';
 import { type HttpTestServer, startTestServer } from './support/http.ts';
 import { findPendingApproval } from './support/test-server.ts';
 
@@ -23,12 +25,34 @@ async function runOutage(server: HttpTestServer, scenario: DemoScenario) {
 
 const recovered = { outcome: 'recovered', isFiring: false };
 
-test.for(DemoScenario.exclude(['leak', 'input']).options)(
+test.for(DemoScenario.exclude(['config', 'leak', 'input']).options)(
   'the %s outage is fixed and its alerts resolve',
   async (scenario) => {
     expect(await runOutage(await startTestServer(), scenario)).toEqual(recovered);
   },
 );
+
+test('only the harmful one of five changes is reverted, also when the outage is repeated', async () => {
+  const server = await startTestServer({
+    wrapPorts: (ports) => ({ ...ports, clusters: withRedactionKey(ports.clusters, ports.secrets) }),
+  });
+  await server.ports.secretWriter.put(redactionSecretName, 'key');
+  for (const round of [1, 2]) {
+    const before = server.demo.calls().length;
+    expect(await runOutage(server, 'config'), `round ${round}`).toEqual(recovered);
+    const applied = server.demo
+      .calls()
+      .slice(before)
+      .filter(({ outcome }) => outcome === 'applied');
+    expect(applied.map(({ ref, ops }) => [ref.name, ...ops.filter(({ op }) => op !== 'test')])).toMatchObject([
+      ['checkout-config', { path: '/data/PAYMENT_MODE', value: 'authorize' }],
+      ['checkout', { path: expect.stringContaining('/spec/template/metadata/annotations') }],
+    ]);
+  }
+  // The other scenarios now have a change history too.
+  for (const scenario of ['image', 'memory', 'image'] as const)
+    expect(await runOutage(server, scenario), scenario).toEqual(recovered);
+});
 
 test('the fix for the leak is rolled back and its alerts keep firing', async () => {
   expect(await runOutage(await startTestServer(), 'leak')).toEqual({ outcome: 'rolled_back', isFiring: true });

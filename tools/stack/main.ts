@@ -78,7 +78,11 @@ function addContext(text: string, previous: Options['context']): Options['contex
 
 const options = new Command('npm run emulator --')
   .description('Deploys the AWS stack to a local emulator and runs the demo on it.')
-  .addOption(new Option('--scenario <names...>', 'outages to start').choices(DemoScenario.options).default(['memory']))
+  .addOption(
+    new Option('--scenario <names...>', 'outages to start')
+      .choices(DemoScenario.exclude(['config']).options)
+      .default(['memory']),
+  )
   .option('--no-alerts', 'start the outages without their alerts, to send your own')
   .option('--opensearch <url>', 'an OpenSearch with k-NN, for the knowledge base')
   .option('--models <url>', 'an OpenAI-compatible API that serves the Bedrock calls')

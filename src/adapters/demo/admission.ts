@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import type * as z from 'zod';
+import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { type Container, Deployment, type KubeObject, Pod, Service } from '../../contracts/kubernetes/core.ts';
+import { type Container, Deployment, KubeObject, Pod, Service } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import { applyDeploymentDefaults, applyServiceDefaults, applyTemplateDefaults } from './defaults.ts';
 import * as schemas from './schemas.ts';
@@ -31,6 +31,12 @@ export function admitDeployment(object: KubeObject, before: Deployment): { objec
   if (Number(deployment.spec.minReadySeconds ?? 0) > 0) throwNotSimulated('minReadySeconds', 'remove the field');
   if (replicas > maxReplicas) throwNotSimulated(`more than ${maxReplicas} replicas`, 'use fewer replicas');
   return { object: deployment, warnings: findDuplicateEnvWarnings(containers, 'spec.template.spec.containers') };
+}
+
+/** Validates a ConfigMap update. Throws `Unprocessable` for an invalid field. */
+export function admitConfigMap(object: KubeObject, before: KubeObject): KubeObject {
+  checkImmutableFields(object, before);
+  return parseStrict(KubeObject.extend({ data: z.record(z.string(), z.string()).default({}) }), object);
 }
 
 /** Validates a new Pod and returns its warnings. Throws `Unprocessable` for an invalid field. */

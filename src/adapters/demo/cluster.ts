@@ -22,6 +22,8 @@ export interface DemoDependencies {
   timings: Timings;
 }
 
+const recordedKinds = ['Deployment', 'ReplicaSet', 'Service', 'ConfigMap'] as const;
+
 /** Advances the simulation to the current time and saves any changes. */
 export function catchUp({ store, clock, timings }: DemoDependencies): { controller: ControllerContext; now: number } {
   const now = toMillis(clock.now());
@@ -42,6 +44,20 @@ export function createDemoClient(deps: DemoDependencies, identity: ClusterIdenti
       const { controller, now } = catchUp(deps);
       return listObjects(createClusterView(controller, now), kind, namespace);
     },
+    // The cluster has a change history from the first scenario that needs one.
+    ...(deps.store.clusterState().hasConfigMaps() && {
+      async listObjects(type, { namespace, name }) {
+        const kind = recordedKinds.find(
+          (simulated) => simulated === type.kind && kinds[simulated].group === type.group,
+        );
+        if (kind === undefined) return [];
+        const { controller, now } = catchUp(deps);
+        return listObjects(createClusterView(controller, now), kind).filter(
+          ({ metadata }) =>
+            (namespace ?? metadata.namespace) === metadata.namespace && (name ?? metadata.name) === metadata.name,
+        );
+      },
+    }),
     get: async (ref) => {
       const { controller, now } = catchUp(deps);
       return getObject(createClusterView(controller, now), ref);
@@ -131,7 +147,7 @@ const toObjectRef = ({ kind, metadata: { name, namespace } }: KubeObject): Objec
  */
 function authorize(identity: ClusterIdentity, verb: RecordedCall['verb'], ref: ObjectRef, dryRun: boolean): void {
   const writableKinds = {
-    patch: ['Deployment', 'StatefulSet', 'DaemonSet', 'Service'],
+    patch: ['Deployment', 'StatefulSet', 'DaemonSet', 'Service', 'ConfigMap'],
     create: identity === 'dryRun' ? ['Pod', 'Service'] : ['Service'],
     delete: ['Pod', 'Service'],
     evict: ['Pod'],

@@ -4,7 +4,7 @@ import { buildAlertmanagerPayload } from './alerts.ts';
 import { catchUp, createDemoClient } from './cluster.ts';
 import { getPodTimeline, isPodReady } from './pods/timeline.ts';
 import { resolveScenario, type Scenario, type ScenarioName } from './scenarios.ts';
-import { seedScenario } from './seed.ts';
+import { applyEdits, seedScenario } from './seed.ts';
 import { openDemoStore, type RecordedCall } from './store.ts';
 import { defaultTimings, type Timings } from './timings.ts';
 
@@ -29,6 +29,8 @@ export interface DemoCluster {
   reset(): void;
   /** Replaces the contents of the scenario's namespace with the scenario. */
   seed(scenario: ScenarioName | Scenario): void;
+  /** Makes the `edits` of a scenario that has been seeded. */
+  edit(scenario: Scenario): void;
   /** Returns every write request in order, including rejected ones. */
   calls(): RecordedCall[];
   /** Builds the Alertmanager webhook payload for a scenario, naming its currently failing pods if it is loaded. */
@@ -46,8 +48,9 @@ export interface DemoCluster {
  * Differences from a real cluster:
  * - Other kinds, init containers, `minReadySeconds` and more than 100 replicas throw `Unavailable`.
  * Only Services can be created, and only Services and Pods deleted. A namespace exists while it contains objects.
- * - There is one node with unlimited capacity. Containers fail only as described by `AppRequirements`. Volumes,
- * ConfigMaps and Secrets always exist, exec probes always pass, and `envFrom` is ignored.
+ * - There is one node with unlimited capacity. Containers fail only as described by `AppRequirements`. Volumes
+ * and Secrets always exist, and exec probes always pass. ConfigMaps are simulated only in a namespace that has some, and
+ * a pod reads them once, when it is created.
  * - Restart back-off is shorter. Containers without a memory limit are never OOMKilled, and a leak takes the same time
  * to reach any limit.
  * - The controller reconciles in one pass and emits no events. Flapping pods do not extend the progress deadline.
@@ -82,6 +85,10 @@ export function openDemoCluster(options: DemoClusterOptions): DemoCluster {
         seedScenario(clusterState, resolveScenario(scenario), toMillis(clock.now()), timings);
         return undefined;
       });
+    },
+    edit(scenario) {
+      const { now } = catchUp(deps);
+      store.update((clusterState) => void applyEdits(clusterState, scenario, now, timings));
     },
     calls: () => store.calls(),
     buildAlert(scenario, at) {

@@ -23,23 +23,26 @@ export interface DemoMonitorOptions {
   demo: DemoCluster;
   clock: Clock;
   send(payload: unknown): Promise<unknown>;
+  /** Brings the change history up to date, before and after a scenario's edits. */
+  recordChanges?(): Promise<void>;
   firing?: FiringAlerts;
   save?(firing: FiringAlerts): void;
 }
 
 /** Each outage has its own namespace, so that several can run at once. */
 function getScenario(name: DemoScenario): Scenario {
-  const { namespace, workloads, alert } = scenarios[`demo-${name}`];
+  const { namespace, alert, ...objects }: Scenario = scenarios[`demo-${name}`];
   return {
     namespace: name === 'memory' ? namespace : `${namespace}-${name}`,
-    workloads,
+    ...objects,
     // An alert that started before its previous resolution would be ignored as a replay.
     ...(alert && { alert: { ...alert, secondsAgo: 0 } }),
   };
 }
 
 /** Creates a monitor. Its operations run one at a time, and a resolution that was not delivered is sent again. */
-export function createDemoMonitor({ demo, clock, send, firing = {}, save }: DemoMonitorOptions): DemoMonitor {
+export function createDemoMonitor(options: DemoMonitorOptions): DemoMonitor {
+  const { demo, clock, send, recordChanges, firing = {}, save } = options;
   const inTurn = pLimit(1);
   const resolve = async (name: DemoScenario): Promise<void> => {
     await send(resolvePayload(firing[name], clock.now()));
@@ -55,6 +58,11 @@ export function createDemoMonitor({ demo, clock, send, firing = {}, save }: Demo
     const scenario = getScenario(name);
     if (name in firing) await resolve(name);
     demo.seed(scenario);
+    if (scenario.edits) {
+      await recordChanges?.();
+      demo.edit(scenario);
+      await recordChanges?.();
+    }
     await fire(name);
     return scenario.namespace;
   };

@@ -5,10 +5,10 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import { formatObjectRef, KubeObject, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { WriteOptions } from '../../core/ports.ts';
-import { admitDeployment, admitService, throwNotSimulated } from './admission.ts';
+import { admitConfigMap, admitDeployment, admitService, throwNotSimulated } from './admission.ts';
 import type { ControllerContext } from './controllers/replica-sets.ts';
 import { formatTimestamp } from './identifiers.ts';
-import type { DeploymentRecord, ServiceRecord } from './state.ts';
+import type { ConfigMapRecord, DeploymentRecord, ServiceRecord } from './state.ts';
 import { createClusterView, getObject } from './views/cluster.ts';
 
 /** More than any plan needs. A real API server accepts 10,000. */
@@ -84,11 +84,11 @@ export function patchObject(
   request: { ref: ObjectRef; ops: readonly PatchOp[]; options: WriteOptions },
 ): { response: { object: KubeObject; warnings: string[] }; message: string } {
   const { ref, ops, options } = request;
-  if (ref.kind !== 'Deployment' && ref.kind !== 'Service')
-    return throwNotSimulated(`patch ${ref.kind}`, 'only Deployments and Services can be patched');
+  if (ref.kind !== 'Deployment' && ref.kind !== 'Service' && ref.kind !== 'ConfigMap')
+    return throwNotSimulated(`patch ${ref.kind}`, 'only Deployments, Services and ConfigMaps can be patched');
   const key = `${ref.kind}/${ref.namespace ?? ''}/${ref.name}`;
-  const { deployments, services } = controller.clusterState;
-  const record = ref.kind === 'Deployment' ? deployments.get(key) : services.get(key);
+  const { deployments, services, configMaps } = controller.clusterState;
+  const record = deployments.get(key) ?? services.get(key) ?? configMaps.get(key);
   const before = getObject(createClusterView(controller, now), ref);
   if (record === undefined || before === undefined) {
     const { group, plural } = kinds[ref.kind];
@@ -110,7 +110,7 @@ export function patchObject(
   const stored = record.object;
   const annotationsChanged =
     record.is === 'Deployment' && !isDeepStrictEqual(object.metadata.annotations, stored.metadata.annotations);
-  const specChanged = !isDeepStrictEqual(object.spec, stored.spec) || annotationsChanged;
+  const specChanged = !isDeepStrictEqual([object.spec, object.data], [stored.spec, stored.data]) || annotationsChanged;
   const metadataChanged =
     !isDeepStrictEqual(object.metadata.labels, stored.metadata.labels) ||
     !isDeepStrictEqual(object.metadata.annotations, stored.metadata.annotations);
@@ -149,13 +149,16 @@ const preserveRevision = (object: KubeObject, before: KubeObject) => {
 };
 
 function admitUpdate(
-  record: DeploymentRecord | ServiceRecord,
+  record: DeploymentRecord | ServiceRecord | ConfigMapRecord,
   after: KubeObject,
 ): { object: KubeObject; warnings: string[] } {
   const { object, warnings } =
     record.is === 'Deployment'
       ? admitDeployment(after, record.object)
-      : { object: admitService(after, record.object), warnings: [] };
+      : {
+          object: record.is === 'Service' ? admitService(after, record.object) : admitConfigMap(after, record.object),
+          warnings: [],
+        };
   // Ignore changes to the status subresource and to server-managed metadata.
   const { status: _status, ...content } = object as KubeObject & { status?: unknown };
   const { annotations, labels } = content.metadata;

@@ -16,6 +16,10 @@ export interface WorkloadSeed {
 export interface Scenario {
   namespace: string;
   workloads: WorkloadSeed[];
+  /** The data of each ConfigMap. */
+  configMaps?: Record<string, Record<string, string>>;
+  /** Changes that cause the outage after the scenario is loaded. `by` is the field manager, and `path` a JSON Pointer. */
+  edits?: { by: string; kind: 'Deployment' | 'ConfigMap'; name: string; path: string; value: unknown }[];
   /** Omitted for a healthy scenario. */
   alert?: { workload: string; alertname: string; summary: string; description: string; secondsAgo: number };
 }
@@ -91,9 +95,51 @@ const stuckRollout = (workload: string) => ({
   secondsAgo: 120,
 });
 
+/** Builds a release of an application that reads its settings from the ConfigMap `NAME-config`. */
+const buildRelease = (name: string, version: string): PodTemplate =>
+  buildAppTemplate(name, {
+    image: `registry.example/shop/${name}:${version}`,
+    envFrom: [{ configMapRef: { name: `${name}-config` } }],
+  });
+const configuredWorkload = (name: string, requirements: AppRequirements = {}): WorkloadSeed => ({
+  name,
+  replicas: 2,
+  revisions: [{ secondsAgo: 9 * day, template: buildRelease(name, '1.4.2') }],
+  requirements: { listensOn: 8080, ...requirements },
+});
+
 /** The built-in scenarios. */
 export const scenarios = {
   'demo-healthy': { namespace: 'shop', workloads: [cart, web, checkout, search] },
+  /** A typo in a ConfigMap has no effect until a harmless release restarts the pods, so the release looks guilty. */
+  'demo-config': {
+    namespace: 'shop',
+    workloads: [
+      cart,
+      search,
+      configuredWorkload('web'),
+      configuredWorkload('checkout', {
+        setting: { configMap: 'checkout-config', key: 'PAYMENT_MODE', accepted: ['authorize', 'capture'] },
+      }),
+    ],
+    configMaps: {
+      'checkout-config': { PAYMENT_MODE: 'authorize', CURRENCY: 'EUR', LOG_LEVEL: 'info' },
+      'web-config': { BANNER: 'Welcome', PAGE_SIZE: '24' },
+    },
+    edits: [
+      { by: 'kubectl-patch', kind: 'ConfigMap', name: 'web-config', path: '/data/BANNER', value: 'Winter sale' },
+      { by: 'kubectl-edit', kind: 'ConfigMap', name: 'checkout-config', path: '/data/PAYMENT_MODE', value: 'captrue' },
+      { by: 'kubectl-patch', kind: 'Deployment', name: 'search', path: '/spec/replicas', value: 3 },
+      ...['web', 'checkout'].map((name) => ({
+        by: 'deploy-pipeline',
+        kind: 'Deployment' as const,
+        name,
+        path: '/spec/template',
+        value: buildRelease(name, '1.4.3'),
+      })),
+    ],
+    alert: crashLooping('checkout'),
+  },
   /** `cart` needs 100Mi but is limited to 64Mi. Doubling the limit fixes it. */
   'demo-memory': buildShopScenario(
     {

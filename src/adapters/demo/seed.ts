@@ -1,7 +1,9 @@
+import { Json } from '../../contracts/common/json.ts';
 import { Deployment, type PodTemplate, Service } from '../../contracts/kubernetes/core.ts';
 import { advanceSimulation } from './controllers/deployment.ts';
 import { applyDeploymentDefaults, applyServiceDefaults, applyTemplateDefaults } from './defaults.ts';
 import { formatTimestamp, generateClusterIp, generateUid } from './identifiers.ts';
+import { patchObject } from './patch.ts';
 import type { Behavior } from './pods/behavior.ts';
 import type { Scenario } from './scenarios.ts';
 import { type DemoState, getNamespacedName } from './state.ts';
@@ -123,6 +125,13 @@ export function seedScenario(clusterState: DemoState, scenario: Scenario, now: n
   const { namespace, workloads } = scenario;
   for (const record of clusterState.listRecords())
     if (getNamespacedName(record).namespace === namespace) clusterState.remove(record);
+  const createdAt = now - Math.max(0, ...workloads.map(({ revisions }) => revisions[0]?.secondsAgo ?? 0)) * 1000;
+  for (const [name, data] of Object.entries(scenario.configMaps ?? {})) {
+    const uid = generateUid('ConfigMap', namespace, name, ++clusterState.objectCounter);
+    const metadata = { name, namespace, uid, creationTimestamp: formatTimestamp(createdAt) };
+    const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { ...data } };
+    clusterState.add({ is: 'ConfigMap', object, changedAt: now, writes: 0 });
+  }
   const revisions = workloads
     .flatMap((workload) =>
       workload.revisions.map(({ secondsAgo, template }, index) => ({
@@ -150,5 +159,22 @@ export function seedScenario(clusterState: DemoState, scenario: Scenario, now: n
       createService(clusterState, { namespace, name, port: 80, targetPort: 'http' }, at);
     }
   }
+  advanceSimulation({ clusterState, timings }, now);
+}
+
+/** Makes the edits of a loaded scenario as their authors would, and starts the rollouts that follow from them. */
+export function applyEdits(
+  clusterState: DemoState,
+  { namespace, edits = [] }: Scenario,
+  now: number,
+  timings: Timings,
+): void {
+  const controller = { clusterState, timings: { ...timings, controller: 0 } };
+  for (const { by: manager, kind, name, path, value } of edits)
+    patchObject(controller, now, {
+      ref: { kind, namespace, name },
+      ops: [{ op: 'add', path, value: Json.parse(value) }],
+      options: { manager, dryRun: false },
+    });
   advanceSimulation({ clusterState, timings }, now);
 }

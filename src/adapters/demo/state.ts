@@ -1,4 +1,4 @@
-import type { Deployment, PodTemplate, Service } from '../../contracts/kubernetes/core.ts';
+import type { Deployment, KubeObject, PodTemplate, Service } from '../../contracts/kubernetes/core.ts';
 import type { Behavior } from './pods/behavior.ts';
 
 /** A stored Deployment and its controller state. Times in all records are epoch milliseconds. */
@@ -77,8 +77,16 @@ export interface ServiceRecord {
   writes: number;
 }
 
+/** A stored ConfigMap. */
+export interface ConfigMapRecord {
+  is: 'ConfigMap';
+  object: KubeObject & { data: Record<string, string> };
+  changedAt: number;
+  writes: number;
+}
+
 /** Any record in the demo database. */
-export type StoredRecord = DeploymentRecord | ReplicaSetRecord | PodRecord | ServiceRecord;
+export type StoredRecord = DeploymentRecord | ReplicaSetRecord | PodRecord | ServiceRecord | ConfigMapRecord;
 
 /** The stored state of the demo cluster. Status, events, logs and EndpointSlices are computed from it and the time. */
 export class DemoState {
@@ -86,6 +94,7 @@ export class DemoState {
   readonly replicaSets = new Map<string, ReplicaSetRecord>();
   readonly pods = new Map<string, PodRecord>();
   readonly services = new Map<string, ServiceRecord>();
+  readonly configMaps = new Map<string, ConfigMapRecord>();
   /** Incremented for every new object, so that a recreated object gets a new UID. */
   objectCounter = 0;
 
@@ -94,11 +103,13 @@ export class DemoState {
     if (record.is === 'Deployment') this.deployments.set(key, record);
     else if (record.is === 'ReplicaSet') this.replicaSets.set(key, record);
     else if (record.is === 'Pod') this.pods.set(key, record);
+    else if (record.is === 'ConfigMap') this.configMaps.set(key, record);
     else this.services.set(key, record);
   }
 
   remove(record: StoredRecord): void {
-    for (const map of [this.deployments, this.replicaSets, this.pods, this.services]) map.delete(getRecordKey(record));
+    for (const map of [this.deployments, this.replicaSets, this.pods, this.services, this.configMaps])
+      map.delete(getRecordKey(record));
   }
 
   listRecords(): StoredRecord[] {
@@ -107,6 +118,7 @@ export class DemoState {
       ...this.replicaSets.values(),
       ...this.pods.values(),
       ...this.services.values(),
+      ...this.configMaps.values(),
     ];
   }
 
@@ -120,6 +132,13 @@ export class DemoState {
     const { namespace, name } = object.metadata;
     return [...this.pods.values()].filter(
       (pod) => pod.namespace === namespace && pod.deployment === name && pod.deletedAt === undefined,
+    );
+  }
+
+  /** Without any, pods can refer to every ConfigMap, so an empty list would be wrong. */
+  hasConfigMaps(namespace?: string): boolean {
+    return [...this.configMaps.values()].some(
+      ({ object }) => namespace === undefined || object.metadata.namespace === namespace,
     );
   }
 

@@ -4,11 +4,22 @@ import { SampleHistoryResponse } from './analytics.ts';
 import { defineRoutes } from './routes/route.ts';
 
 /** An outage that can be started in the demo cluster. */
-export const DemoScenario = z.enum(['memory', 'image', 'variable', 'input', 'probe', 'revision', 'command', 'leak']);
+export const DemoScenario = z.enum([
+  'config',
+  'memory',
+  'image',
+  'variable',
+  'input',
+  'probe',
+  'revision',
+  'command',
+  'leak',
+]);
 export type DemoScenario = z.infer<typeof DemoScenario>;
 
 /** What happens in each scenario. */
 export const demoDescriptions: Readonly<Record<DemoScenario, string>> = {
+  config: 'Five changes, one mistake: a ConfigMap edit crashes checkout, and only it is reverted',
   memory: 'OOMKilled: cart has outgrown its memory limit',
   image: 'ImagePullBackOff: checkout uses a tag that does not exist',
   variable: 'CrashLoopBackOff: checkout lost an environment variable',

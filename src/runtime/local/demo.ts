@@ -8,6 +8,7 @@ import { writePrivateFile } from '../../adapters/filesystem/private-file.ts';
 import { systemClock } from '../../adapters/shared/system-clock.ts';
 import { DemoScenario } from '../../contracts/api/demo.ts';
 import { demoMetadata, isDemoDocument } from '../../contracts/knowledge/document.ts';
+import { recordCluster } from '../../core/history/record-cluster.ts';
 import { hasOwnDocuments, requestRemoval, scanDocuments } from '../../core/knowledge/documents.ts';
 import { getDataset } from '../../core/learning/fixes.ts';
 import type { Ports } from '../../core/ports.ts';
@@ -21,6 +22,7 @@ import { findPackageRoot } from './package-root.ts';
 import { sendAlertPayload } from './webhook-client.ts';
 
 const evaluationIntervalMs = 2000;
+const maxRecordAttempts = 20;
 const sampleFolder = 'examples/knowledge/';
 const StoredAlerts = z.partialRecord(DemoScenario, z.unknown());
 
@@ -52,13 +54,27 @@ export async function removeDemoKnowledge(
   }
 }
 
+/** Reads the demo cluster into the change history now, instead of at the next scheduled read. */
+export async function recordDemoChanges(ports: Ports): Promise<void> {
+  const ref = { tenant: defaultTenant, cluster: 'demo' };
+  const client = await ports.clusters.open(ref.cluster, 'reader');
+  const { value: settings } = await ports.settings.read(ref.tenant, 'history');
+  const request = { ...ref, client, settings, namespaces: undefined, isForIncident: true };
+  for (let attempt = 0; settings.enabled && attempt < maxRecordAttempts; attempt++) {
+    const recording = await loadItem(ports.store, schemas.recording, keys.recording(ref.tenant, ref.cluster));
+    if ((await recordCluster(ports, { ...request, recording })) !== 'busy') return;
+    await ports.timer.sleep(0.5);
+  }
+}
+
 /** Creates a monitor that posts to the Alertmanager webhook of the server that uses the data directory. */
-export function openDemoMonitor(demo: DemoCluster, data: string): DemoMonitor {
+export function openDemoMonitor(demo: DemoCluster, data: string, getPorts: () => Ports): DemoMonitor {
   const file = join(data, 'demo-alerts.json');
   return createDemoMonitor({
     demo,
     clock: systemClock,
     send: (payload) => sendAlertPayload({ data, source: 'alertmanager', bytes: Buffer.from(JSON.stringify(payload)) }),
+    recordChanges: () => recordDemoChanges(getPorts()),
     firing: existsSync(file) ? StoredAlerts.parse(JSON.parse(readFileSync(file, 'utf8'))) : {},
     save: (firing) => writePrivateFile(file, JSON.stringify(firing)),
   });

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createAesEncryptor } from '../../adapters/crypto/aes-encryptor.ts';
 import { openDemoCluster } from '../../adapters/demo/index.ts';
+import type { DemoMonitor } from '../../adapters/demo/monitor.ts';
 import { openDataDirectory } from '../../adapters/filesystem/data-directory.ts';
 import { assertConfigDirectory, readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
 import { assertRoomForKnowledge } from '../../adapters/filesystem/disk-check.ts';
@@ -116,12 +117,18 @@ export interface ServerHandle {
   stop(): Promise<void>;
 }
 
+const demoStabilitySeconds = 30;
+
 async function resolveOptions(options: StartOptions) {
   const bundledDir = join(findPackageRoot(), 'layers', 'default-config');
   if (options.defaultConfig !== undefined) assertConfigDirectory(options.defaultConfig);
   const defaults = readDefaultConfig(options.defaultConfig ?? bundledDir, bundledDir);
   assertValidPolicy(defaults.config.policy);
   assertValidRules(defaults.config.rules);
+  // Simulated pods fail within 25 seconds or never. A server with real targets keeps the full window.
+  const hasRealTargets = (options.clusters ?? []).length > 0 || options.aws?.awsRegion !== undefined;
+  if (options.demo && !hasRealTargets && options.defaultConfig === undefined)
+    defaults.config.recovery = { ...defaults.config.recovery, stabilityWindowSeconds: demoStabilitySeconds };
   return {
     ...defaults,
     aws: readAwsAccess(options.aws ?? {}),
@@ -167,7 +174,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     const demo = options.demo ? openDemoCluster({ path: demoPath, clock }) : undefined;
     if (demo !== undefined) cleanups.push(() => demo.close());
     if (options.demoReset) demo?.reset();
-    const monitor = demo && openDemoMonitor(demo, directory.path);
+    const monitor: DemoMonitor | undefined = demo && openDemoMonitor(demo, directory.path, () => ports);
     const clusters = createLocalClusters(demo, options.clusters ?? []);
     const connectedClusters = describeClusters(options.demo, options.clusters ?? []);
     // Report kubeconfig errors early but keep running: alerts are still accepted, and the file can be fixed without a
@@ -210,7 +217,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       clusters: withRedactionKey(clusters, secrets),
       connectedClusters,
       listClusterSources: (id) => listClusterSources(options.clusters ?? [], id),
-      recordsChanges: (options.clusters ?? []).length > 0,
+      recordsChanges: connectedClusters.length > 0,
       aws,
       hostAccess: options.hostAccess,
       llm,

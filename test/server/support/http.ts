@@ -4,6 +4,7 @@ import { createDemoMonitor, type DemoMonitor } from '../../../src/adapters/demo/
 import { Problem } from '../../../src/contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
+import { recordDemoChanges } from '../../../src/runtime/local/demo.ts';
 import { startHttpServer } from '../../../src/runtime/local/http/server.ts';
 import {
   createTestServer,
@@ -47,7 +48,12 @@ export interface HttpTestServer extends TestServer {
 export async function startTestServer(options: TestServerOptions = {}): Promise<HttpTestServer> {
   const server = await createTestServer(options);
   const onError = (operation: string, error: unknown) => void server.errors.push(`${operation}: ${error}`);
-  const monitor = createDemoMonitor({ demo: server.demo, clock: server, send: (payload) => deliver(payload) });
+  const monitor = createDemoMonitor({
+    demo: server.demo,
+    clock: server,
+    send: (payload) => deliver(payload),
+    recordChanges: () => recordDemoChanges(server.ports),
+  });
   server.ports.site.startDemo = monitor.start;
   const metrics = server.telemetry && { telemetry: server.telemetry, isExposed: false };
   const httpServer = await startHttpServer(server.ports, 0, onError, server.sockets, undefined, metrics);

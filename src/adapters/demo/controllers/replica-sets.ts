@@ -107,6 +107,12 @@ export function createPod({ clusterState }: ControllerContext, set: ReplicaSetRe
   clusterState.objectCounter += 1;
   const uid = generateUid('Pod', set.namespace, set.name, clusterState.objectCounter);
   const deployment = clusterState.deployments.get(`Deployment/${set.namespace}/${set.deployment}`);
+  const behavior = structuredClone(deployment?.behavior ?? {});
+  for (const { setting } of Object.values(behavior))
+    if (setting)
+      setting.value = clusterState.configMaps.get(`ConfigMap/${set.namespace}/${setting.configMap}`)?.object.data[
+        setting.key
+      ];
   clusterState.add({
     is: 'Pod',
     namespace: set.namespace,
@@ -115,7 +121,7 @@ export function createPod({ clusterState }: ControllerContext, set: ReplicaSetRe
     deployment: set.deployment,
     replicaSet: set.name,
     template: set.template,
-    behavior: deployment?.behavior ?? {},
+    behavior,
     createdAt: at,
   });
 }

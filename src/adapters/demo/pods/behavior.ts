@@ -11,6 +11,8 @@ export interface AppRequirements {
   since?: number;
   /** Required environment variables. */
   env?: readonly string[];
+  /** A key of a ConfigMap that is read at startup, with the values that it accepts. `value` is what a pod has read. */
+  setting?: { configMap: string; key: string; accepted: readonly string[]; value?: string | undefined };
   /** If set, other images cannot be pulled, except `crashingImages`. */
   validImages?: readonly string[];
   /** Images that can be pulled but crash at startup. */
@@ -39,6 +41,7 @@ export type ContainerFailure =
   | { is: 'start'; program: string }
   | { is: 'crash' }
   | { is: 'variable'; variable: string }
+  | { is: 'setting'; key: string; value: string }
   | { is: 'memory' }
   | { is: 'leak' }
   | { is: 'probes'; probes: FailingProbe[] };
@@ -57,6 +60,8 @@ export function findContainerFailure(
   if (crashes) return { is: 'crash' };
   const variable = (requirements.env ?? []).find((name) => !hasEnvVar(container, name));
   if (variable !== undefined) return { is: 'variable', variable };
+  const { key = '', value = '', accepted } = requirements.setting ?? {};
+  if (accepted?.includes(value) === false) return { is: 'setting', key, value };
   const limit = parseQuantity(container.resources?.limits?.memory);
   const memory = parseQuantity(requirements.memory);
   if (limit !== undefined && memory !== undefined && memory > limit) return { is: 'memory' };

@@ -113,6 +113,11 @@ function buildExitLines(timeline: ContainerTimeline, run: Attempt): string[] {
         `${at} FATAL configuration: required environment variable ${timeline.failure.variable} is not set`,
         `${at} INFO exiting with status 1`,
       ];
+    case 'setting':
+      return [
+        `${at} FATAL configuration: invalid value "${timeline.failure.value}" for ${timeline.failure.key}`,
+        `${at} INFO exiting with status 1`,
+      ];
     case 'crash':
       return [
         `${at} FATAL unhandled exception, exiting with status 1`,

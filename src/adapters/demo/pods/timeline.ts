@@ -75,6 +75,7 @@ function buildContainerTimeline(options: {
       return build(0, { first: never, later: never });
     case 'crash':
     case 'variable':
+    case 'setting':
       return build(timings.crash, { first: never, later: never });
     case 'memory':
       return build(timings.outOfMemory, { first: since > from ? readyAfter : never, later: never });

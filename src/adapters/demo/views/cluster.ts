@@ -1,6 +1,7 @@
 import type { Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import { throwNotSimulated } from '../admission.ts';
 import type { ControllerContext } from '../controllers/replica-sets.ts';
+import { formatResourceVersion } from '../identifiers.ts';
 import { listPodEvents } from '../pods/events.ts';
 import { renderPod } from '../pods/status.ts';
 import type { PodRecord } from '../state.ts';
@@ -44,21 +45,26 @@ export function createClusterView(controller: ControllerContext, now: number): C
 
 /** Lists the objects of a kind, sorted by namespace and name. */
 export function listObjects(view: ClusterView, kind: Kind, namespace?: string): KubeObject[] {
-  return renderObjects(view, kind)
+  return renderObjects(view, kind, namespace)
     .filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace)
     .sort((a, b) => (toSortKey(a) < toSortKey(b) ? -1 : 1));
 }
 
 /** Returns an object, or undefined if it does not exist. */
 export const getObject = (view: ClusterView, ref: ObjectRef): KubeObject | undefined =>
-  renderObjects(view, ref.kind).find(
+  renderObjects(view, ref.kind, ref.namespace).find(
     ({ metadata }) => metadata.name === ref.name && metadata.namespace === ref.namespace,
   );
 
 const toSortKey = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name}`;
 
-function renderObjects({ controller, now, pod }: ClusterView, kind: Kind): KubeObject[] {
+function renderObjects({ controller, now, pod }: ClusterView, kind: Kind, namespace?: string): KubeObject[] {
   const { clusterState, timings } = controller;
+  if (kind === 'ConfigMap' && clusterState.hasConfigMaps(namespace))
+    return [...clusterState.configMaps.values()].map(({ object, changedAt, writes }) => ({
+      ...structuredClone(object),
+      metadata: { ...structuredClone(object.metadata), resourceVersion: formatResourceVersion(changedAt, writes) },
+    }));
   switch (kind) {
     case 'Deployment':
       return [...clusterState.deployments.values()].map((record) => renderDeployment(controller, record, now));
