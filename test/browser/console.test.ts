@@ -23,7 +23,8 @@ describe('error handling', () => {
           })
         : route.continue(),
     );
-    await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
+    await page.goto(`${server.address}/incidents/${approvalRequest.incident.slice(0, 12)}`);
+    await page.waitForURL(`**/incidents/${approvalRequest.incident}/overview`);
     await page.getByText('Progress could not be loaded').waitFor();
     await page.getByText('the disk is full. Make room.').waitFor();
     await page.getByRole('heading', { name: 'Findings' }).waitFor();

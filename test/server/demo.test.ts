@@ -12,7 +12,9 @@ async function runOutage(server: HttpTestServer, scenario: DemoScenario) {
   const request = await server.until('an approval request', () => findPendingApproval(server));
   await server.until('the incident to end', async () => {
     const next = await findPendingApproval(server);
-    if (next) await server.decide(next, { as: 'ada', body: { verdict: 'approved', planHash: next.planHash } });
+    // A high-risk plan needs two approvals.
+    const as = next?.approvals.length ? 'owner' : 'ada';
+    if (next) await server.decide(next, { as, body: { verdict: 'approved', planHash: next.planHash } });
     await server.monitor.evaluate();
     return (await server.incidents()).find(
       ({ id, status }) => id === request.incident && ['recovered', 'escalated'].includes(status),

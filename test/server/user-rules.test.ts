@@ -55,6 +55,8 @@ test('a rule opens a finding and proposes its runbook, and an invalid rule is no
   await server.answer(request);
   await server.until('the write', async () => api.listWrites()[0]);
   expect(api.listWrites()).toEqual(['POST /warm']);
+  const { body } = await save([rule, { ...rule, id: 'typo', runbook: 'wram' }], 1);
+  expect(body.warnings).toEqual(['Rule typo names the runbook wram, which does not exist.']);
 });
 
 test('a rule on a ready workload escalates with its advice and runbook', async () => {

@@ -20,10 +20,13 @@ export async function waitForSubmission(
   incident: string,
   { seconds, signal, onStatus }: WaitOptions,
 ): Promise<SubmissionStatus> {
+  const params = { incident };
   const deadline = Date.now() + seconds * 1000;
   for (let delay = firstPollMs; ; delay = Math.min(delay * 2, maxPollMs)) {
     try {
-      const status = await client.call('get-incident-proposals', { params: { incident } });
+      const status = await client.call('get-incident-proposals', { params });
+      // A prefix could become ambiguous during the wait.
+      params.incident = status.incident;
       onStatus?.(status);
       if (status.done || Date.now() >= deadline) return status;
     } catch (error) {

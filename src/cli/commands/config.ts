@@ -1,8 +1,10 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { sanitizeLine } from '../../contracts/common/text.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
 import { defineCommand } from '../define-command.ts';
 import { readSettingText } from '../options.ts';
+import { printStderr } from '../output/terminal.ts';
 
 /** The `config` commands. */
 export const configCommand = defineCommand({
@@ -31,7 +33,13 @@ export const configCommand = defineCommand({
           values.length === 1 && !assignment.test(first)
             ? readSettingText(name, first)
             : JSON.stringify(values.reduce<unknown>(assign, document));
-        return client.call('put-setting', { params: { name }, body: new Blob([text]), ifMatch: `"${version}"` });
+        const saved = await client.call('put-setting', {
+          params: { name },
+          body: new Blob([text]),
+          ifMatch: `"${version}"`,
+        });
+        for (const warning of saved.warnings ?? []) printStderr(`Warning: ${sanitizeLine(warning)}`);
+        return saved;
       },
     }),
   ],

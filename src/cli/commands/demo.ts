@@ -5,7 +5,7 @@ import { printLine, printTable } from '../output/terminal.ts';
 /** The `demo` commands. */
 export const demoCommand = defineCommand({
   usage: 'demo',
-  examples: ['demo list', 'demo start image'],
+  examples: ['demo list', 'demo start config'],
   commands: [
     defineCommand({
       usage: 'list',
@@ -28,7 +28,7 @@ export const demoCommand = defineCommand({
       usage: 'start <scenario>',
       description: 'Start an outage on a running demo server',
       arguments: { scenario: { description: 'Scenario name', choices: DemoScenario.options } },
-      examples: ['demo start image', 'demo start leak'],
+      examples: ['demo start config', 'demo start leak'],
       run: ({ client, args: { scenario } }) =>
         client.call('start-demo', { body: { scenario: scenario as DemoScenario } }),
       print({ namespace }, { commandPrefix, args: { scenario } }) {

@@ -273,9 +273,16 @@ function printAccess(server: ServerHandle, options: StartOptions, { data, comman
     printStderr('  Warning: links work only on this host. Add a proxy with TLS, and set --url to its address.');
 }
 
-function printFeatures(server: ServerHandle, options: StartOptions, { demo, clusters = [] }: ServerOptions): void {
+function printFeatures(
+  server: ServerHandle,
+  options: StartOptions,
+  { demo, command, clusters = [] }: ServerOptions,
+): void {
   printLine(`  LLM       ${server.models.join(', ') || 'none (to add one, see docs/guides/connect-llm.md)'}`);
-  if (demo) printLine('  cluster   demo (simulated; no real resources are changed)');
+  if (demo) {
+    printLine('  cluster   demo (simulated; no real resources are changed)');
+    printLine(`  try next  ${command} demo start config  (find the one harmful change among five)`);
+  }
   for (const cluster of clusters.filter((config) => config.kind !== 'demo'))
     printLine(
       `  cluster   ${cluster.id}: ${cluster.executor === undefined ? 'read-only (to execute approved plans, see docs/guides/connect-clusters.md)' : `approved plans run as ${cluster.executor}`}`,

@@ -71,6 +71,8 @@ nameSchema({ SettingDocument }, 'The complete document of the setting named in t
 
 const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true }).extend({
   name: SettingName,
+  /** Likely mistakes that did not prevent the update. */
+  warnings: z.array(z.string()).optional(),
 });
 nameSchema({ UpdateSettingResponse }, 'The version created by an update.');
 

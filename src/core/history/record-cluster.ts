@@ -53,7 +53,7 @@ export const isBeingRead = (recording: Recording | undefined, now: Instant): boo
   recording.leaseUntil > now &&
   recording.leaseUntil <= addSeconds(now, 2 * leaseSeconds);
 
-/** Whether the changes of a cluster can be recorded. Those of a snapshot or the demo cluster cannot. */
+/** Whether the changes of a cluster can be recorded. Those of a snapshot cannot. */
 export const isRecordable = (client: Cluster): boolean =>
   client.listObjects !== undefined && client.getRedactionKey !== undefined && !client.hasLocalLogs;
 

@@ -3,6 +3,7 @@ import type { AbbreviatedParam } from '../../contracts/api/routes/route.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { formatIncidentTitle } from '../../contracts/incidents/overview.ts';
 import { canManage } from '../access/auth/tokens.ts';
 import { formatApprovalName } from '../approvals/requests.ts';
 import type { Key, Store } from '../ports.ts';
@@ -47,8 +48,8 @@ async function* findInPartition(store: Store, getKey: (id: string) => Key, prefi
 
 const finders: Readonly<Record<AbbreviatedParam, Finder>> = {
   async *incident({ store, user }, text) {
-    for await (const { id, title } of findInIndex(store, schemas.incident, indexes.incidents(user.tenant), text))
-      yield { id, label: title };
+    for await (const incident of findInIndex(store, schemas.incident, indexes.incidents(user.tenant), text))
+      yield { id: incident.id, label: formatIncidentTitle(incident) };
   },
   /** Only open requests are indexed, so a decided one needs the incident part of its name. */
   async *approvalRequest(lookup, text) {

@@ -2,8 +2,9 @@ import * as z from 'zod';
 import { Setting } from '../../contracts/api/settings.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
-import { SettingName, settingSchemas } from '../../contracts/config/settings.ts';
+import { SettingName, type SettingValue, settingSchemas } from '../../contracts/config/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { RunbookName } from '../../contracts/runbooks/definition.ts';
 import type { SettingVersion } from '../../contracts/store/items.ts';
 import { assertEscalationChain } from '../approvals/follow-ups.ts';
 import { replayPolicy, simulatePolicy } from '../approvals/policy-review/preview.ts';
@@ -11,6 +12,8 @@ import { assertReachableQuorum, assertValidPolicy } from '../approvals/policy-re
 import { assertValidRules } from '../causes/user-rules/validate.ts';
 import { redactText } from '../common/redaction.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
+import type { Store } from '../ports.ts';
+import { listRunbooks } from '../runbooks/store.ts';
 import { describeChanges } from '../store/audit/record-change.ts';
 import { commit } from '../store/commit.ts';
 import { hashJson } from '../store/hash.ts';
@@ -30,6 +33,14 @@ function getSettingName(request: UserRequest<'name'>): SettingName {
       `Available settings: ${SettingName.options.join(', ')}.`,
     );
   return name.data;
+}
+
+/** A rule may also name a page, or a runbook that is added later, so this is no error. */
+async function listUnknownRunbooks(store: Store, tenant: string, { rules }: SettingValue<'rules'>): Promise<string[]> {
+  const names = new Set((await listRunbooks(store, tenant)).map(({ name }) => name));
+  return rules
+    .filter(({ runbook = '' }) => RunbookName.safeParse(runbook).success && !names.has(runbook))
+    .map(({ id, runbook }) => `Rule ${id} names the runbook ${runbook}, which does not exist.`);
 }
 
 /** Handlers for reading and replacing settings, and for trying out a policy. */
@@ -112,6 +123,8 @@ export const settingHandlers = defineHandlers('settings', {
         ],
       };
     });
-    return ok(saved, { etag: `"${saved.version}"` });
+    const warnings =
+      name === 'rules' ? await listUnknownRunbooks(store, tenant, settingSchemas.rules.parse(document)) : [];
+    return ok({ ...saved, ...(warnings.length > 0 && { warnings }) }, { etag: `"${saved.version}"` });
   },
 });
