@@ -8,6 +8,7 @@ import { setUpDemo } from './helpers.ts';
 const names = Object.keys(scenarios) as ScenarioName[];
 const unhealthy = names.filter((name) => 'alert' in scenarios[name]);
 const workloadByScenario: Record<string, string> = {
+  'demo-config': 'checkout',
   'demo-memory': 'cart',
   'demo-leak': 'search',
   'demo-image': 'checkout',

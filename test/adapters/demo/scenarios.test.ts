@@ -47,8 +47,11 @@ describe.each(table)('%s', (scenario, workload, cause, facts) => {
   });
 });
 
-test('the table covers every scenario that has an alert', () => {
-  const withAlerts = Object.entries(scenarios).flatMap(([name, scenario]) => ('alert' in scenario ? [name] : []));
+// A scenario with edits is healthy when it is loaded, and needs a server's change history: see test/server/demo.test.ts.
+test('the table covers every scenario that fails when it is loaded', () => {
+  const withAlerts = Object.entries(scenarios).flatMap(([name, scenario]) =>
+    'alert' in scenario && !('edits' in scenario) ? [name] : [],
+  );
   expect(table.map(([name]) => name).sort()).toEqual(withAlerts.sort());
 });
 
