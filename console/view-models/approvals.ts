@@ -1,5 +1,5 @@
-import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { type ApprovalDetails, toApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../src/contracts/remediation/remediation.ts';
 

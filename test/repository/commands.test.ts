@@ -6,7 +6,8 @@ import { listFiles, readText } from '../architecture/source-files.ts';
 
 const program = await buildProgram();
 /** A command line starts after a quote, a prompt, a colon or `npx`. Other uses of the name, such as a namespace, do not. */
-const commandLine = /(?:(?:^|[`'"(]|[$:|] |npx |<code>)mendgate|[cC]ommandPrefix\}|\$cli \}\}) ((?:(?!\$\{)[^`'"|;#<()\n])+)/gm;
+const commandLine =
+  /(?:(?:^|[`'"(]|[$:|] |npx |<code>)mendgate|[cC]ommandPrefix\}|\$cli \}\}) ((?:(?!\$\{)[^`'"|;#<()\n])+)/gm;
 
 function isValid(line: string): boolean {
   const words = line.trim().split(/\s+/);
