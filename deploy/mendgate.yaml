@@ -1,4 +1,4 @@
-# Keys are the options of `mendgate start` in camelCase. See docs/guides/configure-server.md.
+# Keys are the options of `mendgate start` in camelCase. See docs/guides/self-host.md.
 # Secrets, such as LLM_API_KEY, go in secrets.env next to this file.
 
 logFormat: json

@@ -186,7 +186,7 @@
 - answers: [guides/approvals]
   queries:
     - "emergency stop for all automated changes"
-- answers: [guides/configure-server]
+- answers: [guides/self-host]
   queries:
     - "put the console behind a reverse proxy"
 - answers: [guides/aws-alarms]

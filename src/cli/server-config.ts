@@ -100,7 +100,7 @@ function parseYaml(file: string): Record<string, unknown> {
     throw new MendgateError(
       'InvalidInput',
       `${file}: ${reason}`,
-      'See docs/guides/configure-server.md for the format.',
+      'See docs/guides/self-host.md for the format.',
     );
   }
 }

@@ -20,7 +20,7 @@ cluster:
 # More clusters, as in docs/guides/connect-clusters.md. Mount their kubeconfigs with extraVolumes.
 extraClusters: []
 
-# The configuration file. See docs/guides/configure-server.md.
+# The configuration file. See docs/guides/self-host.md.
 config:
   logFormat: json
   shutdownTimeout: 20
