@@ -12,7 +12,7 @@ import { toDisplayLine } from '../view-models/text.ts';
 import { usePollIntervalMs } from './event-stream-provider.tsx';
 import { useNotifications } from './notifications.tsx';
 
-/** Confirmation dialog for stopping or resuming plan execution. */
+/** Confirmation dialog for turning the kill switch on or off. */
 export function KillSwitchDialog({ stopped, onClose }: { stopped: boolean; onClose: () => void }): ReactNode {
   const client = useQueryClient();
   const { notify, notifyError } = useNotifications();
@@ -20,7 +20,7 @@ export function KillSwitchDialog({ stopped, onClose }: { stopped: boolean; onClo
     mutationFn: () => api.call('put-kill-switch', { body: { stopped: !stopped } }),
     onSuccess: (state) => {
       client.setQueryData(queryKeys.killSwitch, state);
-      if (!state.stopped) notify({ type: 'success', header: 'Execution resumed' });
+      if (!state.stopped) notify({ type: 'success', header: 'The kill switch is off' });
       onClose();
     },
     onError: (error) => {
@@ -33,7 +33,7 @@ export function KillSwitchDialog({ stopped, onClose }: { stopped: boolean; onClo
       visible
       onDismiss={onClose}
       closeAriaLabel="Close"
-      header={stopped ? 'Resume execution?' : 'Stop all execution?'}
+      header={stopped ? 'Turn off the kill switch?' : 'Turn on the kill switch?'}
       footer={
         <Box float="right">
           <SpaceBetween direction="horizontal" size="xs">
@@ -41,7 +41,7 @@ export function KillSwitchDialog({ stopped, onClose }: { stopped: boolean; onClo
               Cancel
             </Button>
             <Button variant="primary" loading={toggle.isPending} onClick={() => toggle.mutate()}>
-              {stopped ? 'Resume' : 'Stop all'}
+              {stopped ? 'Turn off' : 'Turn on'}
             </Button>
           </SpaceBetween>
         </Box>
@@ -59,12 +59,12 @@ export function KillSwitchBanner(): ReactNode {
   const killSwitch = useKillSwitch(usePollIntervalMs()).data;
   if (killSwitch?.stopped !== true) return null;
   return (
-    <Alert type="warning" header="Execution is stopped">
-      No plans will run until execution is resumed.
+    <Alert type="warning" header="The kill switch is on">
+      Mendgate changes nothing until it is turned off.
       {killSwitch.by !== undefined && killSwitch.at !== undefined && (
         <>
           {' '}
-          Stopped by {toDisplayLine(killSwitch.by, 80)}, <Time at={killSwitch.at} />.
+          Turned on by {toDisplayLine(killSwitch.by, 80)}, <Time at={killSwitch.at} />.
         </>
       )}
     </Alert>

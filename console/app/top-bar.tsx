@@ -68,8 +68,8 @@ export function TopBar(): ReactNode {
                 {
                   type: 'button' as const,
                   iconName: killSwitch.stopped ? ('play' as const) : ('status-stopped' as const),
-                  text: killSwitch.stopped ? 'Resume' : 'Stop all',
-                  ariaLabel: killSwitch.stopped ? 'Resume execution' : 'Stop all execution',
+                  text: 'Kill switch',
+                  ariaLabel: killSwitch.stopped ? 'Turn off the kill switch' : 'Turn on the kill switch',
                   onClick: () => setIsConfirming(true),
                 },
               ]

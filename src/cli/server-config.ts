@@ -97,11 +97,7 @@ function parseYaml(file: string): Record<string, unknown> {
     return ConfigFile.parse(parse(text, { schema: 'failsafe', customTags: ['null'], logLevel: 'error' }) ?? {});
   } catch (error) {
     const reason = error instanceof z.ZodError ? 'expected keys and values' : (error as Error).message.split(':\n')[0];
-    throw new MendgateError(
-      'InvalidInput',
-      `${file}: ${reason}`,
-      'See docs/guides/self-host.md for the format.',
-    );
+    throw new MendgateError('InvalidInput', `${file}: ${reason}`, 'See docs/guides/self-host.md for the format.');
   }
 }
 

@@ -250,7 +250,7 @@ describe('keyboard access and permissions', () => {
     await signInToConsole(page, server, 'vera');
     await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
     await page.getByText('Only approvers and owners can approve or reject plans.').waitFor();
-    for (const name of ['Approve', 'Reject', 'Stop all execution'])
+    for (const name of ['Approve', 'Reject', 'Turn on the kill switch'])
       expect(await page.getByRole('button', { name }).count()).toBe(0);
     await page.getByRole('link', { name: 'Settings' }).click();
     await page.getByRole('link', { name: 'Tokens' }).waitFor();
@@ -288,8 +288,11 @@ test('the kill switch asks for confirmation, shows on every page and can be turn
   const approvalRequest = await server.waitForApprovalRequest();
   const { page } = await browser.open();
   await signInToConsole(page, server);
-  await page.getByRole('button', { name: 'Stop all execution' }).click();
-  await page.getByRole('dialog', { name: 'Stop all execution?' }).getByRole('button', { name: 'Stop all' }).click();
+  await page.getByRole('button', { name: 'Turn on the kill switch' }).click();
+  await page
+    .getByRole('dialog', { name: 'Turn on the kill switch?' })
+    .getByRole('button', { name: 'Turn on', exact: true })
+    .click();
   for (const path of [
     '/incidents',
     `/incidents/${approvalRequest.incident}`,
@@ -298,12 +301,12 @@ test('the kill switch asks for confirmation, shows on every page and can be turn
     '/settings',
   ]) {
     await page.goto(server.address + path);
-    await page.getByText('Execution is stopped').waitFor();
+    await page.getByText('The kill switch is on', { exact: true }).waitFor();
   }
   expect(await server.get('/api/v1/kill-switch')).toMatchObject({ stopped: true, by: 'owner' });
-  await page.getByRole('button', { name: 'Resume execution' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Resume' }).click();
-  await page.getByText('Execution is stopped').waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Turn off the kill switch' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Turn off', exact: true }).click();
+  await page.getByText('The kill switch is on', { exact: true }).waitFor({ state: 'detached' });
   expect(await server.get('/api/v1/kill-switch')).toMatchObject({ stopped: false });
 });
 

@@ -39,9 +39,9 @@ test('pushes a decision and the kill switch state to a second browser', async ()
   await first.page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
   await second.page.getByRole('button', { name: 'Approve' }).waitFor({ state: 'detached' });
   await waitForIncidentState(second.page, 'recovered');
-  await first.page.getByRole('button', { name: 'Stop all execution' }).click();
-  await first.page.getByRole('dialog').getByRole('button', { name: 'Stop all' }).click();
-  await second.page.getByText('Execution is stopped').waitFor();
+  await first.page.getByRole('button', { name: 'Turn on the kill switch' }).click();
+  await first.page.getByRole('dialog').getByRole('button', { name: 'Turn on', exact: true }).click();
+  await second.page.getByText('The kill switch is on', { exact: true }).waitFor();
 });
 
 test('falls back to polling when the WebSocket is blocked', async () => {
