@@ -57,7 +57,12 @@ test('runs a matching runbook without a cluster, and waits at each checkpoint', 
   const plan = await server.nextRequest();
   expect(api.requests).toEqual([]);
   await server.answer(plan);
-  await server.answer(await server.nextRequest());
+  const checkpoint = await server.nextRequest();
+  // A checkpoint has the incident, proposal and hash of its plan, so a repeated approval must not find it.
+  const repeated = { as: 'ada', body: { verdict: 'approved', planHash: plan.planHash } } as const;
+  for (const id of [plan.incident, plan.proposal])
+    expectProblem(await server.send('POST', `/api/v1/approvals/${id}/decision`, repeated), 404, 'NotFound');
+  await server.answer(checkpoint);
   expect((await server.nextRequest()).confirmation?.command).toContain('{"to":8}');
   expect(api.requests).toEqual(['GET /queues/a%2Fb%3Fc', 'POST /pause']);
 

@@ -232,7 +232,12 @@ async function dispatch(
   const scoped = attributeToCredential(scopeRequestPorts(bound, user), user);
   if (route.primaryTenant) await assertPrimaryTenant(scoped.store, user.tenant, 'manage tenants');
   const handle = async () => {
-    const params = await resolveIds({ store: scoped.store, user, params: request.params });
+    const params = await resolveIds({
+      store: scoped.store,
+      user,
+      params: request.params,
+      isRead: route.method === 'GET',
+    });
     return handler(scoped, validateRequest(route, { ...request, params }));
   };
   if (route.idempotency === undefined || route.idempotency === 'inherent') return handle();

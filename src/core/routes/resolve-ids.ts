@@ -16,6 +16,7 @@ interface Lookup {
   store: Store;
   user: Principal;
   params: Readonly<Record<string, string>>;
+  isRead: boolean;
 }
 /** `label` tells the matches of an ambiguous ID apart. */
 interface Match {
@@ -53,7 +54,7 @@ const finders: Readonly<Record<AbbreviatedParam, Finder>> = {
   },
   /** Only open requests are indexed, so a decided one needs the incident part of its name. */
   async *approvalRequest(lookup, text) {
-    const { store, user } = lookup;
+    const { store, user, isRead } = lookup;
     const prefix = text.toLowerCase();
     const [, incidentPart, request] = /^([^.]+)\.([^.]+)$/.exec(text) ?? [];
     if (incidentPart !== undefined && request !== undefined) {
@@ -65,7 +66,8 @@ const finders: Readonly<Record<AbbreviatedParam, Finder>> = {
     } else if (isPrefix(text, ulidLength + 1)) {
       const list = indexes.approvalRequests(user.tenant);
       for await (const { value } of iterateList(store, schemas.approvalRequest, { list })) {
-        const ids = [value.id, value.incident.toLowerCase(), value.proposal];
+        // A plan's checkpoints share its incident, proposal and hash, so a repeated decision would answer the next one.
+        const ids = isRead ? [value.id, value.incident.toLowerCase(), value.proposal] : [value.id];
         if (value.code === prefix || ids.some((id) => id.startsWith(prefix)))
           yield { id: formatApprovalName(value), label: `code ${value.code}` };
       }
