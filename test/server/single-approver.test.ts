@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { ApprovalList } from '../../src/contracts/api/approvals.ts';
 import { SubmissionStatus } from '../../src/contracts/api/submissions.ts';
+import { keys } from '../../src/core/store/keys.ts';
 import { propose } from '../journeys/submitted-plans.ts';
 import { expectProblem, startTestServer, type TestRequest } from './support/http.ts';
 import { addUser, editUser, signInByLink, withToken } from './support/sign-in.ts';
@@ -106,6 +107,16 @@ test.for([
   await addUser(server, 'amy', fields);
   expect(await show()).not.toHaveProperty('singleApprover');
   expect(await show()).toHaveProperty('blocker');
+  expectProblem(await approve(), 403, 'Forbidden');
+});
+
+test('the mode does not apply beside a user whose record cannot be read', async () => {
+  const { server, setMode, submit, approve } = await start();
+  await setMode(true);
+  await addUser(server, 'amy');
+  const item = await server.ports.store.get(keys.user(tenant, 'amy'));
+  if (item) await server.ports.store.write([{ put: { ...item, v: item.v + 1, rev: item.rev + 1 }, when: item.rev }]);
+  await submit();
   expectProblem(await approve(), 403, 'Forbidden');
 });
 

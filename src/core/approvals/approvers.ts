@@ -26,19 +26,12 @@ export async function requireApprover(store: Pick<Store, 'get'>, { tenant, id }:
   );
 }
 
-/** Lists a tenant's approvers with one query of an index, which on AWS can lag a moment behind a change of role. */
-export async function listIndexedApprovers(store: Pick<Store, 'queryIndex'>, tenant: string): Promise<User[]> {
-  const users: User[] = [];
-  for await (const item of iterateList(store, schemas.user, { list: indexes.users(tenant), limit: 200 }))
-    users.push(item.value);
-  return users.filter(canApprove);
-}
-
 /** Lists a tenant's approvers for notifications, without those whose role was just revoked. */
 export async function listApprovers(store: Pick<Store, 'queryIndex' | 'get'>, tenant: string): Promise<User[]> {
   const approvers: User[] = [];
-  for (const { id } of await listIndexedApprovers(store, tenant)) {
-    const current = (await loadItem(store, schemas.user, keys.user(tenant, id)))?.value;
+  for await (const { value } of iterateList(store, schemas.user, { list: indexes.users(tenant), limit: 200 })) {
+    if (!canApprove(value)) continue;
+    const current = (await loadItem(store, schemas.user, keys.user(tenant, value.id)))?.value;
     if (current !== undefined && canApprove(current)) approvers.push(current);
   }
   return approvers;

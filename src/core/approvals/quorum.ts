@@ -1,33 +1,37 @@
 import type { User } from '../../contracts/auth/user.ts';
 import { type ApprovalRequest, listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
-import type { Store } from '../ports.ts';
-import { incidentPartition, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
+import type { Item, Store } from '../ports.ts';
+import { incidentPartition, indexes, prefixes } from '../store/keys.ts';
+import { iterateIndex, loadItems, parseList } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { loadStoredSetting } from '../store/settings.ts';
-import { listIndexedApprovers, selectPlanApprovers } from './approvers.ts';
+import { canApprove, selectPlanApprovers } from './approvers.ts';
 
 /** A tenant's approvers and owners, including those who are only invited or are limited to projects. */
 export interface Roster {
   approvers: User[];
+  /** Set if there is exactly one approver. A user whose record cannot be read could be a second. */
+  onlyApprover: string | undefined;
   /** Whether the setting is on, even if it does not apply. */
   isSingleApproverOn: boolean;
 }
 
 type QuorumTerms = Pick<ApprovalRequest, 'requiredApprovals' | 'openedAt' | 'onlyApprover'>;
 
-/** Only a saved setting turns single-approver mode on, never a default, so that the audit log names who did it. */
+/** Reads the users from an index, which on AWS can lag a moment behind a change of role. */
 export async function loadRoster(store: Store, tenant: string): Promise<Roster> {
-  const [approvers, workflow] = await Promise.all([
-    listIndexedApprovers(store, tenant),
-    loadStoredSetting(store, tenant, 'workflow'),
-  ]);
-  return { approvers, isSingleApproverOn: workflow?.value?.singleApprover === true };
+  const items: Item[] = [];
+  for await (const item of iterateIndex(store, { list: indexes.users(tenant), limit: 200 })) items.push(item);
+  const users = parseList(schemas.user, items).map(({ value }) => value);
+  const approvers = users.filter(canApprove);
+  // Only a saved setting turns the mode on, never a default, so that the audit log names who did it.
+  const workflow = await loadStoredSetting(store, tenant, 'workflow');
+  return {
+    approvers,
+    onlyApprover: approvers.length === 1 && users.length === items.length ? approvers[0]?.id : undefined,
+    isSingleApproverOn: workflow?.value?.singleApprover === true,
+  };
 }
-
-/** Returns the ID of the approver, if there is exactly one. */
-export const getOnlyApprover = (approvers: readonly User[]): string | undefined =>
-  approvers.length === 1 ? approvers[0]?.id : undefined;
 
 /**
  * Returns the `onlyApprover` of a request that opens now. The remediation's earlier requests count too, or an owner
@@ -35,7 +39,7 @@ export const getOnlyApprover = (approvers: readonly User[]): string | undefined 
  */
 export async function findOnlyApprover(store: Store, proposal: Proposal): Promise<string | undefined> {
   const { tenant, incident, remediation } = proposal;
-  const only = getOnlyApprover(await listIndexedApprovers(store, tenant));
+  const only = (await loadRoster(store, tenant)).onlyApprover;
   if (only === undefined) return undefined;
   const pk = incidentPartition(tenant, incident);
   const earlier = await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest);
@@ -44,8 +48,8 @@ export async function findOnlyApprover(store: Store, proposal: Proposal): Promis
     : only;
 }
 
-const getSingleApprover = ({ approvers, isSingleApproverOn }: Roster, { onlyApprover }: QuorumTerms) =>
-  isSingleApproverOn && getOnlyApprover(approvers) === onlyApprover ? onlyApprover : undefined;
+const getSingleApprover = (roster: Roster, { onlyApprover }: QuorumTerms) =>
+  roster.isSingleApproverOn && roster.onlyApprover === onlyApprover ? onlyApprover : undefined;
 
 /** Whether single-approver mode lets a user approve a request now: they were the only approver, and still are. */
 export const isSingleApprover = async (store: Store, request: ApprovalRequest, user: string): Promise<boolean> =>
@@ -98,8 +102,11 @@ function countIndependentVotes(users: readonly User[], authors: readonly string[
   return count;
 }
 
-function suggestRemedy({ approvers, isSingleApproverOn }: Roster, terms: QuorumTerms, proposal: Proposal): string {
-  const only = getOnlyApprover(approvers);
+function suggestRemedy(
+  { onlyApprover: only, isSingleApproverOn }: Roster,
+  terms: QuorumTerms,
+  proposal: Proposal,
+): string {
   const turnOn =
     'turn on single-approver mode under Settings > Approvers, or with `mendgate config set workflow singleApprover=true`';
   if (only !== undefined && only === terms.onlyApprover) return `To approve it alone, ${turnOn}.`;

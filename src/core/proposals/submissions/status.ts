@@ -1,7 +1,7 @@
 import type { ProposalProgress, SubmissionStatus } from '../../../contracts/api/submissions.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
-import { assessQuorum, getOnlyApprover, loadRoster, type Roster } from '../../approvals/quorum.ts';
+import { assessQuorum, loadRoster, type Roster } from '../../approvals/quorum.ts';
 import { deriveApprovalId, formatApprovalName, isOpen } from '../../approvals/requests.ts';
 import { loadRemediationContext } from '../../incidents/remediation.ts';
 import { requireIncident } from '../../incidents/transitions.ts';
@@ -29,7 +29,7 @@ async function forecastQuorum({ store, settings }: StatusPorts, roster: Roster, 
   const terms = {
     requiredApprovals: approvals?.[proposal.plan.action.risk] ?? 1,
     openedAt: proposal.createdAt,
-    onlyApprover: getOnlyApprover(roster.approvers),
+    onlyApprover: roster.onlyApprover,
   };
   return assessQuorum(store, roster, terms, proposal);
 }
