@@ -55,9 +55,12 @@ const listVoters = ({ facts }: Attempt, request: string | undefined, verdict: 'a
 const findApproval = ({ facts, proposal }: Attempt) =>
   facts.approvalRequests.find((request) => request.proposal === proposal.id && request.kind === 'plan_approval');
 
-function describeApprovers(attempt: Attempt): string {
+/** Returns undefined if no record says who approved the plan. */
+function describeApprovers(attempt: Attempt): string | undefined {
   const request = findApproval(attempt);
-  return `approved by ${request === undefined ? 'policy' : request.approvals.join(' and ')}`;
+  if (request?.status === 'approved')
+    return `approved by ${request.approvals.join(' and ')}${request.approvedAlone ? ' in single-approver mode' : ''}`;
+  return attempt.proposal.policy?.verdict === 'allow' ? 'approved by policy' : undefined;
 }
 
 function describeNotRun(attempt: Attempt): Sentences {
@@ -83,7 +86,7 @@ function describeRun(attempt: Attempt): Sentences {
   const completed = forward.filter(hasSucceeded);
   const isComplete = completed.length === plan.steps.length;
   const at = (isComplete ? forward.at(-1)?.completedAt : forward[0]?.startedAt) ?? proposal.createdAt;
-  const origin = `${describeApprovers(attempt)}, at ${formatUtcMinute(at)}`;
+  const origin = [describeApprovers(attempt), `at ${formatUtcMinute(at)}`].filter(Boolean).join(', ');
   const progress =
     plan.steps.length > 1 && !isComplete && `${completed.length} of ${plan.steps.length} steps completed.`;
   const skipped = describeSkips(attempt);

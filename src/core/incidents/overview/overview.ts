@@ -82,7 +82,7 @@ function describeCause(facts: OverviewFacts): string | undefined {
 
 function describeSymptoms({ incident, canQuote }: OverviewFacts): string | undefined {
   const gap = incident.diagnosis?.evidenceGaps.find(isUnexplained);
-  if (gap === undefined || !incident.reason.startsWith(gap.reason)) return undefined;
+  if (gap === undefined || !incident.reason.includes(gap.reason)) return undefined;
   const { object, symptoms } = parseUnexplainedGap(gap);
   const details = canQuote ? `: ${excerpt(symptoms)}` : '';
   return toSentence(`No cause was found. ${formatResource(object)} is unhealthy${details}`);

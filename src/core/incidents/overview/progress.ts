@@ -6,6 +6,7 @@ import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { isOpen } from '../../approvals/requests.ts';
+import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeHandover, formatCommand } from './handover.ts';
 
@@ -23,6 +24,10 @@ export function describeProgress(facts: OverviewFacts): Progress {
   const addNotice = (notice: string, command: string) => {
     progress = { ...progress, text: `${notice} ${progress.text}`, commands: [command, ...(progress.commands ?? [])] };
   };
+  // The other texts say that the plan proceeds by itself.
+  const isAsking = facts.approvalRequests.some(isOpen);
+  if (facts.isKillSwitchOn && !isAsking && progress.state !== 'verifying')
+    progress.text = 'Check why it was turned on.';
   const [other] = facts.related;
   if (other)
     addNotice(
@@ -30,10 +35,8 @@ export function describeProgress(facts: OverviewFacts): Progress {
       formatCommand('mendgate incidents show', other),
     );
   if (facts.isKillSwitchOn) {
-    // The other texts say that the plan proceeds by itself.
-    if (!facts.approvalRequests.some(isOpen) && progress.state !== 'verifying')
-      progress.text = 'Check why it was turned on.';
-    addNotice('The kill switch is on, so Mendgate changes nothing.', 'mendgate kill-switch status');
+    const refusal = isAsking ? ' Plans cannot be approved until it is off.' : '';
+    addNotice(`The kill switch is on, so Mendgate changes nothing.${refusal}`, 'mendgate kill-switch status');
   }
   return progress;
 }
@@ -128,7 +131,9 @@ function describeRunning({ operations }: OverviewFacts, { proposal }: CurrentPla
     ({ outcome, step }) => outcome === 'pending' && proposal.plan.steps[step]?.type === 'git.change',
   );
   if (waiting) {
-    const label = getPullRequestUrl(waiting.output) ? 'Waiting for a pull request' : 'Waiting for a commit';
+    const isMerged = waiting.output.stage === 'sync' || waiting.output.stage === 'revert sync';
+    const awaited = getPullRequestUrl(waiting.output) ? 'pull request' : 'commit';
+    const label = `Waiting for a ${isMerged ? 'sync' : awaited}`;
     const text = /^https?:/.test(waiting.message) ? `The pull request ${waiting.message}` : waiting.message;
     return { state: 'running', label, text: toSentence(text) };
   }
@@ -137,9 +142,14 @@ function describeRunning({ operations }: OverviewFacts, { proposal }: CurrentPla
     : { state: 'running', label: 'Applying the fix', text: 'Mendgate is running the plan. No action is needed yet.' };
 }
 
-function describeClosed({ incident: { mergedInto, closedAs } }: OverviewFacts): Progress {
+function describeClosed(facts: OverviewFacts): Progress {
+  const { mergedInto, closedAs } = facts.incident;
   if (mergedInto === undefined)
-    return { state: 'closed', label: closedAs === 'false_positive' ? 'False positive' : 'Closed', text: noAction };
+    return {
+      state: 'closed',
+      label: closedAs === 'false_positive' ? 'False positive' : 'Closed',
+      text: describeFollowUp(facts),
+    };
   const text = `Follow incident ${mergedInto}, which has taken over the alerts.`;
   return { state: 'closed', label: 'Merged', text, commands: [formatCommand('mendgate incidents show', mergedInto)] };
 }
@@ -147,6 +157,7 @@ function describeClosed({ incident: { mergedInto, closedAs } }: OverviewFacts): 
 /** A patch of a live object lasts only until its manifest is applied again. A restart leaves nothing to keep. */
 function describeFollowUp(facts: OverviewFacts): string {
   const isTemporary = listCurrentPlans(facts)
+    .filter(({ remediation }) => remediation.outcome === 'recovered')
     .flatMap(({ proposal }) => proposal.plan.steps)
     .some(
       (step) =>
@@ -154,7 +165,18 @@ function describeFollowUp(facts: OverviewFacts): string {
         step.ref.namespace !== undefined &&
         step.changes.some(({ path }) => !/template.metadata.annotations/.test(path)),
     );
-  return isTemporary
-    ? 'Make the same change in your manifests. It was made in the cluster, so the next deployment can undo it.'
-    : noAction;
+  const advice = [
+    isTemporary &&
+      'Make the same change in your manifests. It was made in the cluster, so the next deployment can undo it.',
+    hasLeftovers(facts) && 'Check the changes that are still in effect from a plan that failed or was stopped.',
+  ];
+  return advice.filter(Boolean).join(' ') || noAction;
+}
+
+function hasLeftovers({ proposals, remediations, operations }: OverviewFacts): boolean {
+  const kept = remediations.filter(({ outcome }) => ['recovered', 'recurred', 'unverified'].includes(outcome));
+  return proposals.some(({ id, plan }) => {
+    const own = operations.filter(({ proposal }) => proposal === id);
+    return !kept.some(({ proposal }) => proposal === id) && describeRemainingChanges(plan, own).length > 0;
+  });
 }
