@@ -5,7 +5,7 @@ import Link from '@cloudscape-design/components/link';
 import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import { type ReactNode, useState } from 'react';
 import { type IncidentDetails, listWaitingPlans } from '../../src/contracts/api/incidents.ts';
-import type { IncidentOverview } from '../../src/contracts/incidents/overview.ts';
+import { type IncidentOverview, listExternalLinks } from '../../src/contracts/incidents/overview.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
 import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
@@ -82,13 +82,10 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
 
 const Links = ({ details: { incident, overview, remediations } }: { details: IncidentDetails }): ReactNode => (
   <span className="mg-metadata">
-    {overview.links.map(({ label, url }) => (
-      // An alert's sender chooses the address, so its host is shown on hover and to screen readers.
-      <span key={url} title={URL.parse(url)?.host}>
-        <Link external variant="primary" href={url} externalIconAriaLabel={`at ${URL.parse(url)?.host}`}>
-          {toDisplayLine(label, 40)}
-        </Link>
-      </span>
+    {listExternalLinks(overview).map(({ label, url }) => (
+      <Link key={label + url} external variant="primary" href={url} externalIconAriaLabel="Opens in a new tab">
+        {label}
+      </Link>
     ))}
     {remediations.map(
       ({ id, runbook }) =>

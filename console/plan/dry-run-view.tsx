@@ -6,7 +6,7 @@ import type { DryRunResult } from '../../src/contracts/remediation/plan.ts';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 
-/** Shows the dry-run results for a change and its rollback, with warnings and limitations. */
+/** Shows the dry-run results for a change and its rollback, with their limitations. */
 export function DryRunView({
   dryRun,
   rollback,
@@ -34,13 +34,6 @@ export function DryRunView({
         <Box variant="small">
           <Time at={dryRun.at} />
         </Box>
-        {dryRun.warnings.map((warning) => (
-          <div key={warning}>
-            <StatusIndicator type="warning">
-              <InlineText text={warning} maxLength={1000} />
-            </StatusIndicator>
-          </div>
-        ))}
       </div>
       <div>
         <Box variant="h4">Rollback</Box>

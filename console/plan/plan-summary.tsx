@@ -63,7 +63,7 @@ export function PlanChanges({
   diffLabel: string;
 }): ReactNode {
   const { steps, changes } = description;
-  const showsSteps = changes.every(({ isDiff }) => isDiff) && steps.length > changes.length;
+  const showsSteps = !changes.some(({ hasSteps }) => hasSteps) && steps.length > Math.min(1, changes.length);
   if (!showsSteps && changes.length === 0) return null;
   return (
     <div className="mg-changes">

@@ -2,6 +2,8 @@ import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { addSeconds } from '../../src/contracts/common/time.ts';
+import { loadApprovalDetails } from '../../src/core/approvals/views.ts';
+import { listChoices } from '../../src/core/notifications/channels/message.ts';
 import { buildClick, findLinkCode, listButtons, type SlackButton, setUpSlack, signClick } from './support/channels.ts';
 import { expectProblem, startTestServer } from './support/http.ts';
 import { findEndedIncident, type TestUserName } from './support/test-server.ts';
@@ -60,6 +62,15 @@ test('a linked user approves, the message follows a decision made elsewhere, and
     via: 'Slack',
   });
   expect(server.errors).toEqual([]);
+});
+
+test('offers no approval of a plan whose warnings do not fit in the message', async () => {
+  const { server, request } = await setUp();
+  const details = await loadApprovalDetails(server.ports.store, request);
+  const offer = (length: number) =>
+    listChoices({ ...details, dryRun: details.dryRun && { ...details.dryRun, warnings: ['risk '.repeat(length)] } });
+  expect(offer(200)).toMatchObject([{ verdict: 'approved' }, { verdict: 'rejected' }]);
+  expect(offer(600)).toMatchObject([{ verdict: 'rejected' }]);
 });
 
 test('forged, replayed, outdated and borrowed clicks decide nothing', async () => {

@@ -4,7 +4,7 @@ import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { formatCommitRange } from '../../contracts/changes/commits.ts';
 import { summarizeChanges } from '../../contracts/changes/report.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { listOverviewSections, withCommandPrefix } from '../../contracts/incidents/overview.ts';
+import { listExternalLinks, listOverviewSections, withCommandPrefix } from '../../contracts/incidents/overview.ts';
 import { describeScanUsage } from '../../contracts/incidents/scan-usage.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { formatFinding, formatSection, formatTarget } from './finding.ts';
@@ -50,7 +50,7 @@ export function formatOverview({ incident, overview }: IncidentDetails, commandP
     ),
     ...verbatim(
       'Links',
-      overview.links.map(({ label, url }) => `${label}: ${url}`),
+      listExternalLinks(overview).map(({ label, url }) => `${label}: ${url}`),
     ),
   ];
 }

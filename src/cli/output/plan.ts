@@ -114,7 +114,7 @@ export function formatPlan(
     ...(policy ? section('Policy', `${policy.band}: ${policy.reason}`) : []),
     ...(dryRun
       ? [
-          ...section('Dry run', `${dryRun.ok ? '' : 'failed: '}${dryRun.forward.message}`, ...dryRun.warnings),
+          ...section('Dry run', `${dryRun.ok ? '' : 'failed: '}${dryRun.forward.message}`),
           ...section('Rollback', `${dryRun.rollback.ok ? coverage : 'none'}: ${dryRun.rollback.message}`),
           ...section('Untested', ...dryRun.limitations),
         ]

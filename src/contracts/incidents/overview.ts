@@ -77,6 +77,17 @@ export function listOverviewSections(overview: IncidentOverview): { label: strin
   }).flatMap(([label, lines]) => (lines.length > 0 ? { label, lines } : []));
 }
 
+/** Slack allows 75 characters on a button. */
+const maxHostLength = 60;
+
+/** Labels the links of an overview with their hosts, because the sender of an alert chooses where they lead. */
+export const listExternalLinks = ({ links }: Pick<IncidentOverview, 'links'>): IncidentOverview['links'] =>
+  links.flatMap(({ label, url }) => {
+    const parsed = URL.parse(url);
+    const isPlain = parsed !== null && !parsed.username && !parsed.password && parsed.host.length <= maxHostLength;
+    return isPlain && parsed.href.length <= 2048 ? { label: `${label} (${parsed.host})`, url: parsed.href } : [];
+  });
+
 /** Replaces `mendgate` in one of an overview's commands with the invocation that reaches the same server. */
 export const withCommandPrefix = (command: string, prefix: string): string =>
   command.replace(/^mendgate(?= )/, () => prefix);

@@ -34,6 +34,8 @@ export interface Change {
   label: string;
   text: string;
   isDiff?: boolean;
+  /** Whether it names every step that the decision is about. */
+  hasSteps?: boolean;
 }
 
 type FactLabel = 'Cluster' | 'Account' | 'Host' | 'Severity' | 'Target' | 'Cause' | 'Origin' | 'Values' | 'Impact';
@@ -59,7 +61,7 @@ export function describePlan(context: PlanContext): PlanDescription {
   const { target } = plan;
   const account = formatAwsLocation(target);
   const cluster = account === undefined || plan.steps.some(isInCluster) ? context.cluster : undefined;
-  const hosts = [...new Set(plan.steps.flatMap((step) => getHost(step) ?? []))].join(', ');
+  const hosts = listHosts(plan).join(', ');
   const container = target.container === undefined ? '' : `, container ${target.container}`;
   const hasConfidence = plan.confidence > 0 && !plan.runbook && !plan.inputs;
   const facts: [FactLabel, string | undefined][] = [
@@ -88,6 +90,12 @@ export function getHost(step: PlanStep, direction: 'forward' | 'rollback' = 'for
   if (step.type === 'docker.change') return "the Mendgate server's Docker Engine";
   if (step.type !== 'runbook.step') return undefined;
   return (direction === 'forward' ? step.connection : step.rollbackConnection)?.address;
+}
+
+function listHosts({ steps }: Plan): string[] {
+  const list = (direction: 'forward' | 'rollback') => new Set(steps.flatMap((step) => getHost(step, direction) ?? []));
+  const hosts = list('forward');
+  return [...hosts, ...[...list('rollback')].flatMap((host) => (hosts.has(host) ? [] : `${host} (rollback)`))];
 }
 
 const isInCluster = ({ type }: PlanStep): boolean => type.startsWith('kubernetes.') || type === 'git.change';
@@ -121,6 +129,7 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanCont
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
     ['error', 'Approval is blocked', blocker],
     ['warning', 'Before you approve', policy?.warning],
+    ['warning', 'The dry run warns', dryRun?.warnings.join('; ')],
     ['warning', 'Cannot be rolled back', irreversible.join('; ')],
     ['warning', 'No verified rollback', isRollbackInDoubt && dryRun.rollback.message],
     ['warning', 'No verification', isUnverified && 'The runbook has no checks, so check the result yourself.'],
@@ -131,10 +140,10 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanCont
 
 function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
   if (kind === 'confirmation' && confirmation?.command !== undefined)
-    return [{ label: 'Command', text: confirmation.command }];
+    return [{ label: 'Command', text: confirmation.command, hasSteps: true }];
   return [
     { label: 'Diff', text: plan.diff, isDiff: true },
-    { label: 'Commands', text: plan.runbook ? plan.preview : '' },
+    { label: 'Commands', text: plan.runbook ? plan.preview : '', hasSteps: true },
     { label: 'Patch to commit', text: !plan.runbook && needsManualCommit(plan) ? plan.preview : '' },
   ].filter(({ text }) => text !== '');
 }

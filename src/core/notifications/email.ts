@@ -8,7 +8,7 @@ import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../contracts/common/time.ts';
 import type { EmailTemplates, IncidentEmailEvent } from '../../contracts/config/email-templates.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type IncidentOverview, listOverviewSections } from '../../contracts/incidents/overview.ts';
+import { type IncidentOverview, listExternalLinks, listOverviewSections } from '../../contracts/incidents/overview.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describePlan, type PlanContext, type PlanDescription } from '../../contracts/remediation/description.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
@@ -109,18 +109,12 @@ function renderOverview(overview: IncidentOverview): { text: string; html: strin
   return { text: text.join('\n\n'), html: html.map((item) => `<p>${item}</p>`).join('\n') };
 }
 
-/** Labels the links of an overview with their hosts, because the sender of an alert chooses where they lead. */
-export const listExternalLinks = ({ links }: IncidentOverview): IncidentOverview['links'] =>
-  links.flatMap(({ label, url }) => {
-    const parsed = URL.parse(url);
-    const isPlain = parsed !== null && parsed.username === '' && parsed.host.length <= maxHostLength;
-    return isPlain && parsed.href.length <= 2048 ? { label: `${label} (${parsed.host})`, url: parsed.href } : [];
-  });
-/** Slack allows 75 characters on a button. */
-const maxHostLength = 60;
+/** The length at which `sanitizeLong` cuts a text. */
+export const maxLongLength = 2000;
 
-/** Like `sanitize`, for a line of an overview, which can have several sentences. */
-export const sanitizeLong = (text: string): string => defang(truncateText(redactText(sanitizeLine(text)), 1000));
+/** Like `sanitize`, for a warning or a line of an overview, which can have several sentences. */
+export const sanitizeLong = (text: string): string =>
+  defang(truncateText(redactText(sanitizeLine(text)), maxLongLength));
 
 /** Flattens, redacts and truncates text, and defangs URLs so that email clients do not link them. */
 export const sanitize = (text: string): string => defang(truncateText(redactText(sanitizeLine(text)), 400));

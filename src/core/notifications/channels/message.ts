@@ -6,9 +6,8 @@ import type { ChannelMessage, Notification } from '../../../contracts/channels/d
 import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
-import { listOverviewSections } from '../../../contracts/incidents/overview.ts';
+import { listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
 import { describePlan } from '../../../contracts/remediation/description.ts';
-import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer, getKeepChoice, skipChoice } from '../../../contracts/remediation/remediation.ts';
 import { describeTiming, formatSchedule } from '../../../contracts/remediation/timing.ts';
@@ -23,7 +22,7 @@ import { loadQuestion, toQuestion } from '../../questions/store.ts';
 import { incidentPartition, keys, prefixes } from '../../store/keys.ts';
 import { loadItems, requireItem } from '../../store/read.ts';
 import { schemas } from '../../store/schemas.ts';
-import { changesLabel, listExternalLinks, sanitize, sanitizeLong } from '../email.ts';
+import { changesLabel, maxLongLength, sanitize, sanitizeLong } from '../email.ts';
 
 /** An incident and its approval requests, as they are now. */
 export interface IncidentSnapshot {
@@ -123,16 +122,13 @@ export async function buildMessage(
         value: lines.map(sanitizeLong).join('\n'),
       })),
     ],
-    links: [
-      ...links,
-      ...listExternalLinks({ ...overview, links: overview.links.filter(({ url }) => url !== pullRequest) }),
-    ],
+    links: [...links, ...listExternalLinks({ links: overview.links.filter(({ url }) => url !== pullRequest) })],
   };
 }
 
-const toFacts = (facts: Facts): ChannelMessage['facts'] =>
+const toFacts = (facts: Facts, clean = sanitize): ChannelMessage['facts'] =>
   Object.entries(facts).flatMap(([label, value]) =>
-    value ? [{ label, value: [value].flat().map(sanitize).join('\n') }] : [],
+    value ? [{ label, value: [value].flat().map(clean).join('\n') }] : [],
   );
 
 /** Leaves out the quotes. They can be logs or configuration, and a channel's members need not be users. */
@@ -156,18 +152,28 @@ async function describeAnswer(
   return { title, facts, ...(plan?.status === 'unconfirmed' && { fix: { incident, question } }) };
 }
 
-function formatChange({ kind, confirmation }: ApprovalRequest, plan: Plan): string {
-  const { steps, changes } = describePlan({ plan, kind, confirmation });
+/** Lays out what an approver must read in full, and says whether that fits in a message. */
+function layOutPlan(details: ApprovalDetails) {
+  const { confirmation } = details;
+  const { facts, notices, steps, changes } = describePlan(details);
   const list = confirmation?.command === undefined ? steps.map(sanitizeLine).join('\n') : '';
-  return redactText(sanitizeText([list, ...changes.map(({ text }) => text)].join('\n\n'))).trim();
+  const change = redactText(sanitizeText([list, ...changes.map(({ text }) => text)].join('\n\n'))).trim();
+  const essentials: Facts = {
+    ...Object.fromEntries(notices.map(({ title, text }) => [title, text])),
+    Question: confirmation?.message,
+    ...Object.fromEntries(facts.map(({ label, text }) => [label, text])),
+  };
+  const whole = toFacts(essentials, sanitizeLong);
+  const fits = change.length <= maxChangeLength && whole.map(({ value }) => value).join('').length < maxLongLength;
+  return { facts: fits ? whole : toFacts(essentials), change: truncateText(change, maxChangeLength), fits };
 }
 
 /** Lists the decisions that chat offers. A plan that is incomplete or does not fit in a message cannot be approved. */
-export function listChoices(request: ApprovalRequest, plan: Plan): NonNullable<ChannelMessage['approval']>['choices'] {
+export function listChoices(request: ApprovalDetails): NonNullable<ChannelMessage['approval']>['choices'] {
   if (!isOpen(request)) return [];
   const approve = { verdict: 'approved', label: request.confirmation?.approved.label ?? 'Approve' } as const;
   const reject = { verdict: 'rejected', label: request.confirmation?.rejected.label ?? 'Reject' } as const;
-  const isReviewable = plan.inputs === undefined && formatChange(request, plan).length <= maxChangeLength;
+  const isReviewable = request.plan.inputs === undefined && layOutPlan(request).fits;
   const keep = getKeepChoice(request.confirmation);
   return [
     ...(isReviewable ? [approve] : []),
@@ -179,26 +185,23 @@ export function listChoices(request: ApprovalRequest, plan: Plan): NonNullable<C
 
 async function describeRequest(store: Store, request: ApprovalRequest, context: Facts) {
   const details = await loadApprovalDetails(store, request);
-  const { name, plan, dryRun, edit, status, planHash, confirmation } = details;
-  const description = describePlan(details);
-  const change = formatChange(request, plan);
-  const facts = toFacts({
-    ...Object.fromEntries(description.notices.map(({ title, text }) => [title, text])),
-    Question: status === 'info_needed' ? request.question : confirmation?.message,
-    ...Object.fromEntries(description.facts.map(({ label, text }) => [label, text])),
+  const { name, plan, dryRun, edit, status, planHash } = details;
+  const { facts, change, fits } = layOutPlan(details);
+  const others = toFacts({
+    "Approver's question": status === 'info_needed' ? request.question : undefined,
     ...context,
     'Edited by': edit?.by,
     Risk: plan.action.risk,
     Rollback: plan.rollback,
-    'Dry run': dryRun ? [dryRun.ok ? 'Passed.' : 'Failed.', ...dryRun.warnings, ...dryRun.limitations].join(' ') : '',
+    'Dry run': dryRun ? [dryRun.ok ? 'Passed.' : 'Failed.', ...dryRun.limitations].join(' ') : '',
     ...(await describeVotes(store, request, details)),
-    Note: change.length > maxChangeLength ? 'The change is too long to show. Review it in Mendgate.' : undefined,
+    Note: fits ? undefined : 'The plan is too long to show. Review it in Mendgate.',
   });
   return {
     title: sanitize(`${requestHeadings[status]}: ${plan.title}`),
-    facts,
-    change: truncateText(change, maxChangeLength),
-    approval: { name, planHash, status, choices: listChoices(request, plan) },
+    facts: [...facts, ...others],
+    change,
+    approval: { name, planHash, status, choices: listChoices(details) },
   };
 }
 

@@ -9,6 +9,7 @@ import { requireApprover } from '../../approvals/approvers.ts';
 import { assertDecidable } from '../../approvals/decisions.ts';
 import { getApprovalRequest, requireProposal } from '../../approvals/requests.ts';
 import { submitDecision } from '../../approvals/submit.ts';
+import { loadApprovalDetails } from '../../approvals/views.ts';
 import type { Ports } from '../../ports.ts';
 import { confirmQuestion } from '../../questions/ask.ts';
 import { loadQuestion } from '../../questions/store.ts';
@@ -86,13 +87,16 @@ async function askToConfirm({ store, clock }: ClickPorts, user: User, vote: Vote
     throw new MendgateError('Forbidden', 'the request is outside your projects', 'Ask an owner for access.');
   const { value: proposal } = await requireProposal(store, approvalRequest);
   assertDecidable({ approvalRequest, proposal, planHash: vote.planHash, now: clock.now() });
-  const { plan } = proposal;
-  const choice = listChoices(approvalRequest, plan).find(({ verdict }) => verdict === vote.verdict);
+  const details = await loadApprovalDetails(store, approvalRequest);
+  const { plan, singleApprover } = details;
+  const choice = listChoices(details).find(({ verdict }) => verdict === vote.verdict);
   if (choice === undefined)
     throw new MendgateError('Unprocessable', 'this plan cannot be approved from Slack', 'Review it in the console.');
-  const target = [describePlan(proposal).location, plan.target.namespace, plan.target.name].filter(Boolean).join('/');
+  const target = [describePlan(details).location, plan.target.namespace, plan.target.name].filter(Boolean).join('/');
+  // The message may be older than the setting.
+  const mode = singleApprover ? ' in single-approver mode' : '';
   return {
-    text: sanitize(`Confirm as ${user.name} (${target}, ${plan.action.risk} risk): ${plan.title}`),
+    text: sanitize(`Confirm as ${user.name}${mode} (${target}, ${plan.action.risk} risk): ${plan.title}`),
     confirm: { label: choice.label, code },
   };
 }
