@@ -1,5 +1,7 @@
+import { execFile } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
@@ -289,6 +291,21 @@ describe('alerts parse', () => {
     const result = await spawnCli(['alerts', 'parse', '--source', 'alertmanager', '-'], { stdin });
     expect(JSON.parse(result.stdout)).toMatchObject({ alerts: [{ title: 'DiskFull', status: 'firing' }] });
     expectCliError(await spawnCli(['alerts', 'parse', '--source', 'alertmanager', '-'], { stdin: '{' }), 2, /not JSON/);
+  });
+
+  test('waits for a slow writer on a non-blocking stdin', async () => {
+    const script = `import { readInputText } from './src/cli/options.ts';
+      process.stdin.pause();
+      console.error('reading');
+      console.log(readInputText('-'));`;
+    const running = promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], {
+      cwd: repoPath('.'),
+    });
+    const { stdin, stderr } = running.child;
+    // More than a pipe holds, so that the reader runs out of input before the end.
+    const text = 'x'.repeat(900_000);
+    stderr?.once('data', () => stdin?.end(text));
+    expect((await running).stdout.trim()).toHaveLength(text.length);
   });
 });
 
