@@ -1,8 +1,12 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { formatApprovalName } from '../../src/core/approvals/requests.ts';
+import { loadReport, saveReview } from '../../src/runtime/local/probes/reports.ts';
 import { restrictWorker } from '../../src/runtime/local/worker.ts';
+import { createTempDir, mendgate } from '../cli/run-cli.ts';
 import { type HttpTestServer, startTestServer } from '../server/support/http.ts';
-import { findEndedIncident, findPendingApproval } from '../server/support/test-server.ts';
+import { findEndedIncident, findPendingApproval, tokenFor } from '../server/support/test-server.ts';
 import { buildFixRequests, serve, startDockerStandIn } from './support.ts';
 
 const oomKilled = { Status: 'exited', ExitCode: 137, OOMKilled: true };
@@ -93,13 +97,13 @@ test('refuses other parameters, stored credentials and a server without an execu
   );
 });
 
-test('runs a runbook and verifies it with the probes', async () => {
+test('`apply --yes` shows a runbook, runs it and verifies it with the probes', async () => {
   let isReloaded = false;
   const url = await serve(({ method }, response) => {
     isReloaded ||= method === 'POST';
     response.writeHead(isReloaded ? 200 : 503).end();
   });
-  const { server, submit } = await setUp({}, { url, runbook: { name: 'reload' } });
+  const server = await startTestServer();
   const steps = [{ name: 'Reload', http: { method: 'POST', url: '/reload' } }];
   const source = JSON.stringify({
     name: 'reload',
@@ -112,8 +116,19 @@ test('runs a runbook and verifies it with the probes', async () => {
   await server.send('PUT', '/api/v1/connections/db', { as: 'owner', body: { type: 'http', url, readOnly: false } });
   await server.send('POST', '/api/v1/runbooks', { as: 'owner', body: { source } });
   await server.send('POST', '/api/v1/runbooks/reload/active', { as: 'owner', body: { version: 1 } });
-  expect((await submit()).body).toMatchObject({ opened: true });
-  expect(await approve(server)).toBe('recovered');
+  const data = createTempDir();
+  const file = join(createTempDir(), 'services.json');
+  writeFileSync(file, JSON.stringify({ services: [{ name: 'db', url, runbook: { name: 'reload' } }] }));
+  await mendgate('--data', data, 'services', 'probe', file);
+  const saved = loadReport(data);
+  for (const { id } of saved.report.issues) saved.review[id] = { verdict: 'approved', fixes: [0], at: saved.report.at };
+  const options = ['--data', data, '--server', server.address, '--token', tokenFor('owner'), '--yes'];
+  const applying = mendgate(...options, 'services', 'apply', saveReview(data, saved) ?? '');
+  await expect.poll(() => server.drain().then(() => isReloaded), { timeout: 20_000 }).toBe(true);
+  await server.until('the end', () => findEndedIncident(server));
+  const { code, stdout, stderr } = await applying;
+  expect(stderr).toMatch(/ risk.*POST \/reload/s);
+  expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('recovered') });
 });
 
 test('a failing probe rolls back a Kubernetes plan', async () => {

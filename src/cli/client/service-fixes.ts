@@ -115,8 +115,8 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   if (request.blocker !== undefined) return request.blocker;
   if (request.approvals.length > 0) return needsOthers;
   // The review showed a container fix in full, but only the name of a runbook.
-  const isApproved = request.kind === 'plan_approval' && (request.plan.runbook === undefined || session.yes);
-  const verdict = isApproved ? 'approved' : await useTerminal(ask, request);
+  const isReviewed = request.kind === 'plan_approval' && request.plan.runbook === undefined;
+  const verdict = isReviewed ? 'approved' : await useTerminal(ask, request, session);
   if (verdict === undefined)
     return `${request.confirmation?.message ?? "The runbook's steps need your approval."} To answer, run this command again in a terminal.`;
   const decision = { verdict, planHash: request.planHash, reason: `approved manifest ${hash}` };
@@ -127,11 +127,13 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   return body.status === 'pending' ? needsOthers : undefined;
 }
 
-async function ask(request: ApprovalDetails): Promise<'approved' | 'rejected' | undefined> {
+/** Shows the plan, also if `--yes` approves it or nobody can answer. `--yes` does not answer a checkpoint. */
+async function ask(request: ApprovalDetails, { yes }: Session): Promise<'approved' | 'rejected' | undefined> {
   const { confirmation } = request;
+  printStderr(`\n${formatPlan(request)}\n${sanitizeLine(confirmation?.message ?? '')}`);
+  if (yes && request.kind === 'plan_approval') return 'approved';
   if (!process.stdin.isTTY) return undefined;
   const { select } = await import('@clack/prompts');
-  printStderr(`\n${formatPlan(request)}\n${sanitizeLine(confirmation?.message ?? '')}`);
   const answer = await select({
     message: 'Decision',
     options: [
