@@ -305,7 +305,9 @@ test('`clusters connect` grants enough for a fix in the chosen namespace, and no
     deployWithFault(admin, namespace, faults.oom, 'cart'),
     connect('--all-namespaces', '--allow', 'workloads'),
   ]);
-  expect((await connect('-n', namespace, '--allow', 'workloads')).stdout).toMatch(/revoked .* in all namespaces/);
+  const { stdout: narrowed } = await connect('-n', namespace, '--allow', 'workloads');
+  expect(narrowed).toMatch(/revoked .* in all namespaces/);
+  expect(narrowed).toContain(`workloads in ${namespace}\n`);
 
   const clusters = createKubernetesClusters(loadClusters([], data));
   const cart = { kind: 'Deployment', namespace, name: 'cart' } as const;

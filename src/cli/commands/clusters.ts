@@ -80,9 +80,10 @@ export const clustersCommand = defineCommand({
       print(result, { commandPrefix, args: { name } }) {
         printLine(`Connected cluster ${name} at ${result.server}`);
         printLine(`  namespaces  ${result.namespaces?.join(', ') ?? 'all'}`);
-        printLine(
-          `  actions     ${result.actions.join(', ') || 'none (to execute approved plans, add --allow workloads)'}`,
-        );
+        for (const { group, namespaces } of result.grants)
+          printLine(`  actions     ${group} in ${namespaces?.join(', ') ?? 'the whole cluster'}`);
+        if (result.grants.length === 0)
+          printLine('  actions     none (to execute approved plans, add --allow workloads)');
         printLine(`  kubeconfig  ${result.kubeconfig}`);
         for (const binding of result.revoked) printLine(`  revoked     ${binding}`);
         printLine(`Start or restart the server, then run: ${commandPrefix} clusters test ${name}`);

@@ -91,6 +91,7 @@ export async function connectCluster(request: ConnectRequest) {
     kubeconfig,
     namespaces,
     actions: grants.map(({ group }) => group),
+    grants: grants.map(({ group, namespaces }) => ({ group, namespaces })),
     revoked: installed.revoked,
   };
 }
