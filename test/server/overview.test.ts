@@ -65,6 +65,14 @@ test('without a cause, claims only what was checked, and trusts neither names no
   expect(hostile?.next.commands).toEqual([expect.stringMatching(/^mendgate incidents evidence \w+$/)]);
 });
 
+test('a scan of a healthy namespace says so, and how to end it', async () => {
+  const server = await startLifecycleServer({ scenario: 'demo-healthy' });
+  const { body } = await server.send('POST', '/api/v1/investigations', { as: 'ada', body: { namespace: 'shop' } });
+  await server.reach('escalated');
+  const { overview } = IncidentDetails.parse(await server.get(`incidents/${body.id}`));
+  expect(overview.next.text).toMatch(/^Nothing .* is unhealthy.* close the incident/);
+});
+
 test('a scan does not call a missing namespace healthy', async () => {
   const server = await start();
   const { body } = await server.send('POST', '/api/v1/investigations', { as: 'ada', body: { namespace: 'absent' } });

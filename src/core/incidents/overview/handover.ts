@@ -72,11 +72,14 @@ function listAdvice(facts: OverviewFacts): string[] {
       `Review runbook ${draft.runbook.name}, which was ${draft.status === 'existing' ? 'found' : 'drafted'} for this alert.`,
   ].filter((text): text is string => Boolean(text));
   if (advice.length > 0) return advice;
-  return [
-    finding
-      ? 'Mendgate has no further fix. Fix the cause manually.'
-      : 'Investigate it manually, or run a runbook for it.',
-  ];
+  if (finding) return ['Mendgate has no further fix. Fix the cause manually.'];
+  // A user's report never resolves by itself.
+  if (incident.source === 'manual' && incident.health === 'healthy')
+    return [
+      'Nothing that Mendgate examined is unhealthy. If you see no problem either, close the incident.',
+      'Otherwise, investigate it manually or run a runbook for it.',
+    ];
+  return ['Investigate it manually, or run a runbook for it.'];
 }
 
 /** Summarizes what the investigation has and has not established. */
