@@ -18,7 +18,7 @@ function readPage(path: string): { commands: string[]; output: string[] } {
     const lines: string[] = token.text.split('\n');
     if (token.lang === 'sh') page.commands.push(...lines.map((line) => line.replace(/\s+#.*/, '')).filter(Boolean));
     if (token.lang === 'text')
-      page.output.push(...lines.map((line) => line.replace(/^[\d:]{8}\s+\w{12}|npx mendgate.*/, '').trim()));
+      page.output.push(...lines.map((line) => line.replace(/^[\d:]{8}\s+\w+|npx mendgate.*/, '').trim()));
   });
   return page;
 }
@@ -47,7 +47,7 @@ async function follow(path: string, user: ReturnType<typeof createUser>, placeho
       const output = await server.waitFor(/Approve: .*\n/);
       for (const line of page.output) expect(output).toContain(line);
       placeholders.CODE = /approve (\w+)/.exec(output.slice(output.indexOf('Approve:')))?.[1] ?? '';
-      placeholders.INCIDENT_ID = /(\w{12}) +approval required/.exec(output)?.[1] ?? '';
+      placeholders.INCIDENT_ID = /(\w+) +approval required/.exec(output)?.[1] ?? '';
       continue;
     }
     // A reader would confirm at the prompt, which needs a terminal.

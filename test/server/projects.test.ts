@@ -90,6 +90,14 @@ test('a short ID is expanded among the items that the caller may see', async () 
   expect((await finance('POST', `/approvals/${request.code}/decision`, decision)).status).toBe(200);
   const execution = await finance('GET', `/incidents/${shared}/executions/${request.remediation.slice(0, 6)}`);
   expect(execution.bytes.toString()).toContain(request.remediation);
+  expect((await finance('POST', `/live/tickets?incident=${shared}`)).status).toBe(200);
+  expectProblem(await outsider('POST', `/live/tickets?incident=${shared}`), 404, 'NotFound');
+  const merge = { command: 'merge', into: shared };
+  for (const ambiguous of [
+    await owner('GET', `/executions?incident=${shared}`),
+    await owner('POST', `/incidents/${other}/commands`, merge),
+  ])
+    expect(expectProblem(ambiguous, 400, 'InvalidInput').detail).toContain('is ambiguous');
 
   const token = hashSecret(tokenFor('hal'));
   expectProblem(await finance('DELETE', `/tokens/${token.slice(0, 12)}`), 404, 'NotFound');

@@ -8,6 +8,7 @@ import {
 } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import { describePlan } from '../../contracts/remediation/description.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
@@ -66,7 +67,7 @@ export const approvalsCommand = defineCommand({
             describePlan(request).location || '-',
             formatAge(request.openedAt, now),
             request.expiresAt.slice(0, 16).replace('T', ' '),
-            request.incident.slice(0, 12),
+            shortenIncidentId(request.incident),
             summarizeRequest(request),
           ]),
         );
@@ -284,7 +285,7 @@ function formatDecision(
   commandPrefix: string,
   answer?: string,
 ): string {
-  const watchHint = `To follow progress: ${commandPrefix} incidents watch ${request.incident.slice(0, 12)}`;
+  const watchHint = `To follow progress: ${commandPrefix} incidents watch ${shortenIncidentId(request.incident)}`;
   if (answer !== undefined && (decision.status === 'approved' || decision.status === 'rejected'))
     return `${decision.by} chose "${answer}". ${watchHint}`;
   if (decision.status === 'approved' && decision.schedule)

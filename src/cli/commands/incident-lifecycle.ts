@@ -3,7 +3,6 @@ import type { IncidentCommand, TriageFeedback } from '../../contracts/api/lifecy
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';
 
@@ -61,8 +60,7 @@ export const lifecycleCommands = [
     description: 'Move all alerts to another incident',
     options: [new Option('--into <id>', 'The incident that remains').makeOptionMandatory()],
     examples: ['incidents merge 01KJM6Q8Z3T4 --into 01KJM6R2B7C9'],
-    run: async ({ client, args }, { into }: { into: string }) =>
-      send(client, args.id, { command: 'merge', into: (await findIncident(client, into)).id }),
+    run: ({ client, args }, { into }: { into: string }) => send(client, args.id, { command: 'merge', into }),
     print: printIncident,
   }),
   defineCommand({

@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { type EvidenceType, formatEvidence } from '../../contracts/incidents/evidence.ts';
-import { formatIncidentTitle } from '../../contracts/incidents/overview.ts';
+import { formatIncidentTitle, shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import { isInProgress } from '../../contracts/llm/question.ts';
 import { followSteps } from '../client/follow-steps.ts';
 import { fetchMatches, findIncident, type ListOptions } from '../client/lookup.ts';
@@ -43,7 +43,7 @@ export const incidentsCommand = defineCommand({
         printTable(
           ['INCIDENT', 'STATUS', 'AGE', 'CLUSTER/NAMESPACE', 'SEVERITY', 'TITLE'],
           page.items.map((incident) => [
-            incident.id.slice(0, 12),
+            shortenIncidentId(incident.id),
             colorize(statusStyle[incident.status] ?? 'reset', incident.status),
             formatAge(incident.openedAt, now),
             incident.cluster

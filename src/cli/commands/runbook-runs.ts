@@ -71,11 +71,10 @@ export const runbookRunCommands = [
       options: { incident?: string; cluster?: string; project?: string; dryRun?: boolean; wait: boolean },
     ) {
       const params = Object.fromEntries(values.map(parseValue));
-      const incident = options.incident && (await findIncident(session.client, options.incident)).id;
       const request = {
         runbook,
         params,
-        incident,
+        incident: options.incident,
         cluster: options.cluster,
         project: options.project,
         dryRun: options.dryRun,

@@ -1,5 +1,6 @@
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { createLogReader, fetchLogPage, type LogReader } from '../client/log-reader.ts';
 import { findIncident } from '../client/lookup.ts';
@@ -68,7 +69,7 @@ function createGlobalSync({ format }: Session): WatchOptions['sync'] {
     printLine(
       format === 'json'
         ? JSON.stringify(entry)
-        : `${colorize('gray', entry.incident.slice(0, 12))}  ${formatLogEntry(entry)}`,
+        : `${colorize('gray', shortenIncidentId(entry.incident))}  ${formatLogEntry(entry)}`,
     );
   const log = createLogReader(printEntry);
   /** Finished incidents, whose logs are not polled. */

@@ -48,6 +48,12 @@ export const IncidentOverview = z.strictObject({
 export type IncidentOverview = z.infer<typeof IncidentOverview>;
 nameSchema({ IncidentOverview }, 'What is broken and where, why, what was done, and what to do now.');
 
+/**
+ * Shortens an incident ID for display. Its first ten characters are a time, which all incidents of one delivery share,
+ * so six more are needed to tell hundreds of them apart.
+ */
+export const shortenIncidentId = (id: string): string => id.slice(0, 16);
+
 /** Names an incident after its workload and cause, as in `cart: OOMKilled: memory limit too low`, or else after its alert. */
 export function formatIncidentTitle({
   title,

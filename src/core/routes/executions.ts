@@ -28,6 +28,7 @@ import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { listItems, loadItems, readFilteredPage, requireItem } from '../store/read.ts';
 import { createItem, schemas } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
+import { resolveIncidentId } from './resolve-ids.ts';
 
 /** Handlers that start runbooks and show their progress. Only the workflow runs commands. */
 export const executionHandlers = defineHandlers('executions', {
@@ -35,7 +36,8 @@ export const executionHandlers = defineHandlers('executions', {
     const { tenant, id: by } = user;
     if (body.cluster !== undefined) await assertTenantCluster({ store, inventory }, tenant, body.cluster);
     const { name, title } = await checkRequest(store, getCallerScope(user), body);
-    const { incident = ids.next(), cluster, params } = body;
+    const { cluster, params } = body;
+    const incident = body.incident === undefined ? ids.next() : await resolveIncidentId(store, user, body.incident);
     const project = body.incident === undefined ? await resolveProject(store, user, body) : undefined;
     const at = clock.now();
     const origin: Origin = { at, actor: { kind: 'user', id: by } };
@@ -79,7 +81,7 @@ export const executionHandlers = defineHandlers('executions', {
       const stored = await listItems(
         store,
         schemas.remediation,
-        incidentPartition(tenant, incident),
+        incidentPartition(tenant, await resolveIncidentId(store, request.user, incident)),
         prefixes.remediation,
       );
       const items = stored.map(({ value }) => toRemediationView(value)).filter(matches);

@@ -13,6 +13,7 @@ import { suppressedPartition } from '../store/keys.ts';
 import { readFilteredPage } from '../store/read.ts';
 import { type Stored, schemas } from '../store/schemas.ts';
 import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
+import { resolveIncidentId } from './resolve-ids.ts';
 
 /** Handlers for managing incidents and silences. */
 export const lifecycleHandlers = defineHandlers('lifecycle', {
@@ -22,7 +23,8 @@ export const lifecycleHandlers = defineHandlers('lifecycle', {
     if (command.command !== 'merge' && command.command !== 'split')
       return ok(await changeIncident(ports, request, (stored, origin) => buildCommand(store, stored, command, origin)));
     const { tenant, id } = request.user;
-    const target = command.command === 'merge' ? command.into : ids.next();
+    const target =
+      command.command === 'merge' ? await resolveIncidentId(store, request.user, command.into) : ids.next();
     const move = {
       tenant,
       source: request.params.incident,

@@ -1,4 +1,4 @@
-// Expands the short IDs that Mendgate prints, in the path of any request by a user.
+// Expands the short IDs that Mendgate prints, in the requests of users.
 import type { AbbreviatedParam } from '../../contracts/api/routes/route.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
@@ -104,6 +104,10 @@ async function resolveId(lookup: Lookup, param: AbbreviatedParam, text: string):
     'Use one of these IDs, or a longer prefix.',
   );
 }
+
+/** Expands an incident ID from a query or a body, as {@link resolveIds} does in a path. */
+export const resolveIncidentId = (store: Store, user: Principal, text: string): Promise<string> =>
+  resolveId({ store, user, params: {}, isRead: false }, 'incident', text);
 
 /**
  * Replaces each path parameter that is a unique prefix of an ID, or the code of an open approval request, with the full

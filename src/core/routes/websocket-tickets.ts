@@ -7,6 +7,7 @@ import { sha256Hex } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { createItem, schemas } from '../store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
+import { resolveIncidentId } from './resolve-ids.ts';
 
 /**
  * Issues WebSocket tickets, because browsers cannot set headers on a WebSocket request.
@@ -17,7 +18,7 @@ import { defineHandlers, ok } from './handler.ts';
 export const webSocketTicketHandlers = defineHandlers('websocket-tickets', {
   'create-websocket-ticket': async ({ clock, ids, store }, { user: caller, query }) => {
     const { tenant, id: user, credential } = caller;
-    const { incident } = query;
+    const incident = query.incident && (await resolveIncidentId(store, caller, query.incident));
     if (incident !== undefined) await requireIncident(store, { tenant, incident });
     const projects = getProjectLimit(caller);
     const ticket = ids.secret();

@@ -1,6 +1,11 @@
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
-import { type IncidentOverview, listOverviewSections, withCommandPrefix } from '../../contracts/incidents/overview.ts';
+import {
+  type IncidentOverview,
+  listOverviewSections,
+  shortenIncidentId,
+  withCommandPrefix,
+} from '../../contracts/incidents/overview.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describePlan, type PlanContext } from '../../contracts/remediation/description.ts';
 
@@ -20,7 +25,7 @@ export function formatEvent(
 ): string | undefined {
   const { detail } = entry;
   const time = entry.at.slice(11, 19);
-  const formatLine = (text: string) => `${time}  ${entry.incident.slice(0, 12)}  ${sanitizeLine(text)}`;
+  const formatLine = (text: string) => `${time}  ${shortenIncidentId(entry.incident)}  ${sanitizeLine(text)}`;
   switch (entry.event) {
     case 'incident_opened':
       return formatLine(`alert: ${detail.title ?? detail.reason}`);

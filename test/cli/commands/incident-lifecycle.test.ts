@@ -3,6 +3,14 @@ import { cart, startLifecycleServer } from '../../server/support/lifecycle.ts';
 import { tokenFor } from '../../server/support/test-server.ts';
 import { mendgate } from '../run-cli.ts';
 
+test('lists incidents that opened at the same time under different IDs', async () => {
+  const server = await startLifecycleServer();
+  for (let team = 0; team < 40; team++) await server.fire({ ...cart, namespace: `team-${team}` });
+  const options = ['--server', server.address, '--token', tokenFor('ada')];
+  const { stdout } = await mendgate(...options, 'incidents', 'list');
+  expect(new Set(stdout.match(/^\d\w+/gm)).size).toBe(40);
+});
+
 test('manages an incident and silences its alert', async () => {
   const server = await startLifecycleServer();
   const run = async (...args: string[]) => {
