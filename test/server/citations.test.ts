@@ -64,6 +64,15 @@ describe('retrieval', () => {
       reasoning: { page: citations[1], citations: citations.toReversed(), similarFixes: citations.slice(0, 1) },
       proposals: [{ citations }],
     });
+
+    const incident = await server.incident();
+    const cause = { id: 'pod.configuration-invalid', title: 'Application configuration is invalid' };
+    const diagnosis = incident.diagnosis && {
+      ...incident.diagnosis,
+      findings: incident.diagnosis.findings.map((finding) => ({ ...finding, cause })),
+    };
+    const other = await retrieveCitations(server.ports, { ...incident, diagnosis }, []);
+    expect(JSON.stringify(other)).not.toContain('out-of-memory');
   });
 
   test.each([

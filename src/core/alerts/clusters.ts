@@ -163,6 +163,10 @@ export function canBeIn(cluster: InventoryCluster, location: AwsLocation): boole
   return !eks || (['account', 'region'] as const).every((key) => (location[key] ?? eks[key]) === eks[key]);
 }
 
+/** Returns an alert's description without the first line that says which cluster was assumed. */
+export const getSenderDescription = ({ description, isClusterAssumed }: Alert): string | undefined =>
+  isClusterAssumed ? description?.replace(/^.*\n?/, '') : description;
+
 const addNote = (alert: Alert, note: string): Alert => ({
   ...alert,
   description: truncateText(`${note}\n${alert.description ?? ''}`.trim(), alertLimits.description),

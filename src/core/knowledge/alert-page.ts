@@ -10,6 +10,8 @@ import { findSection, foldName, loadChunks, type Page } from './page.ts';
 /** The page of an alert. */
 export interface AlertPage extends Page {
   document: DocumentRef;
+  /** Set if only its front matter names the alert. Such a page may be about just one of the alert's causes. */
+  isOnlyListed?: boolean;
 }
 
 /** What identifies the page of an alert. */
@@ -104,9 +106,13 @@ async function selectPage({ title, runbookUrl }: PageKey, library: Library): Pro
       return { document: page.document, ...(page.part ?? { chunks: page.chunks }) };
   }
   const pages = documents.filter(({ type }) => pageTypes.includes(type));
-  const named = rank(pages, (document) => (hasName(document, title) ? 2 : Number(withHeading.has(document.id))));
+  const named = rank(pages, (document) =>
+    hasName(document, title) || listsAlert(document, title) ? 2 : Number(withHeading.has(document.id)),
+  );
   const [page] = named.length === 1 ? await open(named) : [];
-  return page?.chunks.length ? { ...page, ...findNamed(page.chunks) } : undefined;
+  if (!page?.chunks.length) return undefined;
+  const part = findNamed(page.chunks);
+  return { ...page, ...part, isOnlyListed: part === undefined && !hasName(page.document, title) };
 }
 
 /** The last name of a link does not identify a page if it is common, or if the directories name different subjects. */
@@ -127,10 +133,13 @@ function isNamed(text: string, name: string): boolean {
   );
 }
 
-function hasName({ title, path, metadata }: DocumentRef, name: string): boolean {
-  const listed = [metadata.alert, metadata.alerts, metadata.alertname].flatMap((names) => names?.split(',') ?? []);
-  return [title, ...listed].some((text) => isNamed(text, name)) || splitPath(path).at(-1) === foldName(name);
-}
+const hasName = ({ title, path }: DocumentRef, name: string): boolean =>
+  isNamed(title, name) || splitPath(path).at(-1) === foldName(name);
+
+const listsAlert = ({ metadata }: DocumentRef, name: string): boolean =>
+  [metadata.alert, metadata.alerts, metadata.alertname]
+    .flatMap((names) => names?.split(',') ?? [])
+    .some((text) => isNamed(text, name));
 
 /** Sites derive anchors from headings in different ways, but all keep the letters and digits. */
 function hasAnchor(heading: string, anchor: string): boolean {

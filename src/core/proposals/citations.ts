@@ -7,6 +7,7 @@ import type { Citation } from '../../contracts/knowledge/citation.ts';
 import type { SearchHit, SearchRequest, SearchResult } from '../../contracts/knowledge/search.ts';
 import type { Reasoning, ReasoningNote } from '../../contracts/llm/reasoning.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { getSenderDescription } from '../alerts/clusters.ts';
 import { getCause } from '../causes/registry.ts';
 import { redactText } from '../common/redaction.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
@@ -33,8 +34,7 @@ const maxPageLength = 6000;
 /** Two or three words of a typical cause's title. */
 const minCauseOverlap = 1;
 
-const statusMessages: Record<SearchResult['status'], string[]> = {
-  found: [],
+const statusMessages: Record<Exclude<SearchResult['status'], 'found'>, string[]> = {
   empty: ['The knowledge base is empty. Add runbooks and past incidents with `mendgate knowledge add`.'],
   no_match: ['No document in the knowledge base is relevant. Consider adding a runbook for this alert.'],
 };
@@ -73,7 +73,7 @@ export async function retrieveCitations(
   const query = (selected: Finding['cause'][]) => buildQuery(subject, alerts, selected);
   const excludeDemo = getDataset(incident) === 'live';
   const search = (request: SearchRequest) => searchKnowledge(ports, tenant, { ...request, excludeDemo });
-  const [page, triage, similar, ...planning] = await Promise.all([
+  const [found, triage, similar, ...planning] = await Promise.all([
     findIncidentPage(ports, incident, alerts),
     search({ text: query(causes), profile: 'triage' }),
     search({
@@ -83,6 +83,7 @@ export async function retrieveCitations(
     }),
     ...causes.map((cause) => search({ text: query([cause]), profile: 'planning' })),
   ]);
+  const page = found && isAboutAnotherCause(found, causes) ? undefined : found;
   const similarFixes = keepBestPerDocument(keepRelatedToCauses(similar.items, incident, causes.slice(0, 1))).slice(
     0,
     maxSimilarFixes,
@@ -93,9 +94,9 @@ export async function retrieveCitations(
     labels.set(hit.id, label);
     return toCitation(hit, label);
   };
-  const planCitations = causes.map(({ id }, index) => {
-    const hits = selectPlanCitations(index === 0 ? similarFixes : [], planning[index]?.items ?? []);
-    return [id, hits.map(cite)] as const;
+  const planCitations = causes.map((cause, index) => {
+    const passages = keepRelatedToCauses(planning[index]?.items ?? [], incident, [cause]);
+    return [cause.id, selectPlanCitations(index === 0 ? similarFixes : [], passages).map(cite)] as const;
   });
   const related = keepRelatedToCauses(triage.items, incident, causes);
   const own = related.filter(({ id }) => page?.chunks.some((chunk) => chunk.id === id));
@@ -106,9 +107,10 @@ export async function retrieveCitations(
     planCitations: Object.fromEntries(planCitations),
     citations,
     similarFixes: similarFixes.map(cite),
-    notes: [...(labels.size === 0 ? statusMessages[triage.status] : []), ...triage.warnings].map(
-      (message): ReasoningNote => ({ stage: 'knowledge', level: 'info', message }),
-    ),
+    notes: [
+      ...(labels.size === 0 ? statusMessages[triage.status === 'empty' ? 'empty' : 'no_match'] : []),
+      ...triage.warnings,
+    ].map((message): ReasoningNote => ({ stage: 'knowledge', level: 'info', message })),
   };
 }
 
@@ -138,7 +140,7 @@ function buildQuery(incident: Incident, alerts: readonly Alert[], causes: readon
   const details =
     causes.length > 0
       ? causes.map(({ title }) => title)
-      : [alerts[0]?.description, ...observations.slice(0, 3).map(({ message }) => message)];
+      : [alerts[0] && getSenderDescription(alerts[0]), ...observations.slice(0, 3).map(({ message }) => message)];
   // An unknown cause has a generic title. The logged error is at the end of its evidence.
   const errors = selectRelevantFindings(incident)
     .filter(({ cause }) => causes.includes(cause) && getCause(cause.id)?.category === 'unknown')
@@ -149,19 +151,26 @@ function buildQuery(incident: Incident, alerts: readonly Alert[], causes: readon
     .join('\n');
 }
 
+const areKnown = (causes: readonly Finding['cause'][]): boolean =>
+  causes.length > 0 && causes.every(({ id }) => getCause(id)?.category !== 'unknown');
+
+const isAboutAnotherCause = ({ isOnlyListed, document, chunks }: AlertPage, causes: readonly Finding['cause'][]) =>
+  isOnlyListed && areKnown(causes) && !causes.some(({ title }) => measurePhraseOverlap(title, chunks).get(document.id));
+
 /**
  * One alert can have many causes, so its name also finds unrelated incidents. If the causes are known, this keeps the
- * best hit, the alert's own runbook and the documents that describe a cause.
+ * alert's own runbook and the documents that describe a cause. For the best hit, one shared word is enough.
  */
 function keepRelatedToCauses(hits: SearchHit[], incident: Incident, causes: readonly Finding['cause'][]): SearchHit[] {
-  if (causes.length === 0 || causes.some(({ id }) => getCause(id)?.category === 'unknown')) return hits;
+  if (!areKnown(causes)) return hits;
   const overlaps = causes.map(({ title }) => measurePhraseOverlap(title, hits));
   return hits.filter(
     ({ document }, rank) =>
-      rank === 0 ||
       (document.type === 'runbook' &&
         document.title.replaceAll(' ', '').includes(incident.title.replaceAll(' ', ''))) ||
-      overlaps.some((overlap) => (overlap.get(document.id) ?? 0) >= minCauseOverlap),
+      overlaps
+        .map((overlap) => overlap.get(document.id) ?? 0)
+        .some((overlap) => (rank === 0 ? overlap > 0 : overlap >= minCauseOverlap)),
   );
 }
 
