@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { startTestServer } from './support/http.ts';
 import { cart, startLifecycleServer, unexplained } from './support/lifecycle.ts';
+import { getDetails, submitAlert } from './support/reasoning.ts';
 
 async function start() {
   const server = await startLifecycleServer({
@@ -81,4 +83,23 @@ test('a scan does not call a missing namespace healthy', async () => {
     why: expect.stringContaining('check that it exists'),
     ruledOut: [],
   });
+});
+
+test("says what the sender reported, and not Mendgate's note about the cluster", async () => {
+  const server = await startTestServer();
+  await submitAlert(server, { cluster: undefined, title: 'Cart is down' });
+  await server.deliver(server.alertPayload());
+  await server.drain();
+  expect((await getDetails(server)).overview.what).toMatch(/fired: Pod is crash looping/);
+});
+
+test('does not claim to verify a fix that has been rolled back', async () => {
+  const server = await startTestServer({ scenario: 'demo-leak' });
+  const request = await server.openApprovalRequest();
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  const overview = await server.until('the rollback', async () => {
+    const { overview } = await getDetails(server);
+    return overview.done[0]?.includes('did not help') ? overview : undefined;
+  });
+  expect(overview).toMatchObject({ state: 'investigating', label: 'Fix did not help' });
 });

@@ -1,4 +1,6 @@
 import { formatLocation } from '../../../contracts/aws/resources.ts';
+import { describeFieldDiff } from '../../../contracts/changes/change.ts';
+import { revertActionIds } from '../../../contracts/changes/revert.ts';
 import { formatResource } from '../../../contracts/common/resource.ts';
 import { addPeriod, toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
@@ -6,6 +8,8 @@ import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import { formatIncidentTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
+import { getSenderDescription } from '../../alerts/clusters.ts';
+import { ChangeFacts, suspectChange } from '../../causes/changes/suspect-change.ts';
 import { earlierFixes } from '../../learning/revise-diagnosis.ts';
 import { describeAttempts } from './attempts.ts';
 import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
@@ -59,7 +63,7 @@ function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
   const names = `${titles.length === 1 ? 'Alert' : 'Alerts'} ${titles.slice(0, maxAlertTitles).join(', ')}${others}`;
   // Some sources never report the end of an alert, so one that has not resolved need not be firing.
   const status = firing.length > 0 ? 'fired' : 'fired and resolved';
-  const description = canQuote ? shown.find((alert) => alert.description)?.description?.split('\n')[0] : undefined;
+  const description = canQuote ? shown.map(getSenderDescription).find(Boolean)?.split('\n')[0] : undefined;
   return addPeriod(`${names} ${status}${description ? `: ${excerpt(description)}` : ''}`);
 }
 
@@ -74,10 +78,26 @@ function describeCause(facts: OverviewFacts): string | undefined {
   return [
     toSentence(`${finding.cause.title}${finding.origin === 'llm' ? ' (according to the LLM)' : ''}`),
     ...(line ? [toSentence(excerpt(line.message))] : []),
+    // A finding that blames a change starts with it.
+    ...(facts.canQuote && finding.cause.id !== suspectChange.id ? describeSuspect(facts) : []),
     ...(others.length > 0
       ? [`${others.length === 1 ? 'One more problem was' : `${others.length} more problems were`} found.`]
       : []),
   ].join(' ');
+}
+
+/** Names the change that the current plan undoes, unless undoing it has not helped. */
+function describeSuspect(facts: OverviewFacts): string[] {
+  const [current] = listCurrentPlans(facts);
+  if (current === undefined || !['pending', 'recovered'].includes(current.remediation.outcome)) return [];
+  const { action, target } = current.proposal.plan;
+  const fields = action.id === revertActionIds.revert ? ChangeFacts.safeParse(action.params).data?.fields : undefined;
+  if (fields === undefined) return [];
+  return [
+    addPeriod(
+      excerpt(`Suspected change to ${target.kind} ${target.name}: ${fields.map(describeFieldDiff).join('; ')}`),
+    ),
+  ];
 }
 
 function describeSymptoms({ incident, canQuote }: OverviewFacts): string | undefined {

@@ -74,8 +74,15 @@ function describeActive(facts: OverviewFacts): Progress {
   const [running, verifying, waiting] = [find('running'), find('verifying'), find('waiting') ?? find('planning')];
   if (running) return describeRunning(facts, running);
   if (verifying) {
-    const check = facts.canQuote ? facts.verifications.get(verifying.proposal.id) : undefined;
-    const text = check?.checks ? check.message : 'Mendgate is checking whether the fix worked.';
+    const check = facts.verifications.get(verifying.proposal.id);
+    // The remediation keeps its status until the next attempt starts or it ends.
+    if (check?.verdict === 'not_recovered')
+      return {
+        state: 'investigating',
+        label: 'Fix did not help',
+        text: 'Mendgate is deciding what to do next. No action is needed yet.',
+      };
+    const text = facts.canQuote && check?.checks ? check.message : 'Mendgate is checking whether the fix worked.';
     return { state: 'verifying', label: 'Verifying recovery', text: `${text} No action is needed yet.` };
   }
   const approved = facts.approvalRequests.find(
