@@ -52,7 +52,13 @@ const listFields =
       { name: 'repeat', label: 'Repeats', initial: repeat, choices: repeats },
       ...(isWeekly ? listWeeklyFields(current?.weekly) : []),
       { ...bound, name: 'start', label: 'From', initial: current?.start },
-      { ...bound, name: 'end', label: 'Until', initial: current?.end },
+      {
+        ...bound,
+        name: 'end',
+        label: 'Until',
+        initial: current?.end,
+        validate: (end) => (end > (edits.start ?? current?.start ?? '') ? undefined : 'Choose a time after the start.'),
+      },
       {
         name: 'timeZone',
         label: 'Time zone',

@@ -2,7 +2,7 @@ import type { ReactNode } from 'react';
 import { AutonomySettings, OperatingMode } from '../../src/contracts/learning/settings.ts';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
-import { addOverride, formatMatcher } from '../view-models/setting-forms.ts';
+import { addOverride, formatMatcher, validateExactName } from '../view-models/setting-forms.ts';
 import { FieldSection, numberField, type SettingForm, SettingFormPage } from './setting-form.tsx';
 
 type Override = AutonomySettings['overrides'][number];
@@ -26,15 +26,28 @@ const modeField = (initial: OperatingMode): Field => ({
 const listFields =
   (current?: Override) =>
   (edits: FormValues): Field[] => [
-    { name: 'cluster', label: 'Cluster', description: 'Leave it empty for all clusters.', initial: current?.cluster },
+    {
+      name: 'cluster',
+      label: 'Cluster',
+      description: 'Leave it empty for all clusters.',
+      initial: current?.cluster,
+      validate: validateExactName,
+    },
     {
       name: 'namespace',
       label: 'Namespace',
       initial: current?.namespace,
+      validate: validateExactName,
       // Without any value, the exception would change the mode of everything.
       required: (['cluster', 'name'] as const).every((key) => !(edits[key] ?? current?.[key])?.trim()),
     },
-    { name: 'name', label: 'Resource name', description: 'Leave it empty for all resources.', initial: current?.name },
+    {
+      name: 'name',
+      label: 'Resource name',
+      description: 'Leave it empty for all resources.',
+      initial: current?.name,
+      validate: validateExactName,
+    },
     modeField(current?.mode ?? 'supervised'),
   ];
 const toOverride = ({ mode, ...matcher }: FormValues): Override => ({ ...matcher, mode: OperatingMode.parse(mode) });

@@ -3,6 +3,7 @@ import Button from '@cloudscape-design/components/button';
 import Header from '@cloudscape-design/components/header';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import { type ReactNode, useState } from 'react';
+import type { ZodNumber } from 'zod';
 import { type SettingName, type SettingValue, settingSchemas } from '../../src/contracts/config/settings.ts';
 import { useSetting } from '../api/queries.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
@@ -10,6 +11,7 @@ import { type Field, FormDialog, type FormValues, splitChoices } from '../compon
 import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
 import { formatCount } from '../view-models/format.ts';
+import { validateNumber } from '../view-models/setting-forms.ts';
 import { PolicyReplay, usePolicyReplay } from './policy-replay.tsx';
 import { InvalidSettingAlert, useSaveSetting } from './save-setting.tsx';
 
@@ -133,16 +135,11 @@ function formatValue({ initial, type, choices, multiple }: Field): ReactNode {
 }
 
 /** Returns a required number field. `schema` checks its value as the server does. */
-export const numberField = (
-  name: string,
-  label: string,
-  initial: number,
-  schema: { safeParse(value: number): { error?: { issues: { message: string }[] } } },
-): Field => ({
+export const numberField = (name: string, label: string, initial: number, schema: ZodNumber): Field => ({
   name,
   label,
   type: 'number',
   initial: String(initial),
   required: true,
-  validate: (text) => schema.safeParse(Number(text)).error?.issues[0]?.message,
+  validate: (text) => validateNumber(text, schema),
 });

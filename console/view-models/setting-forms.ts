@@ -1,3 +1,4 @@
+import type { ZodNumber } from 'zod';
 import type { AutonomySettings } from '../../src/contracts/learning/settings.ts';
 import type { Freeze } from '../../src/contracts/remediation/policy.ts';
 
@@ -13,6 +14,20 @@ export function addOverride(overrides: readonly Override[], added: Override): Ov
   const index = overrides.findIndex(covers);
   return overrides.toSpliced(index < 0 ? overrides.length : index, 0, added);
 }
+
+/** Says which numbers a setting accepts, if the text is not one of them. */
+export function validateNumber(text: string, schema: ZodNumber): string | undefined {
+  if (schema.safeParse(Number(text)).success) return undefined;
+  const { minValue: min, maxValue: max } = schema;
+  const isBound = (value: number | null) => value !== null && Math.abs(value) < Number.MAX_SAFE_INTEGER;
+  const kind = schema.format?.includes('int') ? 'a whole number' : 'a number';
+  const from = isBound(min) ? ` ${schema.safeParse(min).success ? 'from' : 'above'} ${min}` : '';
+  return `Enter ${kind}${from}${isBound(max) ? ` up to ${max}` : ''}.`;
+}
+
+/** An override matches names exactly, so a pattern or a list would silently match nothing. */
+export const validateExactName = (text: string): string | undefined =>
+  /[*?,]/.test(text) ? 'Enter one exact name. Patterns and lists are not supported.' : undefined;
 
 /** Formats the resources of an override, for example `namespace shop in cluster prod`. */
 export const formatMatcher = ({ cluster, namespace, name }: Override): string =>

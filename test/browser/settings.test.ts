@@ -75,6 +75,9 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   await fill('Name', 'Weekend');
   await fill('Time zone', 'Europe/Berlin');
   await fill('Until', '2099-01-01T00:00');
+  await fill('From', '2099-02-01T00:00');
+  await see('Choose a time after the start.');
+  await fill('From', '');
   await see('Effect on past incidents');
   await fill('Condition', "incident.severity == 'critcal'");
   await click('Add freeze');

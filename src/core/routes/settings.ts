@@ -72,7 +72,7 @@ export const settingHandlers = defineHandlers('settings', {
       throw new MendgateError(
         'InvalidInput',
         formatIssues(parsed.error),
-        'Nothing was changed. Correct the listed fields and send the complete document again.',
+        'Nothing was changed. Correct the listed fields and retry.',
       );
     if (name === 'policy') assertValidPolicy(settingSchemas.policy.parse(document));
     if (name === 'rules') assertValidRules(settingSchemas.rules.parse(document));
