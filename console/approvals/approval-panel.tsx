@@ -55,7 +55,7 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
         </Box>
       </SpaceBetween>
       {!plan.inputs && <PlanChanges description={description} diffLabel="Change to approve" />}
-      <SpaceBetween size="s">
+      <div className="mg-stack mg-approval-actions">
         {!canApprove(me) ? (
           <Box color="text-body-secondary">Only approvers and owners can approve or reject plans.</Box>
         ) : (
@@ -74,7 +74,7 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
           </>
         )}
         <Alternatives approvalRequest={approvalRequest} canSelect={canApprove(me)} />
-      </SpaceBetween>
+      </div>
     </section>
   );
 }

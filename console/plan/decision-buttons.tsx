@@ -1,7 +1,6 @@
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
-import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { lazy, type ReactNode, Suspense, useState } from 'react';
 import { type ApprovalDetails, isCompletePlan, toDecisionFields } from '../../src/contracts/api/approvals.ts';
@@ -106,7 +105,7 @@ export function DecisionButtons({
           </Suspense>
         </Box>
       )}
-      <SpaceBetween direction="horizontal" size="xs">
+      <div className="mg-decision-buttons">
         {!hideApprove && approvalRequest.plan.inputs === undefined && (
           <Button variant="primary" onClick={() => openDialog('approved')}>
             {getVerdictLabels(approvalRequest, 'approved').button}
@@ -119,7 +118,7 @@ export function DecisionButtons({
         {keep && <Button onClick={() => openDialog('kept')}>{keep.label}</Button>}
         <Button onClick={() => openDialog('need_more_info')}>Ask</Button>
         {canEdit && hasParams && <Button onClick={() => setEditing(true)}>Edit</Button>}
-      </SpaceBetween>
+      </div>
       {dialog !== undefined && (
         <Suspense fallback={null}>
           <DecisionDialog
