@@ -190,7 +190,10 @@ async function decide(
   const runAt = at === undefined ? undefined : parseRunTime(at, new Date());
   const runBefore = before === undefined ? undefined : parseRunTime(before, runAt ?? new Date());
   const items: DecisionResponse[] = [];
-  for (const request of await selectRequests(client, ids, all)) {
+  const requests = await selectRequests(client, ids, all);
+  if (session.yes && verdict !== 'need_more_info')
+    for (const [index, request] of requests.entries()) assertConfirmationIsNamed(request, ids[index]);
+  for (const request of requests) {
     if (format === 'table') printLine(formatRequest(request, commandPrefix));
     const { confirmation } = request;
     const isAnswer = confirmation !== undefined && verdict !== 'need_more_info';
@@ -242,6 +245,21 @@ async function selectRequests(client: ApiClient, ids: readonly string[], all: bo
     'InvalidInput',
     `${items.length} approval requests are pending (${items.map((request) => request.code).join(', ')})`,
     `Specify an ID from \`${client.commandPrefix} approvals list\`, or use --all.`,
+  );
+}
+
+/**
+ * A plan's checkpoints share its incident and proposal, so a repeated command would answer the next one unseen.
+ *
+ * @throws MendgateError `InvalidInput` unless `given` is the confirmation's own code, ID or name.
+ */
+function assertConfirmationIsNamed({ kind, code, id, plan }: ApprovalDetails, given: string | undefined): void {
+  const ownPart = given?.toLowerCase().split('.').at(-1);
+  if (kind !== 'confirmation' || (ownPart && (ownPart === code || id.startsWith(ownPart)))) return;
+  throw new MendgateError(
+    'InvalidInput',
+    `"${sanitizeLine(plan.title)}" has already started and is waiting for another decision`,
+    `Nothing was decided. Review that request, then repeat the command with its code, ${code}.`,
   );
 }
 

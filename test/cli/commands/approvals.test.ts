@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
+import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
+import { startApi, startRunbookServer } from '../../server/support/executions.ts';
 import { startTestServer } from '../../server/support/http.ts';
 import { findEndedIncident, findPendingApproval, tokenFor } from '../../server/support/test-server.ts';
 import { mendgate, spawnCli } from '../run-cli.ts';
@@ -61,4 +63,29 @@ test('approvals wait shows the plan and where else to decide, and "no" rejects i
   const result = await spawnCli(args, { stdin: '\nmaybe\nno\n' });
   expect(result.stderr).toContain(`${server.address}/incidents/${incident}`);
   expect(result).toMatchObject({ code: 1, stdout: expect.stringContaining(': rejected') });
+});
+
+test('repeating a decision with --yes does not answer the next checkpoint', async () => {
+  const api = await startApi(() => ({}));
+  const server = await startRunbookServer();
+  await server.connect(api.spec);
+  const steps = ['/a', '/b', '/c'].map((url) => ({ name: url, checkpoint: true, http: { method: 'POST', url } }));
+  await server.activate(
+    JSON.stringify({ name: 'unblock', title: 'Unblock', match: { alerts: ['Queue*'] }, connection: 'main', steps }),
+  );
+  await server.alert('QueueStuck');
+  const run = (...args: string[]) => mendgate('--server', server.address, '--token', tokenFor('ada'), ...args, '--yes');
+  const { incident, proposal } = await server.nextRequest();
+  expect(await run('approve', incident)).toMatchObject({ code: 0 });
+
+  const checkpoint = await server.nextRequest();
+  for (const args of [['approve', incident], ['approve', proposal], ['approve'], ['approve', '--skip-step'], ['reject']])
+    expect((await run(...args)).stderr).toContain(`with its code, ${checkpoint.code}`);
+  expect(await server.nextRequest()).toEqual(checkpoint);
+
+  expect(await run('approve', checkpoint.code)).toMatchObject({ code: 0 });
+  expect(await run('approve', (await server.nextRequest()).id)).toMatchObject({ code: 0 });
+  expect(await run('approve', formatApprovalName(await server.nextRequest()))).toMatchObject({ code: 0 });
+  await server.finish('unverified');
+  expect(api.listWrites()).toEqual(['POST /a', 'POST /b', 'POST /c']);
 });
