@@ -77,6 +77,25 @@ test('runs a matching runbook without a cluster, and waits at each checkpoint', 
     expect((await server.call('GET', `executions?${filter}`)).items).toEqual([remediation]);
 });
 
+test.each([
+  ['a new version is proposed', true],
+  ['the same version is skipped', false],
+])('after the problem returns, %s', async (_, hasNewVersion) => {
+  const { server, fire } = await setUp({ runbook: withoutCheckpoints });
+  await fire();
+  const { remediation } = await server.finish();
+  if (hasNewVersion) await server.activate(withoutCheckpoints.replace('/pause', '/drain'));
+  server.advance(30);
+  await server.alert('QueueStuck', { queue: 'a/b?c', instance: 'second' });
+  await server.drain();
+  if (hasNewVersion) {
+    expect((await server.nextRequest()).incident).toBe(remediation.incident);
+    expect((await server.incident()).runbook).toEqual({ name: 'unblock', version: 2 });
+  } else {
+    await expect(server.nextRequest()).rejects.toThrow(/runbook unblock was skipped/);
+  }
+});
+
 test.each(['rejected', 'replaced', 'denylisted', 'redirected', 'expired'])(
   'does not pass a checkpoint once %s',
   async (event) => {

@@ -8,7 +8,11 @@ import type { History } from './history.ts';
 
 /** Returns why earlier outcomes and decisions rule a plan out, as a clause, or undefined if they do not. */
 export function findExclusion(plan: Plan, history: History): string | undefined {
-  const { strategies, earlier, thread, settings, now } = history;
+  const { thread, settings, now } = history;
+  // The hash of a runbook's plan leaves out its steps, so it is the same for all versions.
+  const isComparable = (strategy: string) => plan.runbook === undefined || strategy === getStrategyName(plan);
+  const strategies = history.strategies.filter(({ name }) => isComparable(name));
+  const earlier = history.earlier.filter(({ strategy }) => isComparable(strategy));
   const hash = hashFix(plan);
   const hasValues = Object.keys(plan.action.params).length > 0;
   const amounts = listAmounts(plan) ?? [];

@@ -56,7 +56,9 @@ export async function selectRunbook(
     }
     const { proposal } = draft;
     if (request !== undefined) return { proposal, refusals };
-    const [plan] = rankPlans([{ plan: proposal.plan }], await loadHistory(ports, getProblem(proposal), options)).plans;
+    const ranked = rankPlans([{ plan: proposal.plan }], await loadHistory(ports, getProblem(proposal), options));
+    refusals.push(...ranked.refusals.map((reason) => `runbook ${runbook.name} was skipped, because ${reason}`));
+    const [plan] = ranked.plans;
     if (plan)
       viable.push({ proposal: { ...proposal, plan }, conditions, gain: plan.confidence - proposal.plan.confidence });
   }
