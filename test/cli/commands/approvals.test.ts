@@ -79,7 +79,13 @@ test('repeating a decision with --yes does not answer the next checkpoint', asyn
   expect(await run('approve', incident)).toMatchObject({ code: 0 });
 
   const checkpoint = await server.nextRequest();
-  for (const args of [['approve', incident], ['approve', proposal], ['approve'], ['approve', '--skip-step'], ['reject']])
+  for (const args of [
+    ['approve', incident],
+    ['approve', proposal],
+    ['approve'],
+    ['approve', '--skip-step'],
+    ['reject'],
+  ])
     expect((await run(...args)).stderr).toContain(`with its code, ${checkpoint.code}`);
   expect(await server.nextRequest()).toEqual(checkpoint);
 
