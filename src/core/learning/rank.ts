@@ -19,8 +19,8 @@ export interface UnrankedPlan {
 const alternativeDiscount = 0.8;
 
 /**
- * Orders plans by the last reflection's advice, then by their last result on the resource, then by their estimated
- * probability of success, and states the basis of each. Without a history, the order is unchanged.
+ * Orders plans by the last reflection's advice, then by whether they have mostly worked on the resource, then by their
+ * estimated probability of success, and states the basis of each. Without a history, the order is unchanged.
  *
  * @returns The plans, and why the others are left out.
  */
@@ -34,7 +34,7 @@ export function rankPlans(candidates: readonly UnrankedPlan[], history: History)
       (a, b) =>
         Number(needsInputs(a.plan)) - Number(needsInputs(b.plan)) ||
         b.advice - a.advice ||
-        b.lastResult - a.lastResult ||
+        b.balance - a.balance ||
         b.estimate - a.estimate,
     )
     .map(({ plan }) => plan);
@@ -118,14 +118,15 @@ function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: Hist
   // Rounding down keeps an estimate from reaching a threshold that it is below.
   const confidence = strategies.some(hasHistory) ? Math.floor(stated * 100 + 1e-6) / 100 : plan.confidence;
   const advice = suggestion === undefined ? 0 : { prefer: 1, avoid: -1 }[suggestion.kind];
-  return { plan: { ...plan, strategy, basis, confidence }, estimate, advice, lastResult: getLastResult(records.fix) };
+  return { plan: { ...plan, strategy, basis, confidence }, estimate, advice, balance: getBalance(records.fix) };
 }
 
-/** 1 if the fix worked when it last ran on the resource, -1 if it failed, and otherwise 0. */
-function getLastResult(fix: FixRecord | undefined): number {
+/** 1 if the fix has mostly worked on the resource, -1 if it has mostly failed, and otherwise 0. Recent outcomes weigh more. */
+function getBalance(fix: FixRecord | undefined): number {
   if (fix?.last === undefined) return 0;
+  const { good, bad } = fix.weights;
   // A user can take back a lesson, which removes its weight.
-  return fix.last.worked ? Number(fix.weights.good > 0.01) : -Number(fix.weights.bad > 0.01);
+  return good + bad > 0.01 ? Math.sign(good - bad) : 0;
 }
 
 /** Describes the narrowest record that has any evidence. Failures of other values on the resource are never left out. */

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
-import { toInstant } from '../../../src/contracts/common/time.ts';
+import { addSeconds, toInstant } from '../../../src/contracts/common/time.ts';
 import type { Episode } from '../../../src/contracts/learning/episode.ts';
 import type { Strategy } from '../../../src/contracts/learning/strategy.ts';
 import type { Plan } from '../../../src/contracts/remediation/plan.ts';
 import { hashFix } from '../../../src/core/learning/fixes.ts';
 import { rankPlans } from '../../../src/core/learning/rank.ts';
+import { applyContribution, createStrategy, getContribution } from '../../../src/core/learning/strategies.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../src/core/planning/build-plan.ts';
 import { app, deployment, guardrails, podTemplate, target, toState } from '../actions/fixtures.ts';
 
@@ -74,4 +75,38 @@ test('successful reverts elsewhere do not put a less likely suspect first', () =
 test('failures elsewhere do not put an untried action first that makes the same change', () => {
   const [first] = rankAfter(1, 'workload.set-image', ['workload.set-image', 0.85], ['change.revert', 0.85]);
   expect(first?.action.id).toBe('workload.set-image');
+});
+
+/** Records a plan's results on its resource, one a day until `now`: `+` is a success and `-` a failure. */
+function recordResults(plan: Plan, results: string, now: string): Strategy {
+  const problem = { tenant: 'acme', dataset: 'live', cause: 'any', cluster: 'prod', resource: plan.target } as const;
+  const fix = { title: plan.title, hash: hashFix(plan), call: plan.action };
+  const observation = { seconds: { execution: 1, verification: 60 } };
+  const scope = { level: 'resource', cluster: problem.cluster, resource: problem.resource } as const;
+  let strategy = createStrategy(problem, scope, plan.action.id, toInstant(0));
+  for (const [day, result] of [...results].entries()) {
+    const at = addSeconds(now, (day - results.length) * 86_400);
+    const episode = { ...problem, fix, observation, at, outcome: result === '+' ? 'success' : 'failure' } as Episode;
+    strategy = applyContribution(strategy, getContribution(episode, undefined, learning), learning);
+  }
+  return strategy;
+}
+
+test.each([
+  ['+', '-'],
+  ['+', ''],
+  ['', '+-'],
+  ['++++++++-', '----+'],
+  ['++++++++-', ''],
+  ['', '----+'],
+  ['++', '++++++++--'],
+])('a fix with the results "%s" on the resource outranks the default one with "%s"', (better, worse) => {
+  const now = '2026-03-01T08:00:00.000Z';
+  const standard = { ...planImage('cart:3', 'cart:2'), confidence: 0.9 };
+  const other = planImage('cart:3', 'cart:1');
+  const alternative = { ...other, action: { ...other.action, id: 'alternative' }, confidence: 0.6 };
+  const strategies = [recordResults(standard, worse, now), recordResults(alternative, better, now)];
+  const history = { strategies, attempts: [], earlier: [], settings: learning, now };
+  const { plans } = rankPlans([{ plan: standard }, { plan: alternative }], history);
+  expect(plans.map(({ action }) => action.id)).toEqual(['alternative', 'workload.set-image']);
 });
