@@ -21,7 +21,7 @@ import { suggestRemediations, toPlanningFields } from '../../../src/core/plannin
 import { analyzeRecord, selectFindings } from '../../../src/core/targets/findings.ts';
 import { timedLog } from './builders/logs.ts';
 import { app, cluster, configMap, object } from './builders/network.ts';
-import { ago, collectedAt, crashLoopStatus, service } from './builders/objects.ts';
+import { ago, collectedAt, crashLoopStatus, service, waiting } from './builders/objects.ts';
 import { appWithService, crashingApp } from './builders/signals.ts';
 import { createFakeCluster } from './scenarios/fake-cluster.ts';
 
@@ -169,6 +169,22 @@ describe('the change that explains a failure', () => {
       }),
     ];
     expect(investigate({ objects: silent, changes, reads: [frontErrors] }).fixes).toEqual([]);
+  });
+
+  it.each([
+    ['added', { RETRIES: undefined }, 'secret "token" not found', []],
+    ['edited', { RETRIES: '5' }, 'secret "token" not found', []],
+    ['edited', { CURRENCY: 'USD' }, "couldn't find key password in Secret shop/token", []],
+    ['edited', { POOL_SIZE: '10' }, 'container has runAsNonRoot and image will run as root', []],
+    ['removed', { REGION: 'north' }, "couldn't find key REGION in ConfigMap shop/settings", ['REGION']],
+  ])('must be a removed key if no container can be created: %s %o, %s', (_, earlier, message, reverted) => {
+    const containerStatuses = [waiting('app', 'CreateContainerConfigError', message)];
+    const prices = appWithService('prices', { ...readsSettings, pod: 'unhealthy' }).map((item) =>
+      item.kind === 'Pod' ? { ...item, status: { ...(item.status as object), containerStatuses } } : item,
+    );
+    const change = updated(settings, 610, ({ data }) => Object.assign(data, earlier));
+    const { fixes } = investigate({ objects: [...callers, ...prices, settings], changes: [change] });
+    expect(fixes).toEqual(reverted.map((key) => `Revert data.${key} of ConfigMap settings`));
   });
 
   it('names the other candidate when it is close, and offers it next', () => {

@@ -65,7 +65,11 @@ export function weighField(field: FieldDiff, context: FieldContext): number {
     : before === undefined || before === ''
       ? 0.7
       : 1;
-  if (context.kind === 'ConfigMap') return isAt(context, ['config', 'pending', ...running]) ? weight : unlikely;
+  if (context.kind === 'ConfigMap') {
+    // To create a container, the kubelet needs a key to exist. Its value rarely matters until the container runs.
+    const blocksContainer = after === undefined && context.stages.has('config');
+    return blocksContainer || isAt(context, ['pending', ...running]) ? weight : unlikely;
+  }
   if (name === 'spec.replicas') return after === 0 ? 1 : hasGrown(field) && isAt(context, placement) ? 0.7 : unlikely;
   const stages =
     /\.resources\./.test(name) && hasGrown(field) ? placement : effects.find(([test]) => test.test(name))?.[1];
