@@ -57,10 +57,7 @@ export function selectPlan(options: SelectOptions): SelectResult {
     const inputError = refusals[0] ?? 'the problem has changed, so the values no longer apply';
     return selectPlan({ ...options, chosen: { ...chosen, inputs: undefined, inputError } });
   }
-  if (plan === undefined)
-    return {
-      refused: refusals[0] ?? finding.refusal ?? `no executable action is available for ${finding.analysis.cause.id}`,
-    };
+  if (plan === undefined) return { refused: refusals[0] ?? finding.refusal ?? 'no automatic fix is available' };
   return {
     plan: { ...plan, solution: [plan.solution, ...(built.unsafe ?? []).slice(0, 2)].join(' ') },
     ...(alternatives.length > 0 && { alternatives: alternatives.map(toAlternative) }),
