@@ -183,6 +183,7 @@ test('the manifests of deleted objects create them again', async () => {
     peers: `${core}/services/peers`,
     config: `${core}/configmaps/app-config`,
   };
+  const { clusterIP } = (await send('GET', paths.cart)).spec;
   for (const path of [cart, ...Object.values(paths)]) await send('DELETE', path);
   await record();
 
@@ -193,8 +194,31 @@ test('the manifests of deleted objects create them again', async () => {
       object.kind === 'Deployment' ? cart.replace(/\/cart$/, '') : `${core}/${object.kind.toLowerCase()}s`;
     await send('POST', `${collection}?fieldValidation=Strict`, manifest);
   }
+  expect((await send('GET', paths.cart)).spec.clusterIP).toBe(clusterIP);
   expect((await send('GET', paths.peers)).spec.clusterIP).toBe('None');
   expect((await send('GET', paths.config)).data).toEqual(appConfig.data);
+});
+
+test('a Service that is replaced between two reads is recorded with its new address, which is not an edit', async () => {
+  const { kube, core, record, list } = await install('replacement');
+  const path = `${core}/services/search`;
+  const create = (port: number) =>
+    kube.create(`${core}/services`, {
+      metadata: { name: 'search' },
+      spec: { ports: [{ port: 80, targetPort: port }] },
+    });
+  await create(8080);
+  await record();
+  await send('DELETE', path);
+  await create(9090);
+  await record();
+  const { clusterIP } = (await send('GET', path)).spec;
+  await send('DELETE', path);
+  await record();
+
+  const changes = (await list()).changes.filter(({ object }) => object.name === 'search');
+  expect(changes.flatMap(({ diff = [] }) => diff)).toMatchObject([{ before: 8080, after: 9090 }]);
+  expect(changes.flatMap(({ manifest }) => manifest ?? [])).toMatchObject([{ spec: { clusterIP } }]);
 });
 
 test('RBAC, nodes and namespaces are recorded, and credentials are not', async () => {

@@ -6,7 +6,7 @@ import { sanitizeText } from '../../contracts/common/text.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { createEvidenceRedactor, createPseudonymizer } from '../common/evidence-redactor.ts';
 import { hasPlaceholder } from '../common/redaction.ts';
-import { getDesiredState } from '../model/changes/desired-state.ts';
+import { getDesiredState, getManifest } from '../model/changes/desired-state.ts';
 import { diffObjects } from '../model/changes/diff.ts';
 import { asRecord } from '../model/cluster-state/parse.ts';
 
@@ -27,18 +27,18 @@ export interface RedactionOptions {
   ignoredAnnotations: readonly string[];
 }
 
-/** Reduces an object to its desired state, redacted and limited in size. */
+/** Reduces an object to its manifest, redacted and limited in size. */
 export function createBaseline(object: KubeObject, { key, ignoredAnnotations }: RedactionOptions): Baseline {
   const pseudonymize = createPseudonymizer(key);
   const annotations = Object.entries(object.metadata.annotations ?? {}).filter(
     ([name]) => !ignoredAnnotations.some((prefix) => name.startsWith(prefix)),
   );
-  const desired = getDesiredState({
+  const manifest = getManifest({
     ...object,
     metadata: { ...object.metadata, annotations: Object.fromEntries(annotations) },
   });
   const identity = { uid: object.metadata.uid, keyId: pseudonymize('') };
-  const { kept, omitted } = omitLargeValues(desired);
+  const { kept, omitted } = omitLargeValues(manifest);
   if (omitted.length <= maxOmittedValues && countBytes(kept) <= maxStateBytes) {
     // The redactor removes control characters without a trace, and a revert would then restore another value.
     const protect = (value: unknown): unknown =>
@@ -49,11 +49,11 @@ export function createBaseline(object: KubeObject, { key, ignoredAnnotations }: 
     const hashes = omitted.map(({ path, value }) => ({ path, hash: pseudonymize(JSON.stringify(value)) }));
     if (countBytes(state) <= maxStateBytes) return { ...identity, state, omitted: hashes };
   }
-  const { apiVersion, kind, metadata } = desired;
+  const { apiVersion, kind, metadata } = manifest;
   return {
     ...identity,
     state: { apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace } },
-    omitted: [{ path: [], hash: pseudonymize(JSON.stringify(desired)) }],
+    omitted: [{ path: [], hash: pseudonymize(JSON.stringify(manifest)) }],
   };
 }
 
@@ -82,7 +82,8 @@ export function compareBaselines(before: Baseline, after: Baseline): Comparison 
   // After the key was replaced, all hashes differ, and none shows whether its value changed.
   const isSameKey = before.keyId === after.keyId;
   const uncompared = isSameKey ? changedParts.map(({ path }) => formatFieldPath(path) || 'the object') : [];
-  const diff = diffObjects(before.state, after.state).filter(
+  // A new cluster IP is not an edit, and no patch can undo it.
+  const diff = diffObjects(getDesiredState(before.state), getDesiredState(after.state)).filter(
     (field) =>
       !omitted.some(({ path }) => path.every((part, index) => (field.path[index] ?? part) === part)) &&
       (isSameKey || !hasPlaceholder(field.before ?? '') || !hasPlaceholder(field.after ?? '')),

@@ -221,13 +221,14 @@ describe('a change near a credential', () => {
 });
 
 describe('change.recreate', () => {
-  test('leaves out what the API server assigned', () => {
-    const service = object('Service', 'web', { spec: { clusterIP: '10.0.0.1', ports: [{ port: 80 }] }, status: {} });
+  test('leaves out what the API server assigned, except the addresses of a Service', () => {
+    const spec = { clusterIP: '34.118.224.9', clusterIPs: ['34.118.224.9', 'fd00:10:96::a3f1'], ports: [{ port: 80 }] };
+    const service = object('Service', 'web', { spec, status: {} });
     expect((recreate(service) as CreateStep[])[0]?.manifest).toEqual({
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { name: 'web', namespace: 'shop' },
-      spec: { ports: [{ port: 80 }] },
+      spec,
     });
   });
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { revertActionIds } from '../../../contracts/changes/revert.ts';
 import { type Deployment, Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { hasPlaceholder } from '../../common/redaction.ts';
-import { getDesiredState } from '../../model/changes/desired-state.ts';
+import { getManifest } from '../../model/changes/desired-state.ts';
 import { toObjectKey, toTargetKey } from '../../model/format.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import type { Action, ActionContext, ActionRefusal } from '../action.ts';
@@ -51,7 +51,7 @@ export const recreateObject: Action<z.infer<typeof Recreation>> = {
   params: Recreation,
   build(params, context) {
     const { target } = context;
-    const object = getDesiredState(params.manifest);
+    const object = getManifest(params.manifest);
     const refusal = findObstacle(params.manifest, object, context);
     if (refusal !== undefined) return refusal;
     const title = `Recreate ${target.kind} ${target.name}`;

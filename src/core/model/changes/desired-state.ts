@@ -24,8 +24,8 @@ const filterFields = (value: unknown, keep: (name: string) => boolean): Fields =
 const omitFields = (value: unknown, ...names: string[]): Fields => filterFields(value, (name) => !names.includes(name));
 
 /**
- * Returns what users set on an object, in a form that can be created again. It has no status, no metadata that the API
- * server assigns, and no fields that controllers routinely write. It is not redacted.
+ * Returns what users set on an object. It has no status, no metadata that the API server assigns, and no fields that
+ * controllers routinely write. It is not redacted.
  *
  * A node is reduced to its labels, taints, `spec.unschedulable` and the versions in `status.nodeInfo`.
  */
@@ -47,6 +47,15 @@ export function getDesiredState(object: KubeObject): KubeObject {
     },
     ...getBody(object),
   };
+}
+
+/**
+ * Returns what creates a deleted object again: its desired state and, for a Service, its cluster IPs. Clients that
+ * resolve a name only when they start, as nginx does, would never reach a new address.
+ */
+export function getManifest(object: KubeObject): KubeObject {
+  const desired = getDesiredState(object);
+  return object.kind === 'Service' ? { ...desired, spec: asRecord(object.spec) } : desired;
 }
 
 function getBody(object: KubeObject): Fields {
