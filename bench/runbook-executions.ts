@@ -2,7 +2,6 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ApprovalList } from '../src/contracts/api/approvals.ts';
 import type { Execution, ExecutionList } from '../src/contracts/api/executions.ts';
-import { defaultBulkheadLimits } from '../src/runtime/bulkheads/circuit.ts';
 import { startOpenSsh } from '../test/connectors/servers.ts';
 import { writeFastConfig } from '../test/process/fast-config.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
@@ -10,15 +9,13 @@ import { pollUntil, spawnNode, withTempDir } from './support/process.ts';
 import { type BenchServer, startServer } from './support/server.ts';
 
 const count = 100;
-/** One connection runs only so many read-only commands at once. Each of these has a runbook of the same name. */
-const connections = Array.from({ length: Math.ceil(count / defaultBulkheadLimits.reads) }, (_, at) => `host-${at}`);
 const patience = { timeoutMs: 180_000, intervalMs: 1000 };
 
 /** `tail -f` prints its output and then runs until the benchmark's flag process ends. */
-const buildRunbook = (name: string, pid: number) => `
-name: ${name}
+const buildRunbook = (pid: number) => `
+name: wait
 title: Print output and wait
-connection: ${name}
+connection: host
 steps:
   - name: Wait
     run: seq 10000; tail --pid=${pid} -s 2 -f /dev/null
@@ -57,12 +54,9 @@ async function measure(server: BenchServer, ssh: Awaited<ReturnType<typeof start
   const before = readPeakMegabytes(server);
   try {
     await send(server, 'PUT', 'credentials/key', { type: 'ssh-key', value: privateKey });
-    const connection = { type: 'ssh', host, port, username, hostKey, credential: 'key' };
-    for (const name of connections) {
-      await send(server, 'PUT', `connections/${name}`, connection);
-      await send(server, 'POST', 'runbooks', { source: buildRunbook(name, flag.pid) });
-      await send(server, 'POST', `runbooks/${name}/active`, { version: 1 });
-    }
+    await send(server, 'PUT', 'connections/host', { type: 'ssh', host, port, username, hostKey, credential: 'key' });
+    await send(server, 'POST', 'runbooks', { source: buildRunbook(flag.pid) });
+    await send(server, 'POST', 'runbooks/wait/active', { version: 1 });
     await startAll(server);
     for (const { incident, id } of await listExecutions()) {
       const isRunning = ({ steps: [step] }: Execution) => (step?.outcome === 'started' && step.log !== '') || undefined;
@@ -84,8 +78,7 @@ async function measure(server: BenchServer, ssh: Awaited<ReturnType<typeof start
 }
 
 async function startAll(server: BenchServer): Promise<void> {
-  for (let run = 0; run < count; run++)
-    await send(server, 'POST', 'executions', { runbook: connections[run % connections.length] });
+  for (let run = 0; run < count; run++) await send(server, 'POST', 'executions', { runbook: 'wait' });
   const requests = await pollUntil(
     'the approval requests',
     async () => {

@@ -7,6 +7,7 @@ import { openDatabase } from '../../src/adapters/sqlite/database.ts';
 import { createSqliteStore } from '../../src/adapters/sqlite/store.ts';
 import { MendgateError, NoResponseError, NotSentError } from '../../src/contracts/common/errors.ts';
 import { addSeconds } from '../../src/contracts/common/time.ts';
+import type { ConnectorResult } from '../../src/contracts/connectors/request.ts';
 import type { FindingRecord } from '../../src/contracts/incidents/incident.ts';
 import { bindBulkheads } from '../../src/core/access/tenancy/scoped-ports.ts';
 import { withRedactionKey } from '../../src/core/common/evidence-redactor.ts';
@@ -109,6 +110,22 @@ test('lets a verification and a rollback pass 200 evidence reads of the same clu
   const rollback = (await open(getPorts('roll-back'))).delete(pod, 'uid', writeOptions);
   await expect(rollback).rejects.toMatchObject({ code: 'Forbidden' });
   expect(server.requests).toHaveLength(18);
+});
+
+test('sends a read-only runbook command at once or never', async () => {
+  const response = Promise.withResolvers<ConnectorResult>();
+  const run = vi.fn(() => response.promise);
+  const getPorts = setUp({ connectors: { run } as unknown as Ports['connectors'] }).startProcess();
+  const { connectors } = getPorts('execute-plan');
+  const options = { readOnly: true, timeoutSeconds: 90, maxOutputBytes: 1000 };
+  const send = () =>
+    connectors.run({ tenant: 'acme', projects: 'all' }, 'host', { type: 'shell', command: 'uptime' }, options);
+  const running = Array.from({ length: 256 }, send);
+  await expect.poll(() => run.mock.calls.length).toBe(256);
+  await expect(send()).rejects.toThrow(NotSentError);
+  response.resolve({ is: 'rejected', message: 'access denied' });
+  await Promise.all(running);
+  expect(run).toHaveBeenCalledTimes(256);
 });
 
 test('stops calling an evidence source that hangs, and keeps reading its cluster', async () => {

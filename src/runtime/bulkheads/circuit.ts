@@ -22,7 +22,7 @@ import { isCurrent } from '../../core/targets/backlog.ts';
 export const defaultBulkheadLimits = {
   /** Concurrent reads of one target by one step. Further reads wait. */
   reads: 16,
-  /** Concurrent writes. Further ones are refused, because a write that waited would miss the kill switch. */
+  /** Concurrent writes and runbook commands. Further ones are refused, because one that waited would miss the kill switch. */
   writes: 256,
   /** A target that does not answer a trivial request in this time is taken to be down. */
   pingSeconds: 10,
@@ -53,7 +53,8 @@ export interface TargetCall<T> {
   run(): Promise<T>;
   /** The step that makes it. Each has its own limit, so a verification never waits behind evidence collection. */
   lane: string;
-  isWrite?: boolean;
+  /** Whether it is sent at once or refused. Other calls wait for their turn. */
+  mustNotWait?: boolean;
   /** A backstop. Adapters have shorter limits of their own. */
   timeoutSeconds: number;
   /** Recognizes a missing response in a result or error other than `NoResponseError`. */
@@ -112,7 +113,7 @@ export class Circuit {
   /**
    * Makes a call, at most once.
    *
-   * @throws NotSentError if the circuit is open or too many writes are running, and otherwise whatever the call throws.
+   * @throws NotSentError if the circuit is open or a call that must not wait would have to, and otherwise whatever the call throws.
    */
   async execute<T>(target: Target, call: TargetCall<T>): Promise<T> {
     const isTrial = await this.admit(target);
@@ -124,7 +125,7 @@ export class Circuit {
       })
       .catch((error: unknown) => {
         if (!isBulkheadRejectedError(error)) throw error;
-        throw new NotSentError(`${target.name} already has ${this.limits.writes} changes in progress`, 'Try again.');
+        throw new NotSentError(`${target.name} already has ${this.limits.writes} requests in progress`, 'Try again.');
       });
     if (outcome.status === 'rejected') throw outcome.reason;
     return outcome.value;
@@ -161,11 +162,11 @@ export class Circuit {
     if (stored !== undefined) await settle(() => this.ports.store.write([deleteItem(stored)]));
   }
 
-  private getLane({ lane, isWrite }: Pick<TargetCall<unknown>, 'lane' | 'isWrite'>): BulkheadPolicy {
-    const name = isWrite ? `${lane} writes` : lane;
+  private getLane({ lane, mustNotWait }: Pick<TargetCall<unknown>, 'lane' | 'mustNotWait'>): BulkheadPolicy {
+    const name = mustNotWait ? `${lane} writes` : lane;
     const policy =
       this.lanes.get(name) ??
-      (isWrite ? bulkhead(this.limits.writes) : bulkhead(this.limits.reads, Number.POSITIVE_INFINITY));
+      (mustNotWait ? bulkhead(this.limits.writes) : bulkhead(this.limits.reads, Number.POSITIVE_INFINITY));
     this.lanes.set(name, policy);
     return policy;
   }

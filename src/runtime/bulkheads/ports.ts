@@ -34,7 +34,11 @@ function guardMethods<Client extends object>(
     const method: unknown = Reflect.get(client, name);
     if (typeof method !== 'function' || kind === 'local') return [];
     const send = (...args: unknown[]) =>
-      call(getTarget(name, args), { run: () => method.apply(client, args), isWrite: kind === 'write', timeoutSeconds });
+      call(getTarget(name, args), {
+        run: () => method.apply(client, args),
+        mustNotWait: kind === 'write',
+        timeoutSeconds,
+      });
     return [[name, send]];
   });
   return { ...client, ...Object.fromEntries(guarded) };
@@ -170,7 +174,8 @@ const guardConnectors: Guard<Ports['connectors']> = (connectors, { call, getCirc
     run: (scope, name, request, options) =>
       call(toTarget(scope, name), {
         run: () => connectors.run(scope, name, request, options),
-        isWrite: !options.readOnly,
+        // Even a read may take 90 s of its workflow step's 120 s. After waiting, it would be sent for a run that has ended.
+        mustNotWait: true,
         timeoutSeconds: 180,
         // A slow command looks the same, and the ping tells them apart.
         isUnanswered: (outcome, seconds) =>
