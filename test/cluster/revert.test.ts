@@ -10,6 +10,7 @@ import { findAction } from '../../src/core/actions/registry.ts';
 import { createEvidenceRedactor } from '../../src/core/common/evidence-redactor.ts';
 import type { ExecutionContext, StepResult } from '../../src/core/execution/executors/executor.ts';
 import { getExecutor } from '../../src/core/execution/executors/registry.ts';
+import { countReadyEndpoints } from '../../src/core/execution/verification/kubernetes/namespace-health.ts';
 import { collectPlanState, kubernetesVerifier } from '../../src/core/execution/verification/kubernetes/verifier.ts';
 import type { CheckContext } from '../../src/core/execution/verification/verifier.ts';
 import { getDesiredState } from '../../src/core/model/changes/desired-state.ts';
@@ -139,7 +140,7 @@ async function create(kind: Kind, fields: Fields = {}): Promise<ObjectRef> {
 }
 
 /** Builds and checks a plan from live state, and returns the functions that run it. */
-async function prepare(id: string, params: Fields, target: ObjectRef) {
+async function prepare(id: string, params: Fields, target: ObjectRef, affected: ObjectRef[] = []) {
   const action = findAction(id);
   if (action === undefined) throw new Error(`${id} does not exist`);
   const call = { id, params, risk: action.risk, source: 'history' } as SourcedCall;
@@ -151,7 +152,7 @@ async function prepare(id: string, params: Fields, target: ObjectRef) {
   );
   const draft = action.build(action.params.parse(params), { target, cluster, guardrails });
   if ('refused' in draft) throw new Error(draft.refused);
-  const verification = { type: 'kubernetes' } as const;
+  const verification = { type: 'kubernetes', affected } as const;
   const steps = draft.writes.map(toStep);
   const plan = {
     action: call,
@@ -298,6 +299,29 @@ test('a StatefulSet recovers from a pod that never became ready', async () => {
 
   const plan = await prepare('change.revert', { fields: diffObjects(before, await record(ref)) }, ref);
   expect(plan.steps).toEqual(['kubernetes.patch StatefulSet', 'kubernetes.delete Pod']);
+  await plan.execute('passed');
+});
+
+test.each([
+  ['another workload', { app: 'client' }, 1],
+  ['too many pods', { app: null, tier: 'shop' }, 2],
+])('a Service that selected %s recovers, although a workload loses endpoints', async (_, selector, endpoints) => {
+  const ref = await create('Service');
+  const client: ObjectRef = { ...ref, kind: 'Deployment', name: 'client' };
+  for (const name of ['client', 'cache']) {
+    const matchLabels = { app: name, tier: 'shop' };
+    const spec = { selector: { matchLabels }, template: { ...template(), metadata: { labels: matchLabels } } };
+    await send('POST', { ...client, name }, { metadata: { name }, spec });
+  }
+  const before = await record(ref);
+  await send('PATCH', ref, { spec: { selector } });
+  await wait('the wrong endpoints', async () => {
+    const all = await (await clusters.open('real', 'reader')).list('EndpointSlice');
+    const slices = all.filter(({ metadata }) => metadata.namespace === ref.namespace);
+    return JSON.stringify(slices).includes('"client-') && countReadyEndpoints('web', slices) === endpoints;
+  });
+
+  const plan = await prepare('change.revert', { fields: diffObjects(before, await record(ref)) }, ref, [client]);
   await plan.execute('passed');
 });
 

@@ -18,10 +18,15 @@ export type Baseline = z.infer<typeof Baseline>;
 /**
  * Captures the health of the workload just before execution.
  *
+ * @param isRedirected - Whether a Service is about to select other pods. The workload need not keep its endpoints.
  * @throws MendgateError `Unavailable` on any evidence gap, because every check would pass against an empty baseline;
  * `Unprocessable` if the workload does not exist.
  */
-export function captureBaseline(clusterState: ClusterState, target: Target): Baseline {
+export function captureBaseline(
+  clusterState: ClusterState,
+  target: Target,
+  isRedirected?: (service: Target) => boolean,
+): Baseline {
   const lookup = getRolloutStatus(clusterState, target);
   const hint = `Make sure that ${verificationKinds.join(', ')} can be listed in the namespace, then retry.`;
   if (lookup.is === 'unknown')
@@ -35,10 +40,10 @@ export function captureBaseline(clusterState: ClusterState, target: Target): Bas
   const namespaceHealth = getNamespaceHealth(clusterState, target, lookup.rollout.labels);
   if (namespaceHealth.is === 'unknown')
     throw new MendgateError('Unavailable', `cannot capture a baseline: ${namespaceHealth.reason}`, hint);
-  return {
-    desired: lookup.rollout.desired,
-    readyEndpoints: sumCounts(namespaceHealth.health.services),
-  };
+  const kept = Object.entries(namespaceHealth.health.services).filter(
+    ([name]) => !isRedirected?.({ kind: 'Service', namespace: target.namespace, name }),
+  );
+  return { desired: lookup.rollout.desired, readyEndpoints: sumCounts(Object.fromEntries(kept)) };
 }
 
 /** Reads a workload's usage from metrics-server. Pods that are not ready do no work, so they are left out. */

@@ -56,6 +56,10 @@ export const findPlannedValue = (plan: Plan, object: Target, pointer: string): u
     .flatMap(({ changes }) => changes)
     .findLast(({ path }) => path === pointer)?.after;
 
+/** Whether the plan changes which pods a Service selects. */
+export const changesSelector = (plan: Plan, service: Target): boolean =>
+  listPatches(plan, service).some(({ changes }) => changes.some(({ path }) => path.startsWith('/spec/selector')));
+
 const listPatches = (plan: Plan, object: Target): PatchStep[] =>
   plan.steps
     .map((step) => (step.type === 'git.change' ? step.equivalent : step))

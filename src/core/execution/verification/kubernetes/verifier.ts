@@ -32,6 +32,7 @@ import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseli
 import { describeDegradedNeighbors, getNamespaceHealth } from './namespace-health.ts';
 import { checkObject } from './objects.ts';
 import {
+  changesSelector,
   createsRevision,
   findPlannedValue,
   isLongRunning,
@@ -140,7 +141,7 @@ export const kubernetesVerifier: Verifier<KubernetesVerification> = {
 function captureSubject(plan: Plan, clusterState: ClusterState, object: Target): Subject {
   const isCreated = plan.steps.some(({ type, ref }) => type === 'kubernetes.create' && isSameObject(ref, object));
   if (!isLongRunning(object) || isCreated) return { object };
-  const baseline = captureBaseline(clusterState, object);
+  const baseline = captureBaseline(clusterState, object, (service) => changesSelector(plan, service));
   const replicas = findPlannedValue(plan, object, '/spec/replicas');
   return { object, baseline: typeof replicas === 'number' ? scaleBaseline(baseline, replicas) : baseline };
 }
