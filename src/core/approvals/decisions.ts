@@ -30,7 +30,7 @@ export function applyAnswer(options: {
       approvalRequest.status === 'pending'
         ? 'there is no open question about this plan'
         : `this approval request is ${approvalRequest.status}`,
-      'Nothing was changed. Run `mendgate incidents show` to see the current status.',
+      `Nothing was changed. Run \`mendgate incidents show ${approvalRequest.incident}\` to see the current status.`,
       { approvalStatus: approvalRequest.status },
     );
   if (approvalRequest.expiresAt <= now)
@@ -62,7 +62,7 @@ export function assertDecidable(options: {
     throw new MendgateError(
       'Conflict',
       `already decided: this approval request is ${approvalRequest.status}`,
-      'Nothing was changed. Run `mendgate incidents show` to see the outcome.',
+      `Nothing was changed. Run \`mendgate incidents show ${approvalRequest.incident}\` to see the outcome.`,
       { approvalStatus: approvalRequest.status },
     );
   if (approvalRequest.expiresAt <= now)
