@@ -121,7 +121,10 @@ function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: Hist
   return { plan: { ...plan, strategy, basis, confidence }, estimate, advice, balance: getBalance(records.fix) };
 }
 
-/** 1 if the fix has mostly worked on the resource, -1 if it has mostly failed, and otherwise 0. Recent outcomes weigh more. */
+/**
+ * 1 if the fix has mostly worked on the resource, -1 if it has mostly failed, and otherwise 0. Recent outcomes weigh
+ * more. Once it has run, rejections and edits count against it too.
+ */
 function getBalance(fix: FixRecord | undefined): number {
   if (fix?.last === undefined) return 0;
   const { good, bad } = fix.weights;
